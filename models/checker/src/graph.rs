@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Mutex;
 
-use super::property::{Fairness, Strength};
+use super::property::Strength;
 use super::segmented::Segmented;
 use super::visited::{Level, Number};
 
@@ -148,13 +148,12 @@ impl Graph {
 #[derive(Debug, Default)]
 pub struct Classes(Mutex<HashMap<(usize, u64), Class>>);
 
+/// The numbers of the classes that one worker has met. The worker looks one up at each step.
+pub type KnownClasses = foldhash::HashMap<(usize, u64), Class>;
+
 impl Classes {
     /// The number of a class. A worker remembers those that it has met in `known`.
-    pub fn number(
-        &self,
-        class: Option<(usize, u64)>,
-        known: &mut HashMap<(usize, u64), Class>,
-    ) -> Class {
+    pub fn number(&self, class: Option<(usize, u64)>, known: &mut KnownClasses) -> Class {
         let Some(class) = class else {
             return UNFAIR;
         };
@@ -167,16 +166,13 @@ impl Classes {
 
     /// The strength of each class, by its number, and a rank that does not depend on the order in which
     /// they were met.
-    pub fn settled<M: stateright::Model>(
-        &self,
-        fairness: &[Fairness<M>],
-    ) -> Vec<(Strength, usize)> {
+    pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();
         named.sort_unstable();
         let mut settled = vec![(Strength::Weak, 0); named.len()];
         for (rank, ((assumption, _), number)) in named.into_iter().enumerate() {
-            settled[number as usize] = (fairness[assumption].strength, rank);
+            settled[number as usize] = (strengths[assumption], rank);
         }
         settled
     }

@@ -199,7 +199,11 @@ pub enum Value {
 impl Value {
     /// Any value. Text that is written for people becomes lines, one for each clause.
     pub fn of(value: &(impl Debug + ?Sized)) -> Self {
-        match Tree::of(value).unwrapped() {
+        Self::of_tree(Tree::of(value))
+    }
+
+    fn of_tree(tree: Tree) -> Self {
+        match tree.unwrapped() {
             Tree::Node { name, parts, .. } if name.is_empty() && parts.is_empty() => {
                 Self::Words("empty".to_owned())
             }

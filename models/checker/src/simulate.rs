@@ -65,16 +65,26 @@ where
         states: Sketch::new(),
         start: Instant::now(),
     };
-    let stopped = std::thread::scope(|scope| {
-        let workers = (1..options.threads.max(1)).map(|_| scope.spawn(|| simulation.work(None)));
+    let stopped = on_all_threads(options, &|is_first| {
+        simulation.work(options.progress.filter(|_| is_first))
+    });
+    simulation.result(stopped)
+}
+
+/// Calls `work` on each thread, with `true` on the first. Returns a limit that has stopped one of them.
+fn on_all_threads(
+    options: &Options<'_>,
+    work: &(dyn Fn(bool) -> Option<End> + Sync),
+) -> Option<End> {
+    std::thread::scope(|scope| {
+        let workers = (1..options.threads.max(1)).map(|_| scope.spawn(|| work(false)));
         let workers: Vec<_> = workers.collect();
-        let mut stopped = simulation.work(options.progress);
+        let mut stopped = work(true);
         for worker in workers {
             stopped = stopped.or(worker.join().expect("panics of the model are caught"));
         }
         stopped
-    });
-    simulation.result(stopped)
+    })
 }
 
 /// A walk, by its actions.

@@ -70,7 +70,11 @@ const SHORT: usize = 40;
 
 /// A value in words: its debug output without Rust's syntax.
 pub fn words(value: &(impl Debug + ?Sized)) -> String {
-    Tree::of(value).to_string()
+    /// Compiled once, and not for each type of value.
+    fn of_any(value: &dyn Debug) -> String {
+        Tree::of(value).to_string()
+    }
+    of_any(&value)
 }
 
 /// The clauses of a text, which semicolons separate, or else commas; those inside brackets do not count.
