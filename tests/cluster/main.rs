@@ -186,14 +186,16 @@ fn main() {
         },
     ));
     for (name, bug, kinds) in objects::BUGS {
-        trials.push(Trial::test(*name, move || {
+        let trial = Trial::test(*name, move || {
             for kind in *kinds {
                 let (kind, bug) = (*kind, *bug);
                 let what = format!("{kind:?}, {bug:?}");
                 faults::find(&what, || objects::withstand(kind, bug))?;
             }
             Ok(())
-        }));
+        });
+        // Slow: .ci/nightly runs it.
+        trials.push(trial.with_ignored_flag(true));
     }
     // One cluster at a time: they compete for the machine, and a slow one shows less.
     let arguments = Arguments {

@@ -5,7 +5,7 @@ use std::process::Command;
 use crate::node::Bug;
 use crate::steadiness::start;
 
-const CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/client.py");
+const CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/client.py");
 
 /// Whether there is a Python that can run it.
 pub fn is_installed() -> bool {

@@ -181,8 +181,19 @@ enum Served {
     Nothing,
 }
 
+/// With network namespaces where they are allowed, and with proxies elsewhere.
 #[test]
 fn a_cut_network_shows_of_each_kind_what_the_atlas_promises_and_who_is_served() {
+    assert_cut_is_as_promised(&[]);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn a_network_that_proxies_cut_shows_the_same() {
+    assert_cut_is_as_promised(&["--network", "proxies"]);
+}
+
+fn assert_cut_is_as_promised(network: &[&str]) {
     use Served::{All, Known, Nothing, Reads};
     let linearizable = || vec![Consistency::Linearizable];
     let expected = [
@@ -219,44 +230,41 @@ fn a_cut_network_shows_of_each_kind_what_the_atlas_promises_and_who_is_served() 
             [All, All],
         ),
     ];
-    // Namespaces where they are allowed, and what is there everywhere.
-    for network in [&[] as &[&str], &["--network", "proxies"]] {
-        let outcomes = measured(&[&["--cut", "--seconds", "3"], network].concat());
-        assert_eq!(outcomes.len(), expected.len());
-        for (outcome, (kind, promises, served)) in outcomes.iter().zip(&expected) {
-            assert!(
-                outcome["kind"].as_str().unwrap().contains(kind),
-                "{outcome}"
-            );
-            assert_eq!(outcome["undecided"], Value::Array(Vec::new()), "{outcome}");
-            let keeps = outcome["keeps"].as_array().unwrap();
-            let kept = Consistency::ALL
-                .iter()
-                .filter(|model| keeps.contains(&model.name().into()));
-            let kept: Vec<_> = kept.collect();
-            for promise in promises {
-                let is_kept = kept.iter().any(|model| model.implies(*promise));
-                assert!(is_kept, "{kind} does not keep {promise}: {outcome}");
-            }
-            // The CAP theorem: where both sides are served, the history is not linearizable.
-            if *served == [All, All] {
-                assert!(!kept.contains(&&Consistency::Linearizable), "{outcome}");
-            }
-            for (side, served) in served.iter().enumerate() {
-                let counts = &outcome["sides"][side]["while_cut"];
-                let [writes, reads] = ["writes", "reads"].map(|what| counts[what] != 0);
-                let is_as_expected = match served {
-                    All => writes && reads,
-                    Reads => !writes && reads,
-                    Known => !writes,
-                    Nothing => !writes && !reads,
-                };
-                assert!(is_as_expected, "{kind}, side {side}, {served:?}: {counts}");
-            }
-            let agree = !outcome["agreed_after_seconds"].is_null();
-            // Writes that do not know of each other are never put into one order.
-            assert_eq!(agree, *kind != "causal memory", "{outcome}");
+    let outcomes = measured(&[&["--cut", "--seconds", "3"], network].concat());
+    assert_eq!(outcomes.len(), expected.len());
+    for (outcome, (kind, promises, served)) in outcomes.iter().zip(&expected) {
+        assert!(
+            outcome["kind"].as_str().unwrap().contains(kind),
+            "{outcome}"
+        );
+        assert_eq!(outcome["undecided"], Value::Array(Vec::new()), "{outcome}");
+        let keeps = outcome["keeps"].as_array().unwrap();
+        let kept = Consistency::ALL
+            .iter()
+            .filter(|model| keeps.contains(&model.name().into()));
+        let kept: Vec<_> = kept.collect();
+        for promise in promises {
+            let is_kept = kept.iter().any(|model| model.implies(*promise));
+            assert!(is_kept, "{kind} does not keep {promise}: {outcome}");
         }
+        // The CAP theorem: where both sides are served, the history is not linearizable.
+        if *served == [All, All] {
+            assert!(!kept.contains(&&Consistency::Linearizable), "{outcome}");
+        }
+        for (side, served) in served.iter().enumerate() {
+            let counts = &outcome["sides"][side]["while_cut"];
+            let [writes, reads] = ["writes", "reads"].map(|what| counts[what] != 0);
+            let is_as_expected = match served {
+                All => writes && reads,
+                Reads => !writes && reads,
+                Known => !writes,
+                Nothing => !writes && !reads,
+            };
+            assert!(is_as_expected, "{kind}, side {side}, {served:?}: {counts}");
+        }
+        let agree = !outcome["agreed_after_seconds"].is_null();
+        // Writes that do not know of each other are never put into one order.
+        assert_eq!(agree, *kind != "causal memory", "{outcome}");
     }
 }
 

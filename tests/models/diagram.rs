@@ -4,19 +4,20 @@ use itertools::Itertools;
 use proptest::prelude::*;
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{
-    COORDINATOR, Message, Output, Published, Record, Request, Timer, TransactionId, TwoPhaseCommit,
+    COORDINATOR, Message, Output, Record, Request, Timer, TransactionId,
 };
 use quorate_checker::shown::Colours;
 use quorate_models::system::{
     Action, Disk, Envelope, Environment, Event, Interned, NetworkKind, RecordedStep, Recording,
     sequence_diagram,
 };
+use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self, Model};
 use roxmltree::{Document, Node};
 use stateright::{Model as _, Path};
 
-type Protocol = TwoPhaseCommit<Published>;
+type Protocol = MutatedTwoPhaseCommit;
 
 fn model(environment: Environment) -> Model<Protocol> {
     with_parameters(&Parameters {
@@ -27,7 +28,7 @@ fn model(environment: Environment) -> Model<Protocol> {
 }
 
 fn with_parameters(parameters: &Parameters) -> Model<Protocol> {
-    let protocol = two_phase_commit::protocol(parameters, Published);
+    let protocol = unmutated(parameters);
     two_phase_commit::model(parameters, protocol).model
 }
 

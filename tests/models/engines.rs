@@ -22,7 +22,7 @@ struct Row {
 
 fn row(model: &str, instance: &str) -> Row {
     // Read when the test runs: a new count is no reason to compile anew.
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/results.md");
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/results.md");
     let results = std::fs::read_to_string(file).expect("the results");
     let mut rows = results.lines().map(|line| {
         let cells = line.split(['│', '┆']).map(str::trim);
@@ -47,7 +47,7 @@ fn row(model: &str, instance: &str) -> Row {
 }
 
 /// Larger ones take minutes: they are compared if all ignored tests are asked for.
-const SMALL_MAX: usize = 100_000;
+const SMALL_MAX: usize = 30_000;
 /// Larger ones are compared by one of Stateright's searches: its breadth-first search is slower, and keeps more.
 const BREADTH_FIRST_MAX: usize = 300_000;
 /// Larger ones are not compared: Stateright's searches keep more.
@@ -89,7 +89,7 @@ fn three_searches_count_the_same_states_and_all_is_as_expected() {
 }
 
 #[test]
-#[ignore = "it takes minutes: .ci/nightly runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn three_searches_or_two_count_the_same_states_of_larger_instances() {
     let compared = compare(SMALL_MAX + 1..=LARGE_MAX);
     assert!(compared > 50, "{compared} comparisons only");

@@ -37,7 +37,7 @@ fn model_says_that_nothing_happens(breaks: &str) -> bool {
 
 /// The rows of the table of docs/museum.md.
 fn museum() -> Vec<String> {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/museum.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/museum.md");
     let page = std::fs::read_to_string(page).expect("the museum");
     let rows = page.lines().filter(|line| line.starts_with("| "));
     rows.skip(2).map(str::to_owned).collect()
@@ -117,6 +117,7 @@ macro_rules! broken_in {
 
 /// Instances that differ from a mutant's own in what it takes to find it.
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn without_what_an_instance_was_made_for_its_mutant_survives() {
     for (mutant, instances) in [
         (

@@ -2,12 +2,12 @@
 //! instances that have names.
 
 use itertools::iproduct;
-use quorate::two_phase_commit::Published;
 use quorate_checker::{Claimed, Options, explore};
 use quorate_models::framework::RequestOrder;
 use quorate_models::system::{Disk, Environment, NetworkKind, Timers};
+use quorate_models::two_phase_commit::model;
+use quorate_models::two_phase_commit::mutants::unmutated;
 use quorate_models::two_phase_commit::parameters::Parameters;
-use quorate_models::two_phase_commit::{model, protocol};
 
 fn assert_as_expected(parameters: &Parameters) {
     assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
@@ -15,7 +15,7 @@ fn assert_as_expected(parameters: &Parameters) {
         model,
         properties,
         fairness,
-    } = model(parameters, protocol(parameters, Published));
+    } = model(parameters, unmutated(parameters));
     let exploration = explore(&model, &properties, &fairness, &Options::default());
     assert!(exploration.exhausted());
     for verdict in &exploration.verdicts {
@@ -96,6 +96,7 @@ fn every_claim_is_as_expected_with_2_participants_and_any_crash() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn every_claim_is_as_expected_with_1_participant_and_a_partition() {
     let environments = environments(&[Disk::Atomic, Disk::Buffered], &[0, 1]);
     assert_all(1, with_a_partition(environments));

@@ -1,8 +1,8 @@
 //! Paxos: states which differ in spent messages only are one.
 
-use quorate::paxos::Published;
+use quorate_models::paxos::clients;
+use quorate_models::paxos::mutants::unmutated;
 use quorate_models::paxos::parameters::{Parameters, instances};
-use quorate_models::paxos::{clients, protocol};
 use quorate_models::system::System;
 
 use crate::nothing_is_lost::assert_nothing_is_lost;
@@ -22,7 +22,7 @@ fn forgetting_spent_messages_loses_no_state_and_no_step() {
             forgets_spent: false,
             ..parameters.clone()
         };
-        let paxos = || protocol(&parameters, Published);
+        let paxos = || unmutated(&parameters);
         let environment = parameters.environment.clone();
         let forgetful = System::new(paxos(), clients(&parameters), environment.clone());
         let whole = System::new(paxos(), clients(&remembering), environment);

@@ -2,20 +2,19 @@
 //! where there are two.
 
 use itertools::iproduct;
-use quorate::paxos::{Paxos, Published};
 use quorate_checker::Claimed;
 use quorate_checker::{Answer, Options, Property, explore};
-use quorate_models::paxos::application::Value;
 use quorate_models::paxos::bounded_liveness::{ALL_LEARN, BALLOT_DECIDES, claims, fairness};
+use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::Parameters;
-use quorate_models::paxos::{Model, model, protocol};
+use quorate_models::paxos::{Model, model};
 use quorate_models::system::{Disk, Environment, NetworkKind};
 
-type Protocol = Paxos<Value>;
+type Protocol = MutatedPaxos;
 
 fn claimed(parameters: &Parameters) -> Claimed<Model<Protocol>> {
     parameters.validate().expect("sensible parameters");
-    model(parameters, protocol(parameters, Published))
+    model(parameters, unmutated(parameters))
 }
 
 fn holds(parameters: &Parameters, property: Property<Model<Protocol>>) -> bool {

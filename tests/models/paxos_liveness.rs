@@ -3,21 +3,22 @@
 
 use std::collections::{HashSet, VecDeque};
 
-use quorate::paxos::{Paxos, Published, State};
+use quorate::paxos::State;
 use quorate_checker::Claimed;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Answer, Options, explore};
 use quorate_models::paxos::application::{Clients, Value};
 use quorate_models::paxos::ballots::canonical_with_gaps;
 use quorate_models::paxos::liveness::{LIVELOCK, PROGRESS, PROGRESS_OF_LEADER, Unbounded};
+use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::{Parameters, instances};
-use quorate_models::paxos::{protocol, unbounded_model};
+use quorate_models::paxos::unbounded_model;
 use quorate_models::system::{Event, SystemState};
 use stateright::Model;
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
 
-type Protocol = Paxos<Value>;
+type Protocol = MutatedPaxos;
 type ModelState = SystemState<Protocol, Clients>;
 
 fn parameters(instance: &str) -> Parameters {
@@ -27,7 +28,7 @@ fn parameters(instance: &str) -> Parameters {
 }
 
 fn claimed(parameters: &Parameters) -> Claimed<Unbounded<Protocol>> {
-    unbounded_model(parameters, protocol(parameters, Published))
+    unbounded_model(parameters, unmutated(parameters))
 }
 
 /// Nothing is accepted yet, and the system has not stabilised: ballots grow.

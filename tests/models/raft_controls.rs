@@ -2,11 +2,10 @@
 //! that finds bugs has to let these pass.
 
 use quorate::protocol::{Effect, ProcessSet};
-use quorate::raft::{Configuration, Published, Purpose, Raft, Record, Register, Rules, State};
+use quorate::raft::{Configuration, Purpose, Raft, Record, Register, Rules, State};
 use quorate_checker::Claimed;
 use quorate_checker::{Options, explore};
-use quorate_models::mutant::Mutated;
-use quorate_models::raft::mutants::MUTANTS;
+use quorate_models::raft::mutants::{MUTANTS, unmutated};
 use quorate_models::raft::parameters::{Parameters, instances};
 use quorate_models::raft::properties::{ANSWERS_ARE_DURABLE, AnyRaft};
 use quorate_models::raft::{model, protocol};
@@ -86,7 +85,7 @@ fn two_of_four_servers_may_commit_where_two_of_five_may_not() {
             ..five.clone()
         };
         // Among so few nothing is overwritten there, by whatever rules.
-        let published = broken(&fewer, protocol(&fewer, Published));
+        let published = broken(&fewer, unmutated(&fewer));
         assert_eq!(published, ["an entry is overwritten"]);
         let broken = broken(&fewer, mutant.protocol(&fewer));
         assert_eq!(broken, published, "{servers} servers");
@@ -98,9 +97,9 @@ fn two_of_four_servers_may_commit_where_two_of_five_may_not() {
 /// Effects, with the term and the vote of each record that has both in a record each.
 fn apart(
     before: &State<Register>,
-    effects: Vec<Effect<Raft<Register>>>,
+    effects: Vec<Effect<Raft<Register, &'static dyn Rules>>>,
     is_vote_first: bool,
-) -> Vec<Effect<Raft<Register>>> {
+) -> Vec<Effect<Raft<Register, &'static dyn Rules>>> {
     let split = |effect| match effect {
         Effect::Persist(Record::Term { term, voted_for }) if term != before.term => {
             let first = match is_vote_first {
@@ -126,7 +125,7 @@ fn broken_apart(instance: &str, is_vote_first: bool) -> Vec<&'static str> {
     let mut parameters = parameters(instance);
     // Room for one record more than a step writes.
     parameters.environment.pending_max = 4;
-    let mut protocol = Mutated::of(protocol(&parameters, Published));
+    let mut protocol = unmutated(&parameters);
     protocol.effects = Some(match is_vote_first {
         true => |before, _, effects| apart(before, effects, true),
         false => |before, _, effects| apart(before, effects, false),

@@ -1,12 +1,12 @@
 //! That each event of Raft happens somewhere.
 
-use quorate::raft::{Published, Raft, Register};
 use quorate_models::raft::events::events;
+use quorate_models::raft::mutants::MutatedRaft;
 use quorate_models::raft::parameters::instances;
 
 #[test]
 fn each_event_happens_in_an_instance_that_is_checked_by_default() {
-    for event in events::<Raft<Register, Published>>() {
+    for event in events::<MutatedRaft>() {
         assert!(!event.instances.is_empty(), "{}", event.property.name);
         for name in event.instances {
             let mut known = instances().into_iter();

@@ -4,21 +4,21 @@
 use std::collections::HashSet;
 
 use itertools::iproduct;
-use quorate::raft::{Published, Raft, Register};
 use quorate_checker::Claimed;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Answer, Options, explore};
 use quorate_models::raft::application::{Clients, somebody_has_led};
 use quorate_models::raft::bounded_liveness::{APPLIES, CATCHES_UP, LEADS_FOR_GOOD};
 use quorate_models::raft::liveness::{ELECTED, SPLIT_VOTES, Unbounded};
+use quorate_models::raft::mutants::{MutatedRaft, unmutated};
 use quorate_models::raft::parameters::{Parameters, instances};
 use quorate_models::raft::terms::canonical_with_gaps;
-use quorate_models::raft::{model, protocol, unbounded_model};
+use quorate_models::raft::{model, unbounded_model};
 use quorate_models::system::{Disk, SystemState, Timers};
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
 
-type Protocol = Raft<Register>;
+type Protocol = MutatedRaft;
 type ModelState = SystemState<Protocol, Clients>;
 
 fn parameters(instance: &str) -> Parameters {
@@ -28,7 +28,7 @@ fn parameters(instance: &str) -> Parameters {
 }
 
 fn claimed(parameters: &Parameters) -> Claimed<Unbounded<Protocol>> {
-    unbounded_model(parameters, protocol(parameters, Published))
+    unbounded_model(parameters, unmutated(parameters))
 }
 
 fn highest_term(state: &ModelState) -> u64 {
@@ -109,6 +109,7 @@ fn split_votes_go_on_for_three_turns_of_the_model_itself() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn each_assumption_of_fairness_is_needed() {
     let mut needed = HashSet::new();
     let mut fails = |instance: &str, claim: &str, dropped: &'static str, answer: Answer| {
@@ -142,7 +143,7 @@ fn each_assumption_of_fairness_is_needed() {
             model,
             properties,
             fairness,
-        } = model(&parameters, protocol(&parameters, Published));
+        } = model(&parameters, unmutated(&parameters));
         for without in 0..fairness.len() {
             let mut left = fairness.clone();
             let dropped = left.remove(without).name;

@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngAlgorithm, TestError, TestRng, TestRunner};
-use quorate::raft::{Published, Role};
+use quorate::raft::Role;
 use quorate_checker::Claimed;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::{Condition, Property};
-use quorate_models::raft::mutants::{MUTANTS, Mutant};
+use quorate_models::raft::mutants::{MUTANTS, Mutant, unmutated};
 use quorate_models::raft::parameters::{Parameters, instances};
 use quorate_models::raft::properties::AnyRaft;
-use quorate_models::raft::{Model, application::Clients, model, protocol};
+use quorate_models::raft::{Model, application::Clients, model};
 use quorate_models::reduction::SPENT;
 use quorate_models::system::{Action, Disk, Environment, NetworkKind, SystemState};
 use stateright::Model as _;
@@ -250,8 +250,7 @@ const CASES: u32 = 500;
 
 #[test]
 fn every_walk_is_safe_and_calms_down() {
-    walk(CASES, |parameters| protocol(parameters, Published))
-        .unwrap_or_else(|error| panic!("{error}"));
+    walk(CASES, unmutated).unwrap_or_else(|error| panic!("{error}"));
 }
 
 #[test]
@@ -260,7 +259,7 @@ fn the_walks_go_somewhere() {
     let mut sights = Sights::new();
     for _ in 0..300 {
         let walk = walks().new_tree(&mut runner).expect("a walk").current();
-        let seen = walk.go(protocol(&walk.parameters, Published));
+        let seen = walk.go(unmutated(&walk.parameters));
         for sight in seen.expect("a right one") {
             *sights.entry(sight).or_insert(0) += 1;
         }
@@ -314,6 +313,7 @@ fn found(bug: &Mutant) -> Option<&'static str> {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn walks_find_every_bug_but_those_that_only_a_read_in_a_rare_place_shows() {
     // Bugs that only a reduction shows are found where there is one, by the models.
     let is_common = |bug: &&Mutant| {

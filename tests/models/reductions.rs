@@ -436,7 +436,7 @@ fn forgetting_spent_messages_of_raft_loses_no_state_and_no_step() {
             ..forgetful.clone()
         };
         let build = |parameters| {
-            let protocol = raft_models::protocol(parameters, raft::Published);
+            let protocol = raft_models::mutants::unmutated(parameters);
             raft_models::model(parameters, protocol).model
         };
         assert_nothing_is_lost(&build(&forgetful), &build(&whole));

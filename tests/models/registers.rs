@@ -36,6 +36,7 @@ fn forgetting_spent_messages_loses_no_state_and_no_step() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn forgetting_spent_messages_loses_nothing_where_decisions_are_told_and_a_node_crashes() {
     let crash = Parameters {
         nodes: 2,
@@ -71,7 +72,7 @@ fn forgetting_spent_messages_loses_nothing_where_a_node_crashes_and_its_disk_is_
 }
 
 #[test]
-#[ignore = "it takes minutes: .ci/nightly runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn forgetting_spent_messages_loses_nothing_where_its_disk_is_late_and_somebody_reads() {
     assert_forgetting_loses_nothing(&buffered(1));
 }

@@ -7,11 +7,11 @@ use quorate_checker::Options;
 use quorate_checker::entry::Entry;
 use quorate_checker::report::{Engine, Outcome};
 use quorate_models::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, STABILITY};
+use quorate_models::catalogue;
 use quorate_models::catalogue::{MODELS, model};
 use quorate_models::paxos::bounded_liveness::ALL_LEARN;
 use quorate_models::paxos::properties as paxos;
 use quorate_models::raft::properties as raft;
-use quorate_models::sketches::entry::SketchesEntry;
 use quorate_models::sketches::raft::CAN_ELECT;
 use quorate_models::sketches::two_phase_commit::CAN_STILL_COMMIT;
 use quorate_models::two_phase_commit::liveness::IN_DOUBT_DECIDES;
@@ -155,10 +155,11 @@ const VIOLATED: &[(&str, &[Violated])] = &[
 
 #[test]
 fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
-    let flags = SketchesEntry.flags(Command::new("flags"));
+    let sketches = catalogue::model("sketches").expect("a listed model");
+    let flags = sketches.flags(Command::new("flags"));
     let flags = flags.get_matches_from(["flags"]);
     for (instance, violated) in VIOLATED {
-        let report = SketchesEntry.check(instance, &flags, Engine::Quorate, &Options::default());
+        let report = sketches.check(instance, &flags, Engine::Quorate, &Options::default());
         let report = report.expect("a listed instance");
         assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
         let properties = report.properties.into_iter();
@@ -169,7 +170,7 @@ fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
         });
         assert_eq!(found.collect::<Vec<_>>(), *violated, "{instance}");
     }
-    let instances = SketchesEntry.instances();
+    let instances = sketches.instances();
     let instances: BTreeSet<&str> = instances.iter().map(|instance| instance.instance).collect();
     let told = VIOLATED.iter().map(|(instance, _)| *instance);
     assert_eq!(told.collect::<BTreeSet<_>>(), instances);

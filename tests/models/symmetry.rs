@@ -35,8 +35,7 @@ macro_rules! states_without_order {
     ($protocol:ident, $instance:expr) => {{
         let named = instance("", $instance, $protocol::parameters::instances());
         let parameters = named.expect("an instance").parameters;
-        let published: &dyn quorate::$protocol::Rules = &quorate::$protocol::Published;
-        let protocol = Mutated::of($protocol::protocol(&parameters, published));
+        let protocol = $protocol::mutants::unmutated(&parameters);
         let claimed = orbits($protocol::model(&parameters, protocol), Vec::new());
         let found = explore(&claimed.model, &[], &[], &Options::default());
         assert!(found.exhausted());
@@ -89,10 +88,10 @@ fn the_orbits_have_as_many_states_as_there_are_without_symmetry() {
     for (model, instances) in [
         (
             "two-phase-commit",
-            &["default", "cooperative", "fifo", "two-crashes", "any-order"][..],
+            &["default", "cooperative-buffered", "any-order"][..],
         ),
-        ("paxos", &["crash", "flexible", "bag", "inquiring"]),
-        ("raft", &["default", "crash", "reads-late", "sessions"]),
+        ("paxos", &["two-buffered", "inquiring"]),
+        ("raft", &["election-crash", "reads-late"]),
     ] {
         for instance in instances {
             let is_symmetric = assert_orbits_add_up(model, instance);
@@ -102,7 +101,7 @@ fn the_orbits_have_as_many_states_as_there_are_without_symmetry() {
 }
 
 #[test]
-#[ignore = "it takes minutes: .ci/nightly runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn in_each_default_instance_the_orbits_have_as_many_states_as_there_are_without_symmetry() {
     let mut compared = 0;
     for name in SYMMETRIC {
@@ -145,13 +144,19 @@ fn assert_mutants_are_found<F: Family>(with_symmetry: fn(&mut F::Parameters)) ->
 }
 
 #[test]
-fn mutants_are_found_with_symmetry_in_as_few_steps() {
+fn mutants_of_two_phase_commit_are_found_with_symmetry_in_as_few_steps() {
+    let found = assert_mutants_are_found::<TwoPhaseCommitEntry>(|it| it.symmetry = true);
+    assert!(found > 10, "{found}");
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn mutants_of_paxos_and_raft_are_found_with_symmetry_in_as_few_steps() {
     let found = [
-        assert_mutants_are_found::<TwoPhaseCommitEntry>(|parameters| parameters.symmetry = true),
-        assert_mutants_are_found::<PaxosEntry>(|parameters| parameters.symmetry = true),
-        assert_mutants_are_found::<RaftEntry>(|parameters| parameters.symmetry = true),
+        assert_mutants_are_found::<PaxosEntry>(|it| it.symmetry = true),
+        assert_mutants_are_found::<RaftEntry>(|it| it.symmetry = true),
     ];
-    assert!(found.iter().sum::<usize>() > 50, "{found:?}");
+    assert!(found.iter().sum::<usize>() > 40, "{found:?}");
 }
 
 /// Rules by which the vote of the first server is a quorum.

@@ -5,6 +5,7 @@ use itertools::iproduct;
 use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::{Options, explore};
 use quorate_models::framework::RequestOrder;
+use quorate_models::mutant::Mutated;
 use quorate_models::system::{Disk, Environment, NetworkKind, Timers};
 use quorate_models::three_phase_commit::mutants::TimeoutsAlone;
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
@@ -13,9 +14,9 @@ use quorate_models::three_phase_commit::{model, protocol};
 const NETWORKS: [NetworkKind; 3] = [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo];
 const BOTH: [bool; 2] = [false, true];
 
-fn assert_as_expected(parameters: &Parameters, rules: impl Rules + 'static) {
+fn assert_as_expected(parameters: &Parameters, rules: &'static dyn Rules) {
     assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
-    let claimed = model(parameters, protocol(parameters, rules));
+    let claimed = model(parameters, Mutated::of(protocol(parameters, rules)));
     let options = Options::default();
     let exploration = explore(
         &claimed.model,
@@ -79,19 +80,24 @@ fn assert_all(participants: u16, environments: Vec<Environment>) {
             environment,
             ..Parameters::default()
         };
-        assert_as_expected(&parameters, Published);
+        assert_as_expected(&parameters, &Published);
         let parameters = Parameters {
             on_failure: OnFailure::DecideAlone,
             ..parameters
         };
-        assert_as_expected(&parameters, TimeoutsAlone);
+        assert_as_expected(&parameters, &TimeoutsAlone);
     }
 }
 
 #[test]
 fn every_claim_is_as_expected_with_1_participant_and_a_crash_or_a_drop() {
-    let disks = [Disk::Atomic, Disk::Buffered];
-    assert_all(1, environments(&disks, &[0, 1], &[0, 1], &[0]));
+    assert_all(1, environments(&[Disk::Atomic], &[0, 1], &[0, 1], &[0]));
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn every_claim_is_as_expected_with_1_participant_whose_disk_is_buffered() {
+    assert_all(1, environments(&[Disk::Buffered], &[0, 1], &[0, 1], &[0]));
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_t
         ("docs/partition.svg", &picture, PICTURE),
     ] {
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
-            std::fs::write(file, new).expect("the file can be written");
+            std::fs::write(format!("../{file}"), new).expect("the file can be written");
         } else {
             assert_eq!(
                 new, old,

@@ -2,18 +2,18 @@
 //! what never happens, and what counterexamples look like.
 
 use quorate::protocol::ProcessId;
-use quorate::two_phase_commit::{COORDINATOR, Published, TwoPhaseCommit};
+use quorate::two_phase_commit::COORDINATOR;
 use quorate_checker::{Answer, Claimed, Exploration, Fairness, Options, Property, Run, explore};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::system::{Action, Environment};
 use quorate_models::two_phase_commit::liveness::{
     self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };
-use quorate_models::two_phase_commit::mutants::MUTANTS;
+use quorate_models::two_phase_commit::mutants::{MUTANTS, MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
-use quorate_models::two_phase_commit::{Model, model, protocol};
+use quorate_models::two_phase_commit::{Model, model};
 
-type TheModel = Model<TwoPhaseCommit>;
+type TheModel = Model<MutatedTwoPhaseCommit>;
 
 fn parameters(instance: &str) -> Parameters {
     let mut instances = instances().into_iter();
@@ -22,7 +22,7 @@ fn parameters(instance: &str) -> Parameters {
 }
 
 fn check(parameters: &Parameters, fairness: &[Fairness<TheModel>]) -> Exploration<TheModel> {
-    let Claimed { model, .. } = model(parameters, protocol(parameters, Published));
+    let Claimed { model, .. } = model(parameters, unmutated(parameters));
     let properties: Vec<Property<TheModel>> = liveness::properties(parameters);
     let exploration = explore(&model, &properties, fairness, &Options::default());
     assert!(exploration.exhausted());

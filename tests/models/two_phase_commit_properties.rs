@@ -3,23 +3,22 @@
 use std::collections::BTreeSet;
 
 use quorate::protocol::ProcessId;
-use quorate::two_phase_commit::{
-    COORDINATOR, Progress, Published, State, TransactionId, TwoPhaseCommit,
-};
+use quorate::two_phase_commit::{COORDINATOR, Progress, State, TransactionId};
 use quorate_checker::{Claimed, Condition};
 use quorate_models::atomic_commit::application::Clients;
 use quorate_models::system::{Action, Process, SystemState};
+use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::Parameters;
 use quorate_models::two_phase_commit::properties::DECISION_NEVER_UNDONE;
-use quorate_models::two_phase_commit::{Model, model, protocol};
+use quorate_models::two_phase_commit::{Model, model};
 use stateright::Model as _;
 
-type TheModel = Model<TwoPhaseCommit>;
+type TheModel = Model<MutatedTwoPhaseCommit>;
 
 /// A state whose coordinator has begun one transaction, which has come so far.
-fn with(progress: Option<Progress>) -> (TheModel, SystemState<TwoPhaseCommit, Clients>) {
+fn with(progress: Option<Progress>) -> (TheModel, SystemState<MutatedTwoPhaseCommit, Clients>) {
     let parameters = Parameters::default();
-    let Claimed { model, .. } = model(&parameters, protocol(&parameters, Published));
+    let Claimed { model, .. } = model(&parameters, unmutated(&parameters));
     let mut state = model.init_states().remove(0);
     let mut process = Process::clone(&state.processes[COORDINATOR.index()]);
     let driver = process.driver.as_mut();
@@ -50,7 +49,7 @@ fn a_decision_that_a_step_undoes_is_seen() {
         unacknowledged: participants,
     };
     let parameters = Parameters::default();
-    let Claimed { properties, .. } = model(&parameters, protocol(&parameters, Published));
+    let Claimed { properties, .. } = model(&parameters, unmutated(&parameters));
     let mut properties = properties.into_iter();
     let claim = properties.find(|property| property.name == DECISION_NEVER_UNDONE);
     let Some(Condition::EveryStep(is_kept)) = claim.map(|claim| claim.condition) else {

@@ -39,7 +39,7 @@ const PROPERTIES: &str = "PROPERTIES";
 
 /// The directory of the specs.
 pub fn specs() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("specs")
+    Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("specs")
 }
 
 /// Every instance of this spec, in the order of their names.

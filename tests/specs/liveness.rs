@@ -22,24 +22,25 @@ fn fairness_without<S: Spec>(action: &str) -> Vec<Fairness<S::Model>> {
     fair.map(|fair| fair.of_model).collect()
 }
 
-/// Whether a property holds on the instance of the model, by Quorate's checker.
-pub fn holds<S: Spec>(
+/// Whether each of these properties of the model holds, by one search.
+pub fn hold<S: Spec>(
     instance: &Instance,
-    property: Property<S::Model>,
+    properties: &[Property<S::Model>],
     fairness: &[Fairness<S::Model>],
-) -> Result<bool, Failed> {
+) -> Result<Vec<bool>, Failed> {
     let model = S::model(instance);
-    let exploration = explore(
-        &model,
-        std::slice::from_ref(&property),
-        fairness,
-        &Options::default(),
-    );
-    match (exploration.exhausted(), exploration.verdicts[0].answer) {
+    let exploration = explore(&model, properties, fairness, &Options::default());
+    let verdicts = exploration.verdicts.iter();
+    let hold = verdicts.map(|verdict| match (exploration.exhausted(), verdict.answer) {
         (true, Answer::Holds) => Ok(true),
         (true, Answer::Fails) => Ok(false),
-        _ => Err(format!("{} is undecided on {}", property.name, instance.name).into()),
-    }
+        _ => Err(format!(
+            "{} is undecided on {}",
+            verdict.property.name, instance.name
+        )
+        .into()),
+    });
+    hold.collect()
 }
 
 /// Whether a temporal property of the spec holds on the instance of the model.
@@ -51,7 +52,7 @@ fn model_says<S: Spec>(
     let claims = S::claims(instance);
     let named = claims.into_iter().find(|claim| claim.name == property);
     let claim = named.ok_or_else(|| format!("the model has no property {property}"))?;
-    holds::<S>(instance, claim.of_model, fairness)
+    Ok(hold::<S>(instance, &[claim.of_model], fairness)?[0])
 }
 
 /// The properties of fair runs of an instance that hold on the model.

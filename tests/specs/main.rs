@@ -48,6 +48,9 @@ const NONE: &[&str] = &[];
 /// Up to how many states not only their number is compared, but the graph.
 const GRAPH_STATES_MAX: usize = 7_000;
 
+/// Up to how many states spec and model are compared at every change.
+const STATES_MAX: usize = 2_500;
+
 /// Up to how many states TLC's verdict on properties of fair runs is compared at every change: it searches them again and again.
 const FAIR_STATES_MAX: usize = 1_000;
 
@@ -117,7 +120,7 @@ fn trials_of<S: Spec>(tlc: &Availability) -> Vec<Trial> {
     }
     for instance in &found {
         let name = format!("{spec}: spec and model agree on {}", instance.name);
-        let is_large = is_large::<S>(instance, GRAPH_STATES_MAX);
+        let is_large = is_large::<S>(instance, STATES_MAX);
         for invariant in unlisted(S::invariants(), &instance.invariants) {
             let name = format!("{spec}: {invariant} is violated on {}", instance.name);
             let instance = instance.clone();
@@ -385,10 +388,13 @@ fn what_holds_is_listed<S: Spec>() -> Result<(), Failed> {
     let instances = instances::<S>()?.into_iter();
     for instance in instances.filter(|instance| !instance.name.starts_with(LARGE)) {
         let listed = instance.invariants.iter().chain(&instance.steps);
-        for claim in S::invariants().into_iter().chain(S::steps()) {
-            let holds = liveness::holds::<S>(&instance, claim.of_model, &[])?;
-            if holds != listed.clone().any(|listed| listed == claim.name) {
-                let (name, of) = (claim.name, &instance.name);
+        let claims = S::invariants().into_iter().chain(S::steps());
+        let (names, claims): (Vec<_>, Vec<_>) =
+            claims.map(|claim| (claim.name, claim.of_model)).unzip();
+        let hold = liveness::hold::<S>(&instance, &claims, &[])?;
+        for (name, holds) in names.into_iter().zip(hold) {
+            if holds != listed.clone().any(|listed| listed == name) {
+                let of = &instance.name;
                 return Err(format!("{name} holds on {of}: {holds}, and is it listed?").into());
             }
         }

@@ -13,12 +13,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::paxos::{Ballot, Progress, Published, Rules, State};
+use quorate::protocol::ProcessId;
 
 use super::Model;
 use super::application::Clients;
-use super::other_ballots::{renamed_message, renamed_process};
+use super::other_ballots::{Rename, renamed_message, renamed_process};
 use super::properties::AnyPaxos;
-use crate::system::{Process, SystemState};
+use crate::system::{Number, Numbers, Process, Renumbering, SystemState};
 
 /// The same state with the lowest ballots that keep order, owners, and gaps as far as they matter.
 pub fn canonical<P: AnyPaxos>(
@@ -36,15 +37,11 @@ pub fn raised<P: AnyPaxos>(
     if may_take_the_first(model, state) {
         return state.clone();
     }
-    let raise = |ballot: Ballot| Ballot {
-        round: ballot.round + 1,
-        ..ballot
-    };
-    model.in_other_words(
-        state,
-        |process| renamed_process(process, &mut { raise }),
-        |envelope| renamed_message(&envelope.message, &mut { raise }),
-    )
+    let ranks = ballots(model, state).into_iter().map(|ballot| {
+        let round = ballot.round + 1;
+        (ballot, Ballot { round, ..ballot })
+    });
+    with_ranks(model, state, ranks.collect())
 }
 
 /// The same, with gaps up to this size: [`canonical`] knows which.
@@ -53,25 +50,58 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     state: &SystemState<P, Clients>,
     gap_max: u64,
 ) -> SystemState<P, Clients> {
+    let ballots = ballots(model, state);
+    let ranks = ranks(&ballots, may_take_the_first(model, state), gap_max);
+    match ranks.iter().all(|(ballot, rank)| ballot == rank) {
+        true => state.clone(),
+        false => with_ranks(model, state, ranks),
+    }
+}
+
+/// The ballots in a state.
+fn ballots<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> BTreeSet<Ballot> {
     let mut ballots = BTreeSet::new();
-    let mut note = |ballot| {
-        ballots.insert(ballot);
-        ballot
+    let mut note = |numbers: Numbers| {
+        ballots.extend(numbers.iter().map(|&(round, proposer)| Ballot {
+            round,
+            proposer: ProcessId(proposer),
+        }));
     };
-    for (_, process) in state.processes() {
-        renamed_process(process, &mut note);
+    for &process in &state.processes {
+        note(model.numbers_in_process(process, |process| {
+            listed(|note| renamed_process(process, note))
+        }));
     }
     for envelope in state.network.in_flight() {
-        renamed_message(&envelope.message, &mut note);
+        note(model.numbers_in_message(envelope, |message| {
+            listed(|note| renamed_message(message, note))
+        }));
     }
-    let ranks = ranks(&ballots, may_take_the_first(model, state), gap_max);
-    if ranks.iter().all(|(ballot, rank)| ballot == rank) {
-        return state.clone();
-    }
-    model.in_other_words(
+    ballots
+}
+
+/// The ballots that `visit` passes to a renaming.
+fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
+    let mut ballots = BTreeSet::new();
+    visit(&mut |ballot| {
+        ballots.insert((ballot.round, ballot.proposer.0));
+        ballot
+    });
+    ballots
+}
+
+/// The same state with these ballots in the place of its own.
+fn with_ranks<P: AnyPaxos>(
+    model: &Model<P>,
+    state: &SystemState<P, Clients>,
+    ranks: BTreeMap<Ballot, Ballot>,
+) -> SystemState<P, Clients> {
+    let ranks = Renumbering::new(ranks);
+    model.renumbered(
         state,
-        |process| renamed_process(process, &mut |ballot| ranks[&ballot]),
-        |envelope| renamed_message(&envelope.message, &mut |ballot| ranks[&ballot]),
+        |_| &ranks,
+        |process, ranks| renamed_process(process, &mut |ballot| ranks[&ballot]),
+        |message, ranks| renamed_message(message, &mut |ballot| ranks[&ballot]),
     )
 }
 

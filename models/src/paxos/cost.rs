@@ -1,17 +1,18 @@
 //! What a decree costs, counted on the model.
 
-use quorate::paxos::{Paxos, Progress, Published, State};
+use quorate::paxos::{Progress, State};
 
-use super::application::{Clients, Value};
+use super::application::Clients;
+use super::clients;
+use super::mutants::{MutatedPaxos, unmutated};
 use super::parameters::Parameters;
-use super::{clients, protocol};
 use crate::cost::{CostReport, Counted, cost};
 use crate::system::SystemState;
 
 /// How many acceptors there are in the decree whose cost is told.
 pub const ACCEPTORS: u16 = 3;
 
-type Decree = SystemState<Paxos<Value>, Clients>;
+type Decree = SystemState<MutatedPaxos, Clients>;
 
 /// The costs of a decree with one proposer, one learner, and so many acceptors, any majority of which is a quorum. The first is
 /// in two phases, from the request on. The second is with a leader, as the proposer is then called, that holds its promises
@@ -32,7 +33,7 @@ pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
         ends: learner_knows,
         // All but the acceptors share the node of the first of them.
         node: |protocol, process| {
-            let mut acceptors = protocol.acceptors();
+            let mut acceptors = protocol.protocol.acceptors();
             acceptors
                 .position(|acceptor| acceptor == process)
                 .unwrap_or(0)
@@ -50,11 +51,7 @@ pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
         model,
         processes: format!("{acceptors} acceptors"),
         run,
-        cost: cost(
-            protocol(&parameters, Published),
-            clients(&parameters),
-            &counted,
-        ),
+        cost: cost(unmutated(&parameters), clients(&parameters), &counted),
     });
     reports.collect()
 }

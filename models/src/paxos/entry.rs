@@ -1,6 +1,5 @@
 //! Paxos on the command line.
 
-use quorate::paxos::{Published, Rules};
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
@@ -10,17 +9,13 @@ use quorate_checker::report::{AddedTable, CheckReport};
 use super::actor_model::actor_model;
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::Unbounded;
-use super::mutants::MUTANTS;
+use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Parameters, instances};
 use super::properties::AnyPaxos;
-use super::{Model, model, protocol, unbounded_model};
+use super::{Model, model, unbounded_model};
 use crate::cost;
 use crate::entry::{in_actor_model, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
-use crate::mutant::Mutated;
-
-/// The published rules, of the type that mutants have: what is generic over the protocol is compiled once for both.
-const PUBLISHED: &dyn Rules = &Published;
 
 /// The models of Paxos.
 #[derive(Clone, Copy, Debug)]
@@ -43,9 +38,7 @@ impl Family for PaxosEntry {
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
         let parameters = parameters.clone();
         match parameters.framework {
-            Framework::System => of(parameters, |parameters| {
-                Mutated::of(protocol(parameters, PUBLISHED))
-            }),
+            Framework::System => of(parameters, unmutated),
             Framework::ActorModel => in_actor_model(move || actor_model(&parameters)),
         }
     }

@@ -12,6 +12,11 @@ use crate::reduction::SPENT;
 /// All mutants are of one type: rules as a trait object, wrapped for those whose bug is no rule.
 pub type MutatedPaxos = Mutated<Paxos<Value, &'static dyn Rules>>;
 
+/// The published protocol, as the type that its mutants have. Generic code is then compiled once for both.
+pub fn unmutated(parameters: &Parameters) -> MutatedPaxos {
+    Mutated::of(protocol(parameters, &Published as &dyn Rules))
+}
+
 /// A wrong Paxos.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 /// Where its bug is.

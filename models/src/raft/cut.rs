@@ -13,7 +13,7 @@ use super::parameters::Parameters;
 use super::properties::AnyRaft;
 use super::terms::Terms;
 use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
-use crate::system::{Application, System, SystemState};
+use crate::system::{Application, Renumbering, System, SystemState};
 
 /// Attacks three wrong servers in every way.
 pub fn attacks_on(mutant: &Mutant) -> Vec<Attack> {
@@ -76,23 +76,23 @@ pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
     let is_beyond = |server| state.cut.contains(server);
     let names = [false, true].map(|side| {
         let mut terms = Terms::default();
-        for (server, process) in state.processes() {
-            if is_beyond(server) == side {
-                terms.note_process::<P, T>(process, true);
+        for &process in &state.processes {
+            if is_beyond(process.id) == side {
+                terms.note_process::<P, A, T>(system, process, true);
             }
         }
         for envelope in state.network.in_flight() {
             if [envelope.from, envelope.to].map(is_beyond) == [side; 2] {
-                terms.note_message::<P, T>(&envelope.message);
+                terms.note_message::<P, A, T>(system, envelope);
             }
         }
-        terms.names(Term::MAX)
+        Renumbering::new(terms.names(Term::MAX))
     });
-    let names_at = |server| &names[usize::from(is_beyond(server))];
-    system.in_other_words(
+    system.renumbered(
         state,
-        |process| T::renamed_process(process, &mut { names_at(process.id) }),
         // A message across the cut never arrives: its terms are its sender's.
-        |envelope| T::renamed_message(&envelope.message, &mut { names_at(envelope.from) }),
+        |server| &names[usize::from(is_beyond(server))],
+        |process, names| T::renamed_process(process, &mut |kind, term| names.name(kind, term)),
+        |message, names| T::renamed_message(message, &mut |kind, term| names.name(kind, term)),
     )
 }

@@ -1,22 +1,17 @@
 //! Raft on the command line.
 
-use quorate::raft::{Published, Rules};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 
 use super::actor_model::actor_model;
 use super::liveness::Unbounded;
-use super::mutants::MUTANTS;
+use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Parameters, instances};
 use super::properties::AnyRaft;
-use super::{Model, model, protocol, unbounded_model};
+use super::{Model, model, unbounded_model};
 use crate::entry::{in_actor_model, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
-use crate::mutant::Mutated;
-
-/// The published rules, of the type that mutants have: what is generic over the protocol is compiled once for both.
-const PUBLISHED: &dyn Rules = &Published;
 
 /// The models of Raft.
 #[derive(Clone, Copy, Debug)]
@@ -39,9 +34,7 @@ impl Family for RaftEntry {
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
         let parameters = parameters.clone();
         match parameters.framework {
-            Framework::System => of(parameters, |parameters| {
-                Mutated::of(protocol(parameters, PUBLISHED))
-            }),
+            Framework::System => of(parameters, unmutated),
             Framework::ActorModel => in_actor_model(move || actor_model(&parameters)),
         }
     }

@@ -17,6 +17,11 @@ use crate::reduction::SPENT;
 /// All mutants are of one type: rules as a trait object, wrapped for those whose bug is no rule.
 pub type MutatedRaft = Mutated<Raft<Register, &'static dyn Rules>>;
 
+/// The published protocol, as the type that its mutants have. Generic code is then compiled once for both.
+pub fn unmutated(parameters: &Parameters) -> MutatedRaft {
+    Mutated::of(protocol(parameters, &Published as &dyn Rules))
+}
+
 /// A wrong Raft.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
 /// Where its bug is.

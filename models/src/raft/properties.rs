@@ -1,7 +1,6 @@
 //! What Raft claims of every state and every step: the five properties of Figure 3, over all that ever happened, and
 //! what they rest on.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use itertools::Itertools;
@@ -199,11 +198,9 @@ fn entries(log: &Log<u8>) -> impl Iterator<Item = (Index, Term, &Entry<u8>)> {
 
 /// Whether one log has all that another has, as far as neither is compacted.
 fn extends(log: &Log<u8>, other: &Log<u8>) -> bool {
-    let known: BTreeMap<Index, _> = entries(log)
-        .map(|(index, term, entry)| (index, (term, entry)))
-        .collect();
+    let mut known = entries(log);
     let mut wanted = entries(other).filter(|(index, ..)| *index > log.before().index);
-    wanted.all(|(index, term, entry)| known.get(&index) == Some(&(term, entry)))
+    wanted.all(|wanted| known.any(|known| known == wanted))
 }
 
 fn leaders_append<P: AnyRaft>(
@@ -242,15 +239,13 @@ fn log_terms_grow<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
     })
 }
 
+/// Whether two logs have different terms at every index from their first difference on, as far as neither is compacted.
 fn match_up(one: &Log<u8>, other: &Log<u8>) -> bool {
-    let known: BTreeMap<Index, _> = entries(other)
-        .map(|(index, term, entry)| (index, (term, entry)))
-        .collect();
-    let common: Vec<_> = entries(one)
-        .filter_map(|(index, term, entry)| Some(((term, entry), *known.get(&index)?)))
-        .collect();
-    let shared = common.iter().rposition(|(one, other)| one.0 == other.0);
-    shared.is_none_or(|shared| common[..=shared].iter().all(|(one, other)| one == other))
+    let compacted = one.before().index.max(other.before().index);
+    let behind = |log| entries(log).skip_while(move |(index, ..)| *index <= compacted);
+    let common = behind(one).zip(behind(other));
+    let mut diverged = common.skip_while(|(one, other)| one == other);
+    diverged.all(|((_, one, _), (_, other, _))| one != other)
 }
 
 fn leaders_are_complete<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {

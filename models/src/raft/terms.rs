@@ -15,9 +15,11 @@ use quorate::raft::Term;
 
 use super::Model;
 use super::application::Clients;
-use super::other_terms::{HaveTerms, Kind, Servers, renamed_message, renamed_process};
+use super::other_terms::{HaveTerms, Kind, Rename, Servers, renamed_message, renamed_process};
 use super::properties::AnyRaft;
-use crate::system::{Process, SystemState};
+use crate::system::{
+    Application, Envelope, Interned, InternedProcess, Number, Renumbering, System, SystemState,
+};
 
 /// The same state with other terms: entries of terms that nobody is in are of the first, in order; late messages are of the
 /// next, and servers in those behind it.
@@ -33,11 +35,12 @@ pub fn raised<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
 ) -> SystemState<P, Clients> {
-    let raise = |_, term| term + 1;
-    model.in_other_words(
+    let higher = Renumbering::new(1);
+    model.renumbered(
         state,
-        |process| renamed_process(process, &mut { raise }),
-        |envelope| renamed_message(&envelope.message, &mut { raise }),
+        |_| &higher,
+        |process, higher| renamed_process(process, &mut |_, term| term + higher),
+        |message, higher| renamed_message(message, &mut |_, term| term + higher),
     )
 }
 
@@ -49,17 +52,19 @@ pub fn canonical_with_gaps<P: AnyRaft>(
 ) -> SystemState<P, Clients> {
     let (clients, environment) = (model.application(), model.environment());
     let mut terms = Terms::default();
-    for (server, process) in state.processes() {
-        terms.note_process::<P, Servers>(process, clients.takes_part(environment, server, process));
+    for &process in &state.processes {
+        let takes_part = clients.takes_part(environment, process.id, &process);
+        terms.note_process::<P, _, Servers>(model, process, takes_part);
     }
     for envelope in state.network.in_flight() {
-        terms.note_message::<P, Servers>(&envelope.message);
+        terms.note_message::<P, _, Servers>(model, envelope);
     }
-    let rename = terms.names(gap_max);
-    model.in_other_words(
+    let names = Renumbering::new(terms.names(gap_max));
+    model.renumbered(
         state,
-        |process| renamed_process(process, &mut { &rename }),
-        |envelope| renamed_message(&envelope.message, &mut { &rename }),
+        |_| &names,
+        |process, names| renamed_process(process, &mut |kind, term| names.name(kind, term)),
+        |message, names| renamed_message(message, &mut |kind, term| names.name(kind, term)),
     )
 }
 
@@ -75,48 +80,83 @@ pub(super) struct Terms {
 
 impl Terms {
     /// Notes the terms that a server knows, and its own, if it takes part.
-    pub fn note_process<P: Protocol, T: HaveTerms<P>>(
+    pub fn note_process<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
         &mut self,
-        process: &Process<P>,
+        system: &System<P, A>,
+        process: InternedProcess<P>,
         takes_part: bool,
     ) {
         if takes_part {
-            self.current.extend(T::current(process));
+            self.current.extend(T::current(&process));
         }
-        T::renamed_process(process, &mut |kind, term| self.note(kind, term));
+        self.note(&system.numbers_in_process(process, |process| {
+            listed(|note| T::renamed_process(process, note))
+        }));
     }
 
     /// Notes the terms in a message.
-    pub fn note_message<P: Protocol, T: HaveTerms<P>>(&mut self, message: &P::Message) {
-        T::renamed_message(message, &mut |kind, term| self.note(kind, term));
+    pub fn note_message<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
+        &mut self,
+        system: &System<P, A>,
+        envelope: Interned<Envelope<P::Message>>,
+    ) {
+        self.note(&system.numbers_in_message(envelope, |message| {
+            listed(|note| T::renamed_message(message, note))
+        }));
     }
 
-    fn note(&mut self, kind: Kind, term: Term) -> Term {
-        self.all.insert(term);
-        if let Kind::OfEntry = kind {
-            self.of_entries.insert(term);
+    fn note(&mut self, terms: &[Number]) {
+        for &(term, kind) in terms {
+            self.all.insert(term);
+            if kind == Kind::OfEntry as u16 {
+                self.of_entries.insert(term);
+            }
         }
-        term
     }
 
     /// The canonical names of these terms, with gaps up to a size.
-    pub fn names(self, gap_max: Term) -> impl Fn(Kind, Term) -> Term {
+    pub fn names(self, gap_max: Term) -> Names {
         // If nobody takes part any more, only the order is left.
         let lowest = self.current.first().or(self.all.first());
         let lowest = lowest.copied().unwrap_or(0);
         let past: Vec<Term> = self.of_entries.range(..lowest).copied().collect();
-        let late = past.len() as Term + 1;
         let mut names = BTreeMap::new();
-        let mut below = (lowest, late + 1);
+        let mut below = (lowest, past.len() as Term + 2);
         for &term in self.all.range(lowest..) {
             let gap = (term - below.0).min(gap_max.saturating_add(1));
             below = (term, below.1 + gap);
             names.insert(term, below.1);
         }
-        move |kind, term| match (names.get(&term), kind) {
+        Names { past, names }
+    }
+}
+
+/// The terms that `visit` passes to a renaming, with their kinds.
+fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
+    let mut terms = BTreeSet::new();
+    visit(&mut |kind, term| {
+        terms.insert((term, kind as u16));
+        term
+    });
+    terms
+}
+
+/// Canonical names of terms.
+#[derive(Debug, Hash)]
+pub(super) struct Names {
+    /// The terms of entries that nobody is in any more, in order.
+    past: Vec<Term>,
+    /// The names of all others, but for those of late messages.
+    names: BTreeMap<Term, Term>,
+}
+
+impl Names {
+    /// The name of a term.
+    pub fn name(&self, kind: Kind, term: Term) -> Term {
+        match (self.names.get(&term), kind) {
             (Some(name), _) => *name,
-            (None, Kind::Current) => late,
-            (None, Kind::OfEntry) => past.partition_point(|other| *other < term) as Term + 1,
+            (None, Kind::Current) => self.past.len() as Term + 1,
+            (None, Kind::OfEntry) => self.past.partition_point(|other| *other < term) as Term + 1,
         }
     }
 }

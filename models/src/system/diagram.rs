@@ -347,9 +347,10 @@ impl<'a, P: Protocol + 'static> Story<'a, P> {
                 outage.expect("what recovers was down").to = Some(now);
             }
             Action::Partition(cut) => {
-                let ids = (0..).map(ProcessId).take(self.short.len());
                 let is_one_way = self.environment.one_way;
-                let sides = journal::sides(*cut, is_one_way, ids, |id| self.name(id).to_owned());
+                let sides = journal::sides(*cut, is_one_way, self.short.len(), &|id| {
+                    self.name(id).to_owned()
+                });
                 self.turning_point(TurningPoint::Partition(sides));
             }
             Action::Heal => self.turning_point(TurningPoint::Healing),

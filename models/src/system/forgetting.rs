@@ -197,8 +197,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// Whether a message can change nothing any more, by one of the application's rules. States that differ in such
     /// messages only are one.
     pub fn is_spent(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
-        let [sender, receiver] =
-            [envelope.from, envelope.to].map(|id| state.processes[id.index()].knowledge());
+        let sender = state.processes[envelope.from.index()].knowledge();
+        let receiver = state.processes[envelope.to.index()].knowledge();
         let application = &self.application;
         (0..application.spent_rules()).any(|rule| {
             application.is_past_for_receiver(rule, envelope, receiver)
@@ -391,7 +391,7 @@ impl<'a, P: Protocol + 'static, A: Application<P> + 'static> Inquiry<'a, P, A> {
             true => system.all_views(),
             false => Vec::new(),
         };
-        views.sort_unstable_by_key(|view| view.content_hash());
+        views.sort_by_cached_key(|view| view.content_hash());
         let numbers: HashMap<InternedView<P, A>, u32> = views.iter().copied().zip(0..).collect();
         let view_steps = views.iter().flat_map(|view| {
             let after = view.memo().after.pairs().into_iter();
@@ -676,7 +676,7 @@ impl<'a, P: Protocol + 'static, A: Application<P> + 'static> Inquiry<'a, P, A> {
 
 impl<P: Protocol + 'static> Parts<P> {
     fn new(mut all: Vec<InternedProcess<P>>) -> Self {
-        all.sort_unstable_by_key(|process| process.content_hash());
+        all.sort_by_cached_key(|process| process.content_hash());
         let numbers: HashMap<InternedProcess<P>, u32> = all.iter().copied().zip(0..).collect();
         let mut steps = Vec::new();
         let mut live: HashMap<&P::State, Vec<u32>> = HashMap::new();
@@ -695,7 +695,7 @@ impl<P: Protocol + 'static> Parts<P> {
                 live.entry(knows).or_default().push(number);
             }
         }
-        steps.sort_unstable_by_key(|(before, after, request)| {
+        steps.sort_by_cached_key(|(before, after, request)| {
             (*before, *after, request.map(Interned::content_hash))
         });
         steps.dedup();

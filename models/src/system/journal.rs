@@ -82,13 +82,14 @@ pub(super) fn release<P: Protocol>(
 pub(super) fn sides(
     cut: ProcessSet,
     is_one_way: bool,
-    processes: impl Iterator<Item = ProcessId>,
-    name: impl Fn(ProcessId) -> String,
+    processes: usize,
+    name: &dyn Fn(ProcessId) -> String,
 ) -> String {
+    let processes = (0..).map(ProcessId).take(processes);
     let (there, here): (Vec<_>, Vec<_>) = processes.partition(|id| cut.contains(*id));
     let between = if is_one_way { " ↛ " } else { " | " };
     [here, there]
-        .map(|side| side.into_iter().map(&name).join(", "))
+        .map(|side| side.into_iter().map(name).join(", "))
         .join(between)
 }
 
@@ -145,9 +146,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     /// The two sides of a cut, by name.
     fn sides(&self, cut: ProcessSet) -> String {
-        sides(cut, self.environment.one_way, self.ids(), |id| {
-            self.protocol.name(id)
-        })
+        sides(
+            cut,
+            self.environment.one_way,
+            self.protocol.processes(),
+            &|id| self.protocol.name(id),
+        )
     }
 
     /// A run for people: who did what, what came of it, what was lost, and what each process believes then.
@@ -256,11 +260,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
                 }
             }
         }
-        let links = state.network.in_flight().chunk_by(|e| (e.from, e.to));
-        for (number, ((from, to), envelopes)) in links.into_iter().enumerate() {
+        let links = state.network.links_in_words();
+        for (number, (from, to, messages)) in links.into_iter().enumerate() {
             let heading = if number == 0 { "network" } else { "" };
             let (from, to) = (&names[from.index()], &names[to.index()]);
-            let messages = envelopes.map(|e| words(&e.message)).join(", ");
+            let messages = messages.join(", ");
             line(heading, &format!("from {from} to {to}: {messages}"));
         }
         line("application", &words(&state.view));

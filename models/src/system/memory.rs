@@ -3,13 +3,15 @@
 //! A part belongs to the system that made it, for what becomes of it depends on protocol, application and
 //! environment. One that another system made is made anew.
 
+use std::collections::BTreeSet;
+use std::hash::Hash;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use derive_where::derive_where;
-use quorate::protocol::Protocol;
+use quorate::protocol::{ProcessId, Protocol};
 
-use super::interned::{Interned, Interner, Memo};
+use super::interned::{Interned, Interner, Memo, content_hash};
 use super::network::{Envelopes, InternedOutbox, Outbox, OutboxMemo, Traffic};
 use super::process::{Happening, InternedProcess, Outcome, ProcessMemo};
 use super::view::{self, InternedView, News, ViewMemo};
@@ -27,6 +29,34 @@ pub(super) struct Memory<P: Protocol + 'static, A: Application<P> + 'static> {
     requests: Interner<P::Request, ()>,
     sent: Interner<Vec<Interned<Envelope<P::Message>>>, ()>,
     told: Interner<Vec<P::Output>, ()>,
+    numbers_in_processes: Memo<InternedProcess<P>, Numbers>,
+    numbers_in_messages: Memo<Interned<Envelope<P::Message>>, Numbers>,
+    renumbered_processes: Renumbered<InternedProcess<P>>,
+    renumbered_outboxes: Renumbered<InternedOutbox<P::Message>>,
+}
+
+/// Renumbered parts, by the original part and the hash of the [`Renumbering`].
+type Renumbered<T> = Memo<(T, u128), T>;
+
+/// A number that canonical forms replace, with its owner or its kind: a ballot, a term.
+pub type Number = (u64, u16);
+
+/// The numbers in a part of a state, each once, in order.
+pub type Numbers = Interned<Vec<Number>>;
+
+/// A map from the numbers in states to other numbers. In one system, renumberings that hash alike must renumber alike.
+#[derive(Debug)]
+pub struct Renumbering<N> {
+    numbers: N,
+    hash: u128,
+}
+
+impl<N: Hash> Renumbering<N> {
+    /// A renumbering by these numbers.
+    pub fn new(numbers: N) -> Self {
+        let hash = content_hash(&numbers);
+        Self { numbers, hash }
+    }
 }
 
 /// A number that no other system has.
@@ -78,24 +108,53 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.memory.envelopes.all()
     }
 
-    /// A state with other processes and other messages in the place of these, which say the same in other words.
-    pub fn in_other_words(
+    /// The numbers in a process that canonical form replaces. `list` finds them, once for each process: a system has one such form.
+    pub fn numbers_in_process(
+        &self,
+        process: InternedProcess<P>,
+        list: impl FnOnce(&Process<P>) -> BTreeSet<Number>,
+    ) -> Numbers {
+        let numbers = &self.memory.numbers_in_processes;
+        numbers.recall(process, || Interned::new(Vec::from_iter(list(&process))))
+    }
+
+    /// The numbers in a message. `list` finds them, once for each message.
+    pub fn numbers_in_message(
+        &self,
+        envelope: Interned<Envelope<P::Message>>,
+        list: impl FnOnce(&P::Message) -> BTreeSet<Number>,
+    ) -> Numbers {
+        let numbers = &self.memory.numbers_in_messages;
+        numbers.recall(envelope, || {
+            Interned::new(Vec::from_iter(list(&envelope.message)))
+        })
+    }
+
+    /// A state with other numbers in the place of its own. `at` returns the renumbering of a process and its outbox. `process` and `message`
+    /// apply a renumbering, and their results are remembered.
+    pub fn renumbered<'a, N: 'a>(
         &self,
         state: &SystemState<P, A>,
-        process: impl Fn(&Process<P>) -> Process<P>,
-        message: impl Fn(&Envelope<P::Message>) -> P::Message,
+        at: impl Fn(ProcessId) -> &'a Renumbering<N>,
+        process: impl Fn(&Process<P>, &N) -> Process<P>,
+        message: impl Fn(&P::Message, &N) -> P::Message,
     ) -> SystemState<P, A> {
         let mut next = state.clone();
-        for at in &mut next.processes {
-            *at = self.intern_process(process(at));
-        }
-        for outbox in &mut next.network.outboxes {
-            let other = outbox.map(self.environment.network, |envelope| {
-                let &Envelope { from, to, .. } = &**envelope;
-                let message = message(envelope);
-                self.intern_envelope(Envelope { from, to, message })
+        let outboxes = next.network.outboxes.iter_mut();
+        for (known, outbox) in next.processes.iter_mut().zip(outboxes) {
+            let Renumbering { numbers, hash } = at(known.id);
+            let memory = &self.memory;
+            *known = (memory.renumbered_processes).recall((*known, *hash), || {
+                self.intern_process(process(known, numbers))
             });
-            *outbox = self.intern_outbox(other);
+            *outbox = (memory.renumbered_outboxes).recall((*outbox, *hash), || {
+                let other = outbox.map(self.environment.network, |envelope| {
+                    let &Envelope { from, to, .. } = &**envelope;
+                    let message = message(&envelope.message, numbers);
+                    self.intern_envelope(Envelope { from, to, message })
+                });
+                self.intern_outbox(other)
+            });
         }
         next
     }
@@ -105,6 +164,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.memory.outboxes.intern(outbox, |outbox| OutboxMemo {
             system: self.memory.system.0,
             deliverable: outbox.deliverable(self.environment.network).collect(),
+            longest_link: outbox.links().map(<[_]>::len).max().unwrap_or(0),
             parts: Default::default(),
             forms: OnceLock::new(),
             after: Memo::default(),

@@ -47,6 +47,7 @@ pub use forgetting::{Asked, Fault, Knowledge, Violation};
 pub use interned::{Interned, Interner, Memo};
 pub use journal::{Event, Journal};
 use memory::Memory;
+pub use memory::{Number, Numbers, Renumbering};
 pub use network::{Envelope, Envelopes, Network, NetworkKind, Outbox};
 use network::{InternedOutbox, Traffic};
 use process::Happening;
@@ -281,6 +282,21 @@ pub enum Action<P: Protocol + 'static> {
     Stabilise,
 }
 
+impl<P: Protocol + 'static> Action<P> {
+    /// The only process that this action can change; `None` for actions of the network and of time.
+    pub fn process(&self) -> Option<ProcessId> {
+        match *self {
+            Action::Deliver(envelope) => Some(envelope.to),
+            Action::Timeout(id, _)
+            | Action::Submit(id, _)
+            | Action::Flush(id)
+            | Action::Crash(id, _)
+            | Action::Recover(id) => Some(id),
+            Action::Drop(_) | Action::Partition(_) | Action::Heal | Action::Stabilise => None,
+        }
+    }
+}
+
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// The processes of a protocol in an environment, with an application above them.
     ///
@@ -364,7 +380,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     /// Whether a cut keeps the messages of one process from another.
     pub fn is_cut(&self, state: &SystemState<P, A>, from: ProcessId, to: ProcessId) -> bool {
-        let [from, to] = [from, to].map(|id| state.cut.contains(id));
+        let (from, to) = (state.cut.contains(from), state.cut.contains(to));
         match self.environment.one_way {
             false => from != to,
             true => !from && to,
@@ -401,6 +417,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         let mut change = Change::of(&blank);
         for id in self.ids() {
             self.happens(&mut change, id, Happening::Start, journal);
+        }
+        if self.application.forgets() {
+            self.forget(&mut change, |_| true);
         }
         self.push_out(&mut change, journal);
         change.into_next().unwrap_or(blank)
@@ -478,7 +497,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             }
         }
         if self.application.forgets() {
-            self.forget(&mut change);
+            // Whether a message is spent depends only on its sender, its receiver and the view. A step changes at most one process.
+            let changed = action.process();
+            let view_changed = A::SPENDS_BY_VIEW && change.now().view != state.view;
+            self.forget(&mut change, |envelope| {
+                view_changed || changed == Some(envelope.from) || changed == Some(envelope.to)
+            });
         }
         self.push_out(&mut change, journal);
         change.into_next()
@@ -489,7 +513,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         let link_max = self.environment.link_max;
         let mut outboxes = state.network.outboxes.iter();
         self.environment.full_links == FullLinks::HoldUp
-            && outboxes.any(|outbox| outbox.overflows(link_max))
+            && outboxes.any(|outbox| outbox.memo().longest_link > usize::from(link_max))
     }
 
     /// Where sending on a full link pushes out the oldest message, takes it out: what counts are messages that are not spent after the step.
@@ -501,7 +525,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         for sender in self.ids() {
             let state = change.now();
             let outbox = state.network.outboxes[sender.index()];
-            if !outbox.overflows(link_max) {
+            if outbox.memo().longest_link <= usize::from(link_max) {
                 continue;
             }
             let is_spent = |envelope: &Envelope<P::Message>| {
@@ -517,16 +541,20 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }
     }
 
-    /// Takes out the messages that are always lost, and those that can change nothing any more.
-    fn forget(&self, change: &mut Change<'_, P, A>) {
+    /// Removes the messages that are spent or always lost, among those that `looks_at` selects.
+    fn forget(
+        &self,
+        change: &mut Change<'_, P, A>,
+        looks_at: impl Fn(&Envelope<P::Message>) -> bool,
+    ) {
         for sender in self.ids() {
-            let state = change.now();
-            let is_out = |envelope: &Envelope<P::Message>| {
-                self.application.is_lost(envelope)
-                    || !self.keeps_spent && self.is_spent(state, envelope)
-            };
-            if let Some(left) = state.network.outboxes[sender.index()].without(is_out) {
-                change.set_outbox(sender, self.intern_outbox(left));
+            let outbox = change.now().network.outboxes[sender.index()];
+            for envelope in outbox.in_flight().filter(|envelope| looks_at(envelope)) {
+                if self.application.is_lost(&envelope)
+                    || !self.keeps_spent && self.is_spent(change.now(), &envelope)
+                {
+                    self.travels(change, sender, Traffic::Remove(envelope));
+                }
             }
         }
     }

@@ -10,6 +10,7 @@ use clap::ValueEnum;
 use derive_where::derive_where;
 use itertools::Itertools;
 use quorate::protocol::{Data, Permute, ProcessId};
+use quorate_checker::words::words;
 use serde::Serialize;
 use smallvec::SmallVec;
 
@@ -67,7 +68,17 @@ impl<M: Data> Network<M> {
     /// order of sending.
     pub fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
         let outboxes = self.outboxes.iter();
-        outboxes.flat_map(|outbox| outbox.in_flight.iter().copied())
+        outboxes.flat_map(|outbox| outbox.in_flight())
+    }
+
+    /// The sender, the receiver and the messages of each link that has any, in words.
+    pub(super) fn links_in_words(&self) -> Vec<(ProcessId, ProcessId, Vec<String>)> {
+        let mut links = Vec::new();
+        for link in self.outboxes.iter().flat_map(|outbox| outbox.links()) {
+            let messages = link.iter().map(|envelope| words(&envelope.message));
+            links.push((link[0].from, link[0].to, messages.collect()));
+        }
+        links
     }
 }
 
@@ -90,7 +101,7 @@ pub type Envelopes<M> = Interned<Vec<Interned<Envelope<M>>>>;
 pub enum Traffic<M: 'static> {
     /// These are sent.
     Send(Envelopes<M>),
-    /// One copy is delivered, or dropped.
+    /// One copy is delivered, dropped or forgotten.
     Remove(Interned<Envelope<M>>),
     /// These are taken along by a crash.
     TakeAlong(Envelopes<M>),
@@ -102,6 +113,8 @@ pub struct OutboxMemo<M: 'static> {
     pub(super) system: u64,
     /// The messages in it that may be delivered, or dropped, next.
     pub(super) deliverable: Vec<Interned<Envelope<M>>>,
+    /// The most copies on one of its links.
+    pub(super) longest_link: usize,
     /// The lists of messages that a crash of its sender may take along, one of them empty. Computed when first needed.
     pub(super) parts: OnceLock<Vec<Envelopes<M>>>,
     /// The outbox under each permutation. Worked out when it is first needed.
@@ -137,7 +150,7 @@ impl<M: Data> Outbox<M> {
         is_spent: impl Fn(&Envelope<M>) -> bool,
     ) -> (Self, Vec<Interned<Envelope<M>>>) {
         let (mut in_flight, mut lost) = (Vec::new(), Vec::new());
-        for link in (self.in_flight).chunk_by(|one, other| one.link() == other.link()) {
+        for link in self.links() {
             let begin = in_flight.len();
             let mut room = [link_max; 2];
             for &envelope in link.iter().rev() {
@@ -155,14 +168,14 @@ impl<M: Data> Outbox<M> {
         (Self { in_flight }, lost)
     }
 
-    /// Whether a link has more messages than it takes.
-    pub(super) fn overflows(&self, link_max: u8) -> bool {
-        let links = self
-            .in_flight
-            .chunk_by(|one, other| one.link() == other.link());
-        links
-            .into_iter()
-            .any(|link| link.len() > usize::from(link_max))
+    /// All copies in flight.
+    pub(super) fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
+        self.in_flight.iter().copied()
+    }
+
+    /// The copies on each link that has any.
+    pub(super) fn links(&self) -> impl Iterator<Item = &[Interned<Envelope<M>>]> {
+        (self.in_flight).chunk_by(|one, other| one.link() == other.link())
     }
 
     /// The distinct envelopes of which a copy may be delivered, or dropped, next.
@@ -196,7 +209,7 @@ impl<M: Data> Outbox<M> {
         Self { in_flight }
     }
 
-    /// Takes one copy of a deliverable envelope out.
+    /// Takes the oldest copy of an envelope out.
     pub fn remove(&mut self, envelope: Interned<Envelope<M>>) {
         // The first equal copy: on a FIFO link, the head.
         let at = self.in_flight.iter().position(|other| *other == envelope);
@@ -220,16 +233,6 @@ impl<M: Data> Outbox<M> {
         beyond
     }
 
-    /// The outbox without these envelopes; `None` if it has none of them.
-    pub fn without(&self, is_out: impl Fn(&Envelope<M>) -> bool) -> Option<Self> {
-        let is_in = |envelope: &&Interned<Envelope<M>>| !is_out(envelope);
-        if self.in_flight.iter().all(|envelope| is_in(&envelope)) {
-            return None;
-        }
-        let in_flight = self.in_flight.iter().filter(is_in).copied().collect();
-        Some(Self { in_flight })
-    }
-
     /// Every part of it that its sender's crash may take along: on a bag any part; on a FIFO link what was
     /// sent last, as when a connection breaks; on a set nothing, for there a message need never be delivered
     /// anyhow.
@@ -238,7 +241,7 @@ impl<M: Data> Outbox<M> {
         let groups: Vec<&[Interned<Envelope<M>>]> = match kind {
             NetworkKind::Set => Vec::new(),
             NetworkKind::Bag => in_flight.chunk_by(|a, b| a == b).collect(),
-            NetworkKind::Fifo => in_flight.chunk_by(|a, b| a.link() == b.link()).collect(),
+            NetworkKind::Fifo => self.links().collect(),
         };
         if groups.is_empty() {
             return vec![Vec::new()];

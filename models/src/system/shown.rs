@@ -68,19 +68,21 @@ impl<M: OfSystem> Shows<M> for Processes {
     }
 
     fn action(&self, model: &M, _: &M::State, action: &M::Action) -> ShownAction {
-        let (process, kind) = match action {
-            Action::Deliver(envelope) => (Some(envelope.to), ActionKind::Delivery),
-            Action::Timeout(id, _) => (Some(*id), ActionKind::Timer),
-            Action::Submit(id, _) => (Some(*id), ActionKind::Request),
-            Action::Flush(id) => (Some(*id), ActionKind::Flush),
-            Action::Crash(id, _) | Action::Recover(id) => (Some(*id), ActionKind::Fault),
-            Action::Drop(_) | Action::Partition(_) | Action::Heal | Action::Stabilise => {
-                (None, ActionKind::Fault)
-            }
+        let kind = match action {
+            Action::Deliver(_) => ActionKind::Delivery,
+            Action::Timeout(..) => ActionKind::Timer,
+            Action::Submit(..) => ActionKind::Request,
+            Action::Flush(_) => ActionKind::Flush,
+            Action::Crash(..)
+            | Action::Recover(_)
+            | Action::Drop(_)
+            | Action::Partition(_)
+            | Action::Heal
+            | Action::Stabilise => ActionKind::Fault,
         };
         ShownAction {
             words: model.system().sentence(action),
-            process: process.map(|process| process.index()),
+            process: action.process().map(|process| process.index()),
             kind,
         }
     }
@@ -112,11 +114,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             .map(|(_, process)| self.panel(process))
             .collect();
         let mut network = Panel::around("in flight");
-        let links = state.network.in_flight().chunk_by(|e| (e.from, e.to));
-        for ((from, to), envelopes) in &links {
+        let links = state.network.links_in_words();
+        for (from, to, messages) in links {
             let [from, to] = [from, to].map(|id| self.protocol.name(id));
-            let messages = envelopes.map(|envelope| words(&envelope.message));
-            let messages = messages.collect::<Vec<_>>();
             network = network.with(Fact::new(format!("{from} → {to}"), messages));
         }
         panels.push(network);

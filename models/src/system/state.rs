@@ -12,7 +12,7 @@ use super::view::InternedView;
 use super::{Application, Network, Process, journal};
 
 /// A state of a [`System`](super::System): handles to its parts, which read like the parts themselves.
-#[derive_where(Clone, Eq, Hash, PartialEq)]
+#[derive_where(Eq, Hash, PartialEq)]
 pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Each process, by id.
     pub processes: SmallVec<[InternedProcess<P>; 8]>,
@@ -33,6 +33,18 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub stable: bool,
     /// The process that campaigned last. It is noted only while timers are accurate and processes campaign in turn.
     pub campaigned: Option<ProcessId>,
+}
+
+/// Each step clones a state. `SmallVec::clone` would push the handles one by one.
+impl<P: Protocol + 'static, A: Application<P> + 'static> Clone for SystemState<P, A> {
+    fn clone(&self) -> Self {
+        let outboxes = SmallVec::from_slice(&self.network.outboxes);
+        Self {
+            processes: SmallVec::from_slice(&self.processes),
+            network: Network { outboxes },
+            ..*self
+        }
+    }
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
@@ -147,8 +159,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Debug for SystemState<P
         write!(f, "faults: {} crashes, {} drops", self.crashes, self.drops)?;
         write!(f, ", {} partitions", self.partitions)?;
         if !self.cut.is_empty() {
-            let ids = self.processes.iter().map(|process| process.id);
-            let sides = journal::sides(self.cut, false, ids, |id| format!("{id:?}"));
+            let sides = journal::sides(self.cut, false, self.processes.len(), &|id| {
+                format!("{id:?}")
+            });
             write!(f, "\npartition: {sides}")?;
         }
         if self.stable {

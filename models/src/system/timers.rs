@@ -38,11 +38,10 @@ impl<P: Protocol> TimersRunning<P> {
                 running.push(timer.clone());
             }
         }
-        running.sort();
-        let mut read_off = protocol.timers(state);
-        read_off.sort();
+        let read_off = protocol.timers(state);
+        // No timer is running twice.
         assert!(
-            *running == read_off,
+            running.len() == read_off.len() && running.iter().all(|timer| read_off.contains(timer)),
             "timers set are {running:?}, and timers read off {state:?} are {read_off:?}"
         );
     }

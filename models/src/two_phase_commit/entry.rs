@@ -7,7 +7,7 @@ use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::report::{AddedTable, CheckReport};
 
-use super::mutants::MUTANTS;
+use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Parameters, instances};
 use super::properties::AnyTwoPhaseCommit;
 use super::{Model, clients, model, protocol};
@@ -17,9 +17,6 @@ use crate::cost;
 use crate::entry::{in_actor_model, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
 use crate::mutant::Mutated;
-
-/// The published rules, of the type that mutants have: what is generic over the protocol is compiled once for both.
-const PUBLISHED: &dyn Rules = &Published;
 
 /// The models of two-phase commit.
 #[derive(Clone, Copy, Debug)]
@@ -43,9 +40,7 @@ impl Family for TwoPhaseCommitEntry {
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
         let parameters = parameters.clone();
         match parameters.framework {
-            Framework::System => of(parameters, |parameters| {
-                Mutated::of(protocol(parameters, PUBLISHED))
-            }),
+            Framework::System => of(parameters, unmutated),
             Framework::ActorModel => in_actor_model(move || {
                 let protocol = protocol(&parameters, Published);
                 actor_model(&protocol, &clients(&parameters), true)
@@ -56,7 +51,7 @@ impl Family for TwoPhaseCommitEntry {
     fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
         let participants = usize::from(PARTICIPANTS);
         let protocol = || {
-            let published = TwoPhaseCommit::with_rules(participants, PUBLISHED);
+            let published = TwoPhaseCommit::with_rules(participants, &Published as &dyn Rules);
             Mutated::of(published.expect("there are participants"))
         };
         vec![cost::table(&costs(Self::NAME, protocol))]

@@ -14,6 +14,11 @@ use crate::mutant::{self, Mutated, unforced, wrong_rule};
 /// All mutants are of one type: rules as a trait object, wrapped for those whose bug is no rule.
 pub type MutatedTwoPhaseCommit = Mutated<TwoPhaseCommit<&'static dyn Rules>>;
 
+/// The published protocol, as the type that its mutants have. Generic code is then compiled once for both.
+pub fn unmutated(parameters: &Parameters) -> MutatedTwoPhaseCommit {
+    Mutated::of(protocol(parameters, &Published as &dyn Rules))
+}
+
 /// A wrong two-phase commit.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 /// Where its bug is.

@@ -2,52 +2,44 @@
 
 use std::collections::BTreeSet;
 
+use fastrand::Rng;
 use proptest::prelude::*;
-use proptest::strategy::ValueTree;
-use proptest::test_runner::TestRunner;
 use quorate_checker::{Answer, FingerprintBits, Options, Strength};
 
 use super::brute_force::answer;
 use super::graph::{Edge, Graph, Kind};
 
-fn graphs() -> impl Strategy<Value = Graph> {
-    (1_u8..7).prop_flat_map(|size| {
-        let state = 0..size;
-        let class = prop::option::weighted(0.8, 0..4_u8);
-        let edge = (state.clone(), class).prop_map(|(to, class)| Edge { to, class });
-        let row = prop::collection::vec(edge, 0..4);
-        let states = |most: usize| prop::collection::btree_set(state.clone(), 0..=most);
-        let strength = prop_oneof![Just(Strength::Weak), Just(Strength::Strong)];
-        let kind = prop_oneof![
-            Just(Kind::Eventually),
-            (1..3_usize).prop_map(Kind::LeadsTo),
-            Just(Kind::InfinitelyOften),
-            Just(Kind::EventuallyAlways),
-        ];
-        let rarely = |most| prop_oneof![3 => Just(BTreeSet::new()), 1 => states(most)];
-        (
-            prop::collection::vec(state.clone(), 1..3),
-            prop::collection::vec(row, usize::from(size)),
-            [strength.clone(), strength],
-            kind,
-            [states(2), states(2)],
-            [states(3), states(3)],
-            rarely(1),
-            prop_oneof![9 => Just(BTreeSet::new()), 1 => states(1)],
-        )
-            .prop_map(
-                |(initial, edges, strengths, kind, goal, trigger, bound, beyond)| Graph {
-                    initial,
-                    edges,
-                    strengths,
-                    kind,
-                    goal,
-                    trigger,
-                    bound,
-                    beyond,
-                },
-            )
-    })
+/// Few graphs need strong fairness, so very many are drawn: a strategy of proptest would take most of the time.
+fn graph(random: &mut Rng) -> Graph {
+    let size = random.u8(1..7);
+    let edge = |random: &mut Rng| Edge {
+        to: random.u8(..size),
+        class: (random.u8(..5) > 0).then(|| random.u8(..4)),
+    };
+    let row = |random: &mut Rng| (0..random.u8(..4)).map(|_| edge(random)).collect();
+    let states = |random: &mut Rng, most| {
+        let count = random.usize(..=most);
+        BTreeSet::from_iter(random.choose_multiple(0..size, count))
+    };
+    let rarely = |random: &mut Rng, one_in| match random.u8(..one_in) {
+        0 => states(random, 1),
+        _ => BTreeSet::new(),
+    };
+    Graph {
+        initial: (0..random.u8(1..3)).map(|_| random.u8(..size)).collect(),
+        edges: (0..size).map(|_| row(random)).collect(),
+        strengths: [(); 2].map(|()| [Strength::Weak, Strength::Strong][random.usize(..2)]),
+        kind: match random.u8(..4) {
+            0 => Kind::Eventually,
+            1 => Kind::LeadsTo(random.usize(1..3)),
+            2 => Kind::InfinitelyOften,
+            _ => Kind::EventuallyAlways,
+        },
+        goal: [states(random, 2), states(random, 2)],
+        trigger: [states(random, 3), states(random, 3)],
+        bound: rarely(random, 4),
+        beyond: rarely(random, 10),
+    }
 }
 
 /// What is to be met often enough, and how many were.
@@ -97,11 +89,10 @@ impl Tally {
 /// place the answer is another.
 #[test]
 fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
-    let mut runner = TestRunner::deterministic();
-    let strategy = graphs();
+    let mut random = Rng::with_seed(0);
     let mut tally = Tally::default();
     while tally.graphs < 4 * EACH {
-        let graph = strategy.new_tree(&mut runner).expect("a graph").current();
+        let graph = graph(&mut random);
         let expected = answer(&graph);
         let weakened = Graph {
             strengths: [Strength::Weak; 2],

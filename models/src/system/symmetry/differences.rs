@@ -24,9 +24,9 @@ where
     /// The first difference between interchangeable processes, in sentences; none if there is no difference.
     pub(super) fn differences(&self) -> Vec<String> {
         let mut processes = self.all_processes();
-        processes.sort_unstable_by_key(|process| process.content_hash());
+        processes.sort_by_cached_key(|process| process.content_hash());
         let mut views = self.all_views();
-        views.sort_unstable_by_key(|view| view.content_hash());
+        views.sort_by_cached_key(|view| view.content_hash());
         let of_processes = || {
             let mut processes = processes.iter();
             processes.try_for_each(|process| self.compare_process(*process))
