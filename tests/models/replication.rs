@@ -2,6 +2,7 @@
 //! what is known to be impossible.
 
 use clap::Command;
+use itertools::Itertools;
 use quorate::consistency::Consistency;
 use quorate::protocol::ProcessId;
 use quorate::replication::primary_backup::{
@@ -13,8 +14,9 @@ use quorate_checker::report::{CheckReport, Engine};
 use quorate_models::adversary::{Access, Answer, GivenUp, Served, attack};
 use quorate_models::catalogue::model;
 use quorate_models::mutant::Mutated;
-use quorate_models::replication::atlas::{ROWS, Row};
-use quorate_models::replication::cap::{Attacks, attack_all};
+use quorate_models::reduction::SPENT;
+use quorate_models::replication::atlas::{ROWS, Row, failed_premises};
+use quorate_models::replication::cap::{Attacks, attack_all, cap};
 use quorate_models::replication::delays::Delays;
 use quorate_models::replication::primary_backup::AnyPrimaryBackup;
 use quorate_models::replication::promise::Promise;
@@ -23,10 +25,12 @@ use quorate_models::replication::workload::Workload;
 fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
     let model = model(name).expect("a listed model");
     let command = model.flags(Command::new("flags").no_binary_name(true));
-    let flags = command.get_matches_from(flags.split_whitespace());
-    let report = model.check(instance, &flags, Engine::Quorate, &Options::default());
+    let matches = command.get_matches_from(flags.split_whitespace());
+    let report = model.check(instance, &matches, Engine::Quorate, &Options::default());
     let report = report.expect("a listed instance");
     assert!(report.exhausted);
+    let failed = failed_premises(&report);
+    assert!(failed.is_empty(), "{name} {instance} {flags}: {failed:?}");
     report
 }
 
@@ -130,6 +134,13 @@ fn nobody_is_linearizable_and_available_while_the_network_is_cut() {
             assert!(attack.given_up.is_some(), "{name}: {attack:?}");
         }
     }
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/consistency.md");
+    let page = std::fs::read_to_string(page).expect("the page");
+    let rows = cap(&objects).rows.into_iter();
+    let rows = rows.map(|row| format!("| {} |", row.iter().join(" | ")));
+    for text in rows.chain([format!("any of {} mutants", mutants.len())]) {
+        assert!(page.contains(&text), "docs/consistency.md lacks: {text}");
+    }
 }
 
 /// A client that takes any value for the last.
@@ -191,18 +202,34 @@ fn an_attack_that_nobody_suffers_from_is_told() {
 /// Lipton, Sandberg 1988.
 #[test]
 fn where_histories_are_sequential_a_write_or_a_read_waits_for_a_message() {
-    let mut waits = 0;
-    for (model, instance) in SMALL {
-        let mut rows = ROWS.iter();
-        let row = rows.find(|row| row.model.name() == model && row.instance == instance);
-        let Delays { write, read } = row.expect("they are in the atlas").delays();
-        let kept = kept(&check(model, instance, ""));
-        if kept.contains(&Promise::Consistency(Consistency::Sequential)) {
-            assert!(write + read > 0, "{model} {instance}");
-            waits += 1;
-        }
+    let is_local = |row: &&Row| row.delays() == Delays { write: 0, read: 0 };
+    let local: Vec<&Row> = ROWS.iter().filter(is_local).collect();
+    assert!(!local.is_empty() && local.len() < ROWS.len());
+    for row in local {
+        let kept = kept(&check(row.model.name(), row.instance, ""));
+        let sequential = Promise::Consistency(Consistency::Sequential);
+        assert!(!kept.contains(&sequential), "{row:?}");
     }
-    assert!(waits > 0 && waits < SMALL.len());
+}
+
+#[test]
+fn the_atlas_takes_a_broken_promise_for_a_verdict_and_a_wrong_reduction_for_a_failure() {
+    let mut report = check("state-based", "register", "--keeps linearizable");
+    let mut claims = report.properties.iter_mut();
+    let spent = claims.find(|claim| claim.name == SPENT);
+    spent.expect("spent messages are forgotten").holds = Some(false);
+    assert_eq!(failed_premises(&report), [SPENT]);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn a_forwarded_write_is_not_spent_while_a_new_leader_may_replace_its_entry() {
+    let healed = "--timers accurate --partitions 1 --terms 2 --terms-left 2 --link-max 1";
+    check(
+        "log-based",
+        "local-reads",
+        &format!("{healed} --clients 0:wx,ry/1:wy,rx"),
+    );
 }
 
 #[test]

@@ -290,6 +290,15 @@ pub enum Cell {
     Words(String),
 }
 
+impl std::fmt::Display for Cell {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Cell::Number(number) => write!(f, "{number}"),
+            Cell::Words(words) => f.write_str(words),
+        }
+    }
+}
+
 /// Data as a line of JSON.
 pub fn json_line(data: &impl Serialize) -> String {
     serde_json::to_string(data).expect("reports are plain data")

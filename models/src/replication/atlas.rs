@@ -76,6 +76,8 @@ const DECREES: &dyn AnyReplication = &WRITE_ONCE;
 const BY_OPERATION: &dyn AnyReplication = &OPERATION_BASED;
 const BY_STATE: &dyn AnyReplication = &STATE_BASED;
 
+const LOCAL_READS: &str = "local-reads";
+
 /// The rows.
 pub static ROWS: [Row; 22] = [
     row("one copy", PRIMARY, "one-copy"),
@@ -89,7 +91,7 @@ pub static ROWS: [Row; 22] = [
     ),
     row("a centre, or a time-out (t-connected)", CENTRE, "default"),
     row("a log by consensus (Raft)", LOG, "default"),
-    row("… reads of the process's own replica", LOG, "local-reads"),
+    row("… reads of the process's own replica", LOG, LOCAL_READS),
     row("written once, a decree each (Paxos)", DECREES, "default"),
     row("quorums, two phases (ABD)", QUORUMS, "default"),
     row("… one writer, without query phase", QUORUMS, "one-writer"),
@@ -124,7 +126,9 @@ struct Surroundings {
     flags: &'static str,
     /// Further flags for objects on a log, whose state spaces are larger: bounds.
     of_logs: &'static str,
-    /// The same for registers that are a decree each.
+    /// More clients for a log that is read locally. Its sequential consistency is not local, so it needs two registers.
+    of_local_reads: &'static str,
+    /// Bounds for registers that are a decree each.
     of_decrees: &'static str,
 }
 
@@ -134,6 +138,7 @@ const ENVIRONMENTS: [Surroundings; 4] = [
         summary: "no timer fires before all messages have arrived",
         flags: "--timers accurate",
         of_logs: "",
+        of_local_reads: "",
         of_decrees: "",
     },
     Surroundings {
@@ -141,6 +146,7 @@ const ENVIRONMENTS: [Surroundings; 4] = [
         summary: "messages are late, repeated and overtaken, and each arrives in the end",
         flags: "",
         of_logs: "",
+        of_local_reads: "",
         of_decrees: "",
     },
     Surroundings {
@@ -148,6 +154,7 @@ const ENVIRONMENTS: [Surroundings; 4] = [
         summary: "at some moment the network parts into two groups, any two, for ever",
         flags: "--timers accurate --partitions 1 --heals false",
         of_logs: "--terms 2",
+        of_local_reads: "",
         of_decrees: "",
     },
     Surroundings {
@@ -155,6 +162,7 @@ const ENVIRONMENTS: [Surroundings; 4] = [
         summary: "the network parts and heals, and what was sent across the cut arrives then",
         flags: "--timers accurate --partitions 1",
         of_logs: "--terms 2 --terms-left 2 --link-max 1 --clients 0:wx/1:rx,rx",
+        of_local_reads: "--clients 0:wx,ry/1:wy,rx",
         of_decrees: "--terms 4 --link-max 2 --clients 0:wx/1:wx --clients 0:wx/1:rx,rx",
     },
 ];
@@ -274,6 +282,7 @@ pub fn table<'a>(
             broken(report),
             verdict(report, Promise::Available),
             verdict(report, Promise::Convergent),
+            verdict(report, Promise::SameAtEveryMoment),
             format!("{write}, {read}"),
         ];
         let words = words.into_iter().map(Cell::Words);
@@ -300,6 +309,10 @@ pub fn table<'a>(
                 .filter_map(|promise| property(report, promise))
                 .map(|property| (property.name, steps(property)))
                 .collect(),
+            reasons: not_defined
+                .iter()
+                .map(|promise| (promise.name(), why_not_defined(*promise)))
+                .collect(),
             not_defined: names(not_defined),
             explore: report.arguments(),
             runs: report
@@ -317,6 +330,7 @@ pub fn table<'a>(
             "and not on (steps)",
             "available",
             "copies converge",
+            "equal at every moment",
             "message delays of a write, a read",
             "states",
         ],
@@ -326,6 +340,24 @@ pub fn table<'a>(
         is_complete: checked.iter().all(|(_, report)| report.exhausted),
         heading,
     }
+}
+
+/// Why a row has no verdict on a promise.
+fn why_not_defined(promise: Promise) -> &'static str {
+    match promise {
+        Promise::Consistency(_) => "it is defined only for registers that take every write",
+        _ => {
+            "with asynchronous timers campaigns may fail for ever, and the bound on terms would hide that"
+        }
+    }
+}
+
+/// The failed claims of a check that are no promises: those of reductions, for example. If there is one, the verdicts on promises prove nothing.
+pub fn failed_premises(report: &CheckReport) -> Vec<&'static str> {
+    let claims = report.properties.iter();
+    let premises = claims.filter(|claim| claim.name.parse::<Promise>().is_err());
+    let failed = premises.filter(|claim| claim.holds == Some(!claim.expected));
+    failed.map(|claim| claim.name).collect()
 }
 
 /// A line of the atlas, for programs.
@@ -342,8 +374,10 @@ struct Line<'a> {
     keeps: Vec<&'static str>,
     /// The others, each with the steps of a shortest run against it; of one that is undecided, 0.
     breaks: BTreeMap<&'static str, usize>,
-    /// Those that are not asked of it: the consistency models that are about registers, if it is none.
+    /// The promises without a verdict.
     not_defined: Vec<&'static str>,
+    /// The reason for each of them.
+    reasons: BTreeMap<&'static str, &'static str>,
     /// The arguments of `cargo models explore`, which shows the runs.
     explore: Vec<String>,
     /// The addresses of shortest runs there, by the promise that they break.
@@ -378,6 +412,15 @@ impl AddedCommand for AtlasCommand {
         let mut atlas = Vec::new();
         for environment in &ENVIRONMENTS {
             let reports = check_all(environment)?;
+            for report in &reports {
+                if let Some(claim) = failed_premises(report).first() {
+                    let arguments = report.arguments().join(" ");
+                    eprintln!(
+                        "no atlas, because \"{claim}\" fails: see `cargo models check {arguments}`"
+                    );
+                    return Ok(Outcome::NotAsExpected);
+                }
+            }
             let table = table(environment.heading(), named(&reports));
             match format {
                 Format::Table => tables(std::slice::from_ref(&table)),
@@ -443,7 +486,11 @@ impl Row {
             name if name == DECREES.name() => environment.of_decrees,
             _ => "",
         };
-        let flags = [environment.flags, bounds].map(str::split_whitespace);
+        let clients = match self.instance {
+            LOCAL_READS => environment.of_local_reads,
+            _ => "",
+        };
+        let flags = [environment.flags, bounds, clients].map(str::split_whitespace);
         let flags = command.get_matches_from(flags.into_iter().flatten());
         let options = Options {
             threads: 1,
@@ -472,16 +519,24 @@ docs/atlas.svg` computes this page: each verdict is from a search that visited e
   log only where timers do not err: otherwise nobody need be elected (`cargo models check raft --instance split-votes`). So it is with
   decrees of Paxos (`cargo models check paxos --instance duel`). *Eventual delivery* has no column: a process that takes a write has it, so
   copies become equal only if the others get it, or a later one in its place.
-* *Message delays* are those of a write, and of a read, when nothing fails, at the process where they take longest.
+  Copies that converge *agree in the end*, so that has no column either. *At once* also excludes waiting for a disk.
+* *Writes-follow-reads* and *monotonic-writes*, each taken alone, ask very little of a history of registers: a read shows one write, and not
+  what else was visible to it. That a row keeps them says nothing about the order of writes inside its replicas.
+* *Message delays* are those of a lone write, and of a lone read, when nothing fails, at the process where they take longest. A read of ABD
+  that meets a write under way has a second phase, and so has one of Paxos: these are not counted.
 * `cargo models --format json atlas` also says how to see each run in the Explorer.
 * The clients of a run are few, make 2 to 8 operations on at most 3 objects, and each stays at one process. `cargo models --format
-  json list primary-backup`, and the same of the other models, prints them. There are 2 or 3 replicas, or a primary and a backup. No
-  process crashes: instances of their own have crashes, and messages that are lost for good.
+  json list primary-backup`, and the same of the other models, prints them. There are 2 or 3 replicas, or a primary and a backup. Five
+  rows of quorums also have a client without a replica. The clocks of *last writer wins* are logical ones. No process crashes: instances of their own have crashes, and messages that are lost for good.
 * A log has many states. So its clients are fewer, links keep messages in order and do not repeat them, and there
   is one term, or two with a cut and two more after it. Where the cut heals one client writes and one reads the same register, and a link
-  holds one message: a further one takes its place. `cargo models cap` has no bound on terms.
+  holds one message: a further one takes its place. With local reads there are also two clients that write one register and read another.
+  `cargo models cap` has no bound on terms.
 * Write-once registers, each a decree, have few clients and links in order, too, and ballots of two rounds. Where the cut heals, two
   clients write, or one writes and one reads; there are four rounds, and a link holds two messages.
+* In the asynchronous rows of Raft and Paxos, campaigns begin at any moment, but heartbeats and resends wait until all messages have arrived.
+* During a cut no process and no oracle looks across it. Time is common to both sides: an accurate timer waits for the messages within each
+  side, and processes of both sides campaign in one round of turns.
 * [Consistency](consistency.md) says what follows.
 ";
 
@@ -491,13 +546,10 @@ fn markdown<'a>(tables: impl Iterator<Item = &'a AddedTable>) -> String {
     for table in tables {
         let columns = table.columns.join(" | ");
         let rule = table.columns.iter().map(|_| "---").join(" | ");
-        let rows = table.rows.iter().map(|row| {
-            let cells = row.iter().map(|cell| match cell {
-                Cell::Number(number) => number.to_string(),
-                Cell::Words(words) => words.clone(),
-            });
-            format!("| {} |\n", cells.into_iter().join(" | "))
-        });
+        let rows = table
+            .rows
+            .iter()
+            .map(|row| format!("| {} |\n", row.iter().join(" | ")));
         let rows: String = rows.collect();
         let heading = &table.heading;
         text.push_str(&format!(
@@ -516,7 +568,19 @@ fn svg(asynchronous: &[CheckReport], cut: &[CheckReport]) -> String {
     let models = Promise::all().filter(|promise| matches!(promise, Promise::Consistency(_)));
     let columns: Vec<(String, &[CheckReport], Promise)> = models
         .map(|model| (model.name().to_owned(), asynchronous, model))
-        .chain([("available while cut".to_owned(), cut, Promise::Available)])
+        .chain([
+            (
+                "equal at every moment".to_owned(),
+                asynchronous,
+                Promise::SameAtEveryMoment,
+            ),
+            (
+                "copies converge".to_owned(),
+                asynchronous,
+                Promise::Convergent,
+            ),
+            ("available while cut".to_owned(), cut, Promise::Available),
+        ])
         .collect();
     let width = LEFT + CELL * columns.len() as i32 + TOP / 2;
     let height = TOP + CELL * ROWS.len() as i32 + 8;

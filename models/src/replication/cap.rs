@@ -184,7 +184,7 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
 }
 
 /// The CAP theorem, as it came out.
-fn cap(objects: &[Attacks]) -> AddedTable {
+pub fn cap(objects: &[Attacks]) -> AddedTable {
     let row = |attacks: &Attacks| {
         let given_up = |what| match attacks.given_up(what) {
             Some((count, steps)) => format!("in {count} ({steps})"),

@@ -76,8 +76,8 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A committed entry stays in every log that has it. A forwarded read is never spent: each new leader that receives it begins a read
-    /// round.
+    /// A forwarded write is spent once the receiver has committed it: until then a new leader may replace the entry. A forwarded read is
+    /// never spent: each new leader that receives it begins a read round.
     fn is_past_for_receiver(
         _: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -96,10 +96,13 @@ impl Replicated<object::Registers> for AnyLogBased {
                 !receiver.state.is_some_and(waits)
             }
             Message::Forward { request, .. } => match request.operation {
-                Operation::Write(_) => {
-                    let mut entries = receiver.durable.log.entries();
-                    entries.any(|(_, entry)| Write::is_in(entry, envelope.from, request.ticket))
-                }
+                Operation::Write(_) => receiver.state.is_some_and(|state| {
+                    let log = &receiver.durable.log;
+                    let mut committed =
+                        (log.before().index..state.server.commit).zip(log.entries());
+                    committed
+                        .any(|(_, (_, entry))| Write::is_in(entry, envelope.from, request.ticket))
+                }),
                 Operation::Read => false,
             },
         }

@@ -39,6 +39,12 @@ wrong_rule!(
         true
     }
 );
+wrong_rule!(
+    KeepsNone,
+    fn keeps(&self, _: bool) -> bool {
+        false
+    }
+);
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
@@ -69,6 +75,13 @@ pub const MUTANTS: &[Mutant] = &[
         breaks: "convergent",
         instance: "three-processes",
         bug: KeepsAll::BUG,
+    },
+    Mutant {
+        name: "concurrent-addition-lost",
+        summary: "a merge takes an addition for removed though the other copy has never observed it",
+        breaks: "sequential",
+        instance: "concurrent-removal",
+        bug: KeepsNone::BUG,
     },
     Mutant {
         name: "writes-lazily",
