@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use clap::Command;
 use quorate_checker::Options;
-use quorate_checker::entry::Entry;
 use quorate_checker::report::{Engine, Outcome};
 use quorate_models::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, STABILITY};
 use quorate_models::catalogue;

@@ -83,7 +83,7 @@ fn main() -> ExitCode {
     ];
     trials.push(tlc.trial(
         "two workers find the states that one finds".to_owned(),
-        false,
+        true,
         two_workers_find_the_states_that_one_finds,
     ));
     trials.extend(trials_of::<TwoPhaseCommitSpec>(&tlc));
