@@ -52,6 +52,9 @@ pub const NUMBER_MAX: u64 = 1 << 62;
 /// good. If forged messages have raised some processes above others, each further message closes a part of the gap.
 pub const RAISE_MAX: u64 = 1 << 32;
 
+/// The most writes, or entries of a log, that a process may miss. A number that is further ahead is forged.
+pub(crate) const MISSED_MAX: u64 = 1 << 48;
+
 /// Plain data that can be compared, hashed, encoded, and given to other threads, such as messages, records, requests, outputs and timers.
 pub trait Data:
     Clone + Debug + Eq + Ord + Hash + Serialize + DeserializeOwned + Send + Sync + 'static

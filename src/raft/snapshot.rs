@@ -42,9 +42,17 @@ use super::replication::size;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
     Applied, Chunk, Index, Log, Message, Output, Position, Record, Rules, Sending, Session,
-    Snapshot, StateMachine,
+    Snapshot, StateMachine, Term,
 };
-use crate::protocol::{Permute, ProcessId};
+use crate::protocol::{MISSED_MAX, Permute, ProcessId};
+
+/// Whether a snapshot may end so many entries beyond a follower's log. Nothing in a snapshot proves its index, and a forged one must not exhaust the indices.
+///
+/// The limit grows with the term: a follower that has just believed a forged index may lead next, and the others must then believe it, too.
+fn may_have_missed(entries: u64, term: Term) -> bool {
+    const PER_TERM: u64 = 1 << 24;
+    entries <= MISSED_MAX.saturating_add(term.saturating_mul(PER_TERM))
+}
 
 /// The chunks that a follower has received of a snapshot. Volatile: a restarted follower requests all of them again.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
@@ -288,6 +296,9 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         round: u64,
     ) {
         let term = self.state.term;
+        if !may_have_missed(last.index.saturating_sub(self.state.log.last().index), term) {
+            return;
+        }
         let appended = |matched| Message::Appended {
             term,
             matched,

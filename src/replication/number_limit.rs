@@ -1,9 +1,6 @@
 //! A limit on the numbers of writes, so that a forged one does not use up an object's numbers.
 
-use crate::protocol::NUMBER_MAX;
-
-/// The most writes of an object that a process may miss.
-const MISSED_MAX: u64 = 1 << 48;
+use crate::protocol::{MISSED_MAX, NUMBER_MAX};
 
 /// The limit on the numbers that others may have given their writes.
 ///

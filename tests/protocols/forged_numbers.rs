@@ -1,6 +1,8 @@
 //! A single forged message with an extreme number stops no cluster: afterwards it elects a leader, if it has one, and a write succeeds.
-//! Of replicated objects, all processes then read what each of them writes.
+//! Of replicated objects, all processes then read what each of them writes. In one run of four, all processes restart in between.
 
+use std::collections::{BTreeSet, HashSet};
+use std::mem::discriminant;
 use std::num::NonZeroU16;
 use std::ops::Range;
 
@@ -27,6 +29,8 @@ use serde_json::{Value, json};
 const RUNS: u64 = 10_000;
 /// Events before the forged message, at most.
 const EVENTS_MAX: usize = 120;
+/// Events from one request to the next.
+const REQUEST_EVERY: usize = 8;
 /// Turns of the processes' timers within which a write must succeed.
 const TURNS: u64 = 60;
 /// The ticket of the first write after the forged message.
@@ -34,7 +38,7 @@ const AFTERWARDS: u64 = 1000;
 /// The tickets of one turn.
 const TICKETS_OF_TURN: u64 = 100;
 
-const EXTREMES: [u64; 10] = [
+const EXTREMES: [u64; 11] = [
     u64::MAX,
     1 << 63,
     (1 << 62) + 1,
@@ -43,6 +47,8 @@ const EXTREMES: [u64; 10] = [
     1 << 61,
     // A process that has come to 5 believes it, one that has come to 4 does not.
     (1 << 48) + 5,
+    // The same of a snapshot in the first term.
+    (1 << 48) + (1 << 24) + 2,
     1 << 48,
     1 << 40,
     1 << 33,
@@ -63,6 +69,14 @@ fn forged<P: Protocol>(message: &P::Message, random: &mut Rng) -> Option<P::Mess
     let mut value = serde_json::to_value(message).expect("a message is data");
     *random.choice(numbers(&mut value))? = json!(random.choice(EXTREMES)?);
     serde_json::from_value(value).ok()
+}
+
+/// The name of a message's variant.
+fn kind(message: &impl serde::Serialize) -> String {
+    match serde_json::to_value(message).expect("a message is data") {
+        Value::Object(variant) => variant.keys().cloned().collect(),
+        other => other.to_string(),
+    }
 }
 
 /// Whether a cluster serves when messages arrive, and timers expire, one process after the other.
@@ -91,6 +105,15 @@ fn one_forged_number_stops_nobody<P: Protocol>(
     write: impl Fn(ProcessId, u64) -> Option<P::Request>,
     written: impl Fn(&P::Output) -> Option<u64>,
 ) {
+    writes_after_a_forged_number(|seed| Cluster::new(protocol(), seed), write, written);
+}
+
+/// The same, in runs that begin with the cluster of their seed. Returns the kinds of messages that were forged.
+fn writes_after_a_forged_number<P: Protocol>(
+    cluster: impl Fn(u64) -> Cluster<P>,
+    write: impl Fn(ProcessId, u64) -> Option<P::Request>,
+    written: impl Fn(&P::Output) -> Option<u64>,
+) -> BTreeSet<String> {
     let is_served = |cluster: &mut Cluster<P>, ticket| {
         for process in cluster.ids() {
             if let Some(write) = write(process, ticket) {
@@ -104,33 +127,33 @@ fn one_forged_number_stops_nobody<P: Protocol>(
             .filter_map(|(_, output)| written(output));
         tickets.any(|ticket| ticket >= AFTERWARDS)
     };
-    serve_after_a_forged_number(0..RUNS, protocol, &write, is_served);
+    serve_after_a_forged_number(0..RUNS, cluster, &write, is_served)
 }
 
-/// `is_served` says whether what clients request with tickets from this one on succeeds.
+/// `is_served` says whether what clients request with tickets from this one on succeeds. Returns the kinds of messages that were forged.
 fn serve_after_a_forged_number<P: Protocol>(
     seeds: Range<u64>,
-    protocol: impl Fn() -> P,
+    cluster: impl Fn(u64) -> Cluster<P>,
     write: impl Fn(ProcessId, u64) -> Option<P::Request>,
     is_served: impl Fn(&mut Cluster<P>, u64) -> bool,
-) {
+) -> BTreeSet<String> {
     let weights = Weights {
         crash: 0,
         restart: 0,
         ..Weights::default()
     };
-    let mut runs = 0;
+    let (mut runs, mut kinds) = (0, BTreeSet::new());
     let runs_min = (seeds.end - seeds.start) / 4;
     for seed in seeds {
         let mut random = Rng::with_seed(seed);
-        let mut cluster = Cluster::new(protocol(), seed);
+        let mut cluster = cluster(seed);
         let processes: Vec<ProcessId> = cluster.ids().collect();
         let mut sent = Vec::new();
         // Often few: later, much is decided.
         let events_max = random.usize(1..EVENTS_MAX);
         for event in 0..random.usize(..events_max) {
             let process = random.choice(&processes).expect("there are some");
-            let write = write(*process, event as u64).filter(|_| event % 8 == 0);
+            let write = write(*process, event as u64).filter(|_| event % REQUEST_EVERY == 0);
             if let Some(write) = write {
                 cluster.submit(*process, write);
             }
@@ -140,6 +163,10 @@ fn serve_after_a_forged_number<P: Protocol>(
         }
         // Also of what is still on its way: the forged message may come first.
         sent.extend(cluster.in_flight.iter().cloned());
+        // Rare kinds are forged as often as others.
+        random.shuffle(&mut sent);
+        let mut seen = HashSet::new();
+        sent.retain(|envelope| seen.insert(discriminant(&envelope.message)));
         let Some(Envelope { from, message, .. }) = random.choice(&sent) else {
             continue;
         };
@@ -147,13 +174,22 @@ fn serve_after_a_forged_number<P: Protocol>(
             continue;
         };
         runs += 1;
+        kinds.insert(kind(&message));
         let to = *random.choice(&processes).expect("there are some");
         let from = *from;
         let text = format!("seed {seed}: {message:?} from {from:?} to {to:?}\n{cluster:?}");
         cluster.deliver(Envelope { from, to, message });
+        if seed % 4 == 0 {
+            cluster.settle();
+            for process in processes {
+                cluster.crash(process);
+                cluster.restart(process);
+            }
+        }
         assert!(serves(&mut cluster, &is_served), "{text}\nthen {cluster:?}");
     }
     assert!(runs > runs_min, "{runs} runs with a forged message only");
+    kinds
 }
 
 fn open(_: ProcessId, ticket: u64) -> Option<raft::Request<Register>> {
@@ -178,6 +214,57 @@ fn raft_elects_and_writes() {
     let heartbeats = NonZeroU16::new(12).unwrap();
     let extended = || raft().with_extensions(Extensions::all(heartbeats));
     one_forged_number_stops_nobody(extended, open, opened);
+}
+
+#[test]
+fn raft_elects_and_writes_whichever_of_its_messages_is_forged() {
+    let limits = Limits {
+        // A follower that lags is sent the snapshot.
+        tail_bytes_max: 0,
+        ..Limits::default()
+    };
+    let extensions = Extensions::all(NonZeroU16::new(12).unwrap());
+    let raft = || {
+        Raft::new(3, limits.clone())
+            .unwrap()
+            .with_extensions(extensions)
+    };
+    let request = |process, ticket| match ticket / REQUEST_EVERY as u64 % 5 {
+        _ if ticket >= AFTERWARDS => open(process, ticket),
+        0 => open(process, ticket),
+        1 => Some(raft::Request::Transfer(None)),
+        _ => Some(raft::Request::Compact),
+    };
+    let lagging = |seed| {
+        let mut cluster = Cluster::new(raft(), seed);
+        let (leader, lags) = (ProcessId(0), ProcessId(2));
+        cluster.crash(lags);
+        cluster.expire(ProcessId(1), raft::Timer::Election);
+        cluster.in_flight.clear();
+        cluster.expire(leader, raft::Timer::Election);
+        cluster.settle();
+        // The snapshot has one chunk, or several.
+        let write = Proposal::Command {
+            origin: None,
+            command: 1,
+        };
+        cluster.submit(
+            leader,
+            raft::Request::Propose(vec![write; seed as usize % 3]),
+        );
+        cluster.settle();
+        cluster.submit(leader, raft::Request::Compact);
+        cluster.settle();
+        cluster.restart(lags);
+        cluster.expire(leader, raft::Timer::Heartbeat);
+        cluster
+    };
+    let kinds = writes_after_a_forged_number(lagging, request, opened);
+    // The error lists all variants.
+    let all = serde_json::from_value::<raft::Message<Register>>(json!("?")).unwrap_err();
+    for kind in all.to_string().split('`').skip(3).step_by(2) {
+        assert!(kinds.contains(kind), "no {kind} among {kinds:?}");
+    }
 }
 
 #[test]
@@ -298,7 +385,12 @@ fn all_read_what_is_written<P>(
     };
     let write =
         |process, ticket| writes(process).then_some(request(ticket, Operation::Write(ticket)));
-    serve_after_a_forged_number(seeds, protocol, write, is_served);
+    serve_after_a_forged_number(
+        seeds,
+        |seed| Cluster::new(protocol(), seed),
+        write,
+        is_served,
+    );
 }
 
 #[test]
