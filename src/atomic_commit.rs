@@ -58,7 +58,7 @@ pub enum Request {
     Begin,
     /// Participant: the application begins to work for this transaction here. It says so with its first
     /// operation only; work that a crash has lost is gone, unless the application redoes all of it.
-    /// It ends what it has begun: work that is never prepared is kept until [`Request::Abort`].
+    /// It ends what it has begun: work that is never prepared is kept until [`Request::Abort`] or [`Request::Abandon`].
     /// Answered by [`Output::Working`].
     Work(TransactionId),
     /// Coordinator: the work is done everywhere; commit it. Answered by [`Output::Decided`].
@@ -72,6 +72,9 @@ pub enum Request {
     /// Either role: the application gives up. A coordinator aborts what is undecided, as long as it still
     /// may; a participant what it still works on, and is bound once it is prepared.
     Abort(TransactionId),
+    /// Either role: the application has not requested a commit, and promises that it never will. Nobody will ask about the transaction,
+    /// so the process forgets it without a record. Answered by [`Output::Decided`] if the process works on it.
+    Abandon(TransactionId),
 }
 
 /// An output of a process to the application. A restart may repeat it.
@@ -160,6 +163,7 @@ impl Debug for Request {
                 participants,
             } => write!(f, "Commit({transaction} at {participants:?})"),
             Request::Abort(transaction) => write!(f, "Abort({transaction})"),
+            Request::Abandon(transaction) => write!(f, "Abandon({transaction})"),
         }
     }
 }

@@ -50,7 +50,7 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
             Input::Timeout(Timer::Work(transaction)) => {
                 let transfer = self.state.role.transfers.get(&transaction);
                 if transfer.is_some_and(|transfer| !transfer.working.is_empty()) {
-                    self.abort(transaction);
+                    self.abandon(transaction);
                 }
             }
             Input::Timeout(Timer::Resend(transaction)) => self.send_work(transaction),
@@ -87,9 +87,10 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
         }
     }
 
-    fn abort(&mut self, transaction: TransactionId) {
-        let abort = atomic_commit::Request::Abort(transaction);
-        self.commit(Input::Submit(abort));
+    /// A shard has declined, or has not worked in time. No commit is requested, so that nobody need remember the transaction.
+    fn abandon(&mut self, transaction: TransactionId) {
+        let abandon = atomic_commit::Request::Abandon(transaction);
+        self.commit(Input::Submit(abandon));
     }
 
     /// A client requests a transfer: the shards get their work.
@@ -163,7 +164,7 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
         // A late response has no effect: the transaction is being committed.
         if transfer.working.contains(&shard) {
             transfer.obstacle = Some(obstacle);
-            self.abort(transaction);
+            self.abandon(transaction);
         }
     }
 

@@ -15,6 +15,7 @@
 //! ```
 //!
 //! A shard that cannot do the work declines, because an account is locked or its balance too low, and the transaction is aborted.
+//! Nobody remembers such a transaction, unless a shard gets no Abandon after its Work and aborts by itself.
 //! No transaction waits for a lock, so that there are no deadlocks.
 //!
 //! # What never happens, and why

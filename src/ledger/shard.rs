@@ -125,7 +125,8 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
                 self.send(COORDINATOR, response);
             }
             Message::Abandon { transaction } if from == COORDINATOR => {
-                self.abort_unprepared(transaction);
+                let abandon = atomic_commit::Request::Abandon(transaction);
+                self.commit(Input::Submit(abandon));
             }
             // For the coordinator, or not from it: no correct process sends these to a shard.
             Message::Work { .. }
@@ -198,7 +199,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         Ok(())
     }
 
-    /// The coordinator has abandoned the transaction, or does not ask for the shard's vote: the shard may still abort by itself.
+    /// The coordinator does not ask for the shard's vote: the shard may still abort by itself.
     fn abort_unprepared(&mut self, transaction: TransactionId) {
         let work = self.state.role.work.get(&transaction);
         if work.is_some_and(|work| !work.is_prepared) {

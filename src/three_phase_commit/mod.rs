@@ -178,7 +178,8 @@ fn transaction<R: Rules>(input: &Input<ThreePhaseCommit<R>>) -> Option<Transacti
         | Input::Submit(
             Request::Work(transaction)
             | Request::Commit { transaction, .. }
-            | Request::Abort(transaction),
+            | Request::Abort(transaction)
+            | Request::Abandon(transaction),
         ) => Some(*transaction),
         // It has no timers yet.
         Input::Submit(Request::Begin) | Input::Start(_) | Input::Durable(_) => None,

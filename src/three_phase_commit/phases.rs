@@ -47,6 +47,13 @@ impl<R: Rules> TransactionStep<'_, R> {
                 })) => self.decide(Decision::Abort),
                 _ => self.refuse(),
             },
+            Request::Abandon(transaction) => match self.state.progress() {
+                Some(Progress::Working) => {
+                    self.state.forget();
+                    self.emit(Output::Decided(transaction, Decision::Abort));
+                }
+                _ => self.refuse(),
+            },
             Request::Begin | Request::Commit { .. } | Request::Work(_) => {
                 self.emit(Output::Refused(self.state.id, Refusal::Role));
             }

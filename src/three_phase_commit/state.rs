@@ -189,6 +189,10 @@ impl<'a> InTransaction<'a> {
     pub(super) fn set(&mut self, progress: Progress) {
         self.all.insert(self.id, progress);
     }
+
+    pub(super) fn forget(&mut self) {
+        self.all.remove(&self.id);
+    }
 }
 
 impl Undecided {

@@ -133,11 +133,14 @@ impl<R: Rules> CoordinatorStep<'_, R> {
                 transaction,
                 participants,
             } => self.on_commit_request(transaction, participants),
-            Request::Abort(transaction) => match self.state.phase(transaction) {
-                Some(Phase::Working | Phase::Voting) => self.abort(transaction, None),
-                Some(Phase::Committed) => self.refuse(transaction, Refusal::Finished),
-                None => self.refuse(transaction, Refusal::Unknown),
-            },
+            // A coordinator remembers no abort: it presumes them.
+            Request::Abort(transaction) | Request::Abandon(transaction) => {
+                match self.state.phase(transaction) {
+                    Some(Phase::Working | Phase::Voting) => self.abort(transaction, None),
+                    Some(Phase::Committed) => self.refuse(transaction, Refusal::Finished),
+                    None => self.refuse(transaction, Refusal::Unknown),
+                }
+            }
             Request::Work(transaction) => self.refuse(transaction, Refusal::Role),
         }
     }

@@ -203,7 +203,8 @@ impl State {
                 | Input::Submit(
                     Request::Work(transaction)
                     | Request::Commit { transaction, .. }
-                    | Request::Abort(transaction),
+                    | Request::Abort(transaction)
+                    | Request::Abandon(transaction),
                 ),
                 _,
             ) => Some(*transaction),

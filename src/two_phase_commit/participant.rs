@@ -106,6 +106,10 @@ impl<R: Rules> ParticipantStep<'_, R> {
                 Standing::Working => return self.abort_alone(transaction),
                 standing => (transaction, refusal(standing)),
             },
+            Request::Abandon(transaction) => match self.standing(transaction) {
+                Standing::Working => return self.abandon(transaction),
+                standing => (transaction, refusal(standing)),
+            },
             Request::Begin => (TransactionId::default(), Refusal::Role),
             Request::Commit { transaction, .. } => (transaction, Refusal::Role),
         };
@@ -265,6 +269,12 @@ impl<R: Rules> ParticipantStep<'_, R> {
     fn abort_alone(&mut self, transaction: TransactionId) {
         self.persist(Record::Aborted { transaction });
         self.finish(transaction, Decision::Abort);
+    }
+
+    /// No Prepare will come: the work is forgotten, as after a crash.
+    fn abandon(&mut self, transaction: TransactionId) {
+        self.state.statuses.remove(&transaction);
+        self.emit(Output::Decided(transaction, Decision::Abort));
     }
 
     fn finish(&mut self, transaction: TransactionId, decision: Decision) {

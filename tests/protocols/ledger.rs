@@ -2,8 +2,9 @@
 
 use quorate::atomic_commit::{COORDINATOR, Decision, TransactionId};
 use quorate::cluster::{Cluster, Envelope};
-use quorate::ledger::{Change, Ledger, Message, Obstacle, Output, Request};
+use quorate::ledger::{AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request};
 use quorate::protocol::{ProcessId, Protocol};
+use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 
 fn ledger() -> Ledger<TwoPhaseCommit> {
@@ -114,4 +115,28 @@ fn a_shard_knows_the_balances_of_its_own_accounts_alone() {
         let told = Output::Balance { ticket: 7, balance };
         assert_eq!(cluster.outputs.pop(), Some((shard, told)));
     }
+}
+
+#[test]
+fn declined_transfers_leave_nothing_in_memory_or_on_disk() {
+    fn decline<P: AtomicCommit>(commitment: P) {
+        let mut cluster = Cluster::new(Ledger::new(commitment), 0);
+        // The coordinator counts its transactions, so only its disk stays equal.
+        let remembered = |cluster: &Cluster<Ledger<P>>| {
+            let state = |process| cluster.state(ProcessId(process)).unwrap().clone();
+            (cluster.protocol().durable(&state(0)), state(1), state(2))
+        };
+        cluster.settle();
+        let before = remembered(&cluster);
+        for ticket in 0..3 {
+            // One shard declines, and the other one works.
+            let mut changes = vec![change("a"), change("b")];
+            changes[0].by = -1;
+            cluster.submit(COORDINATOR, Request::Transfer { ticket, changes });
+            cluster.settle();
+            assert_eq!(remembered(&cluster), before);
+        }
+    }
+    decline(TwoPhaseCommit::new(2).unwrap());
+    decline(ThreePhaseCommit::new(2).unwrap());
 }

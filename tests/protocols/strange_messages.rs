@@ -233,6 +233,7 @@ fn atomic_commit(random: &mut Rng) -> (ProcessId, atomic_commit::Request) {
                 participants: [ProcessId(1), ProcessId(2)].into(),
             },
         ),
+        3 if random.bool() => (ProcessId(random.u16(..3)), Request::Abandon(transaction)),
         3 => (ProcessId(random.u16(..3)), Request::Abort(transaction)),
         _ => (ProcessId(random.u16(1..3)), Request::Work(transaction)),
     }
