@@ -142,3 +142,24 @@ fn a_decree_takes_four_message_delays_and_two_where_the_leader_holds_its_promise
         assert_eq!(holding_promises, second_phase);
     }
 }
+
+/// `benches/protocol` compares its own counts with the same rows.
+#[test]
+fn the_model_and_the_benchmark_count_a_decree_alike() {
+    let counted: [Cost; 2] = costs(paxos::cost::costs("paxos", paxos::cost::ACCEPTORS));
+    for (
+        name,
+        Cost {
+            delays, messages, ..
+        },
+    ) in ["from the request", "promises in hand"]
+        .into_iter()
+        .zip(counted)
+    {
+        let row = format!("| {name} | {delays}.00 ({delays}) | {messages}.0 |");
+        assert!(
+            include_str!("../../docs/benchmarks.md").contains(&row),
+            "{row}"
+        );
+    }
+}

@@ -51,7 +51,8 @@ where
     lines
 }
 
-fn all_states<M: Model<State: Clone + Eq + Hash>>(model: &M) -> HashSet<M::State> {
+/// All reachable states.
+pub fn all_states<M: Model<State: Clone + Eq + Hash>>(model: &M) -> HashSet<M::State> {
     let mut all: HashSet<M::State> = model.init_states().into_iter().collect();
     let mut frontier: Vec<M::State> = all.iter().cloned().collect();
     while let Some(state) = frontier.pop() {

@@ -1,5 +1,7 @@
 //! Models forget messages that come late. Bugs that lean on those, or on ids, are found all the same.
 
+use std::collections::HashSet;
+
 use quorate::paxos::{self, Ballot};
 use quorate::protocol::{Effect, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
@@ -8,11 +10,13 @@ use quorate::raft::{
 use quorate_checker::{Claimed, End, Options, explore};
 use quorate_models::mutant::instead;
 use quorate_models::reduction::{self, Forgetful, SPENT};
-use quorate_models::system::{Action, Application, Environment, System, SystemState};
+use quorate_models::system::{
+    Action, Application, Environment, FullLinks, NetworkKind, System, SystemState,
+};
 use quorate_models::{paxos as paxos_models, raft as raft_models};
 use stateright::Model;
 
-use crate::nothing_is_lost::assert_nothing_is_lost;
+use crate::nothing_is_lost::{all_states, assert_nothing_is_lost};
 
 type RaftBug = raft_models::mutants::Bug;
 type PaxosBug = paxos_models::mutants::Bug;
@@ -120,6 +124,14 @@ wrong_rule!(
     }
 );
 
+wrong_rule!(
+    paxos,
+    ReliesOnOrderBetweenLinks,
+    fn accepts(&self, promised: Option<Ballot>, accepted: Option<Ballot>, ballot: Ballot) -> bool {
+        accepted.is_none() || promised <= Some(ballot)
+    }
+);
+
 /// A process sends the second of these messages in the place of the first.
 macro_rules! says {
     ($bug:ident, $message:pat => $other:expr) => {
@@ -177,6 +189,22 @@ fn responds_to_everything(
         }));
     }
     effects
+}
+
+/// No model would show it in which a campaign is one step.
+fn votes_for_a_rival(
+    _: &State<Register>,
+    knows: &State<Register>,
+    effects: RaftEffects,
+) -> RaftEffects {
+    let is_candidate = matches!(knows.role, raft::Role::Candidate { .. });
+    instead(effects, |message| match *message {
+        Message::Vote { term, .. } if is_candidate => Some(Message::Vote {
+            term,
+            granted: true,
+        }),
+        _ => None,
+    })
 }
 
 const START: Position = Position { term: 0, index: 0 };
@@ -242,6 +270,11 @@ fn raft_bugs() -> Vec<(&'static str, RaftBug, raft_models::parameters::Parameter
         (
             "a server changes its vote to a lower id",
             rule(&PrefersLowerIds),
+            elections(),
+        ),
+        (
+            "a candidate votes for a rival during its own campaign",
+            RaftBug::Effects(votes_for_a_rival),
             elections(),
         ),
         (
@@ -369,6 +402,10 @@ fn paxos_bugs() -> Vec<(&'static str, PaxosBug)> {
             rule(&ComparesRounds),
         ),
         (
+            "an acceptor assumes that no other proposer's Prepare overtakes its first Accept",
+            rule(&ReliesOnOrderBetweenLinks),
+        ),
+        (
             "an acceptor accepts one round late",
             rule(&AcceptsOneRoundLate),
         ),
@@ -445,6 +482,11 @@ fn forgetting_spent_messages_of_raft_loses_no_state_and_no_step() {
 
 #[test]
 fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
+    assert_eq!(
+        raft_bugs().len() + paxos_bugs().len(),
+        30,
+        "as in docs/reductions.md"
+    );
     for (bug, put, parameters) in raft_bugs() {
         let by = |rules: &'static dyn raft::Rules| raft_models::protocol(&parameters, rules);
         let right = found(|| raft_models::model(&parameters, by(&raft::Published)));
@@ -467,4 +509,46 @@ fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
         println!("{bug}: {}", found.join("; "));
         assert!(!found.is_empty(), "{bug}");
     }
+}
+
+#[test]
+fn short_links_in_order_show_only_states_of_the_whole_model_and_not_all_of_them() {
+    let reached = |environment: Environment| {
+        let parameters = raft_models::parameters::Parameters {
+            servers: 2,
+            environment,
+            ..Default::default()
+        };
+        let protocol = raft_models::mutants::unmutated(&parameters);
+        let states = all_states(&raft_models::model(&parameters, protocol).model);
+        let servers = states.into_iter().map(|state| state.processes);
+        servers
+            .map(|servers| format!("{servers:?}"))
+            .collect::<HashSet<_>>()
+    };
+    let whole = reached(Environment::default());
+    for full_links in [FullLinks::PushOut, FullLinks::HoldUp] {
+        let short = reached(Environment {
+            network: NetworkKind::Fifo,
+            link_max: 1,
+            full_links,
+            ..Environment::default()
+        });
+        println!("{full_links:?}: {} of {}", short.len(), whole.len());
+        assert!(short.is_subset(&whole) && short != whole);
+    }
+}
+
+/// Models read timers off the state, and nodes set those that a step tells them.
+#[test]
+fn a_timer_that_a_step_does_not_tell_is_noticed() {
+    let bug = RaftBug::Effects(|before, knows, mut effects| {
+        let is_told = before.term == knows.term;
+        effects.retain(|effect| is_told || !matches!(effect, Effect::SetTimer(_)));
+        effects
+    });
+    let parameters = raft_models::parameters::Parameters::default();
+    let by = |rules: &'static dyn raft::Rules| raft_models::protocol(&parameters, rules);
+    let found = found(|| raft_models::model(&parameters, bug.put_into(|_| by(&raft::Published))));
+    assert_eq!(found, ["the protocol's own code panics"]);
 }

@@ -15,7 +15,7 @@ use quorate_models::adversary::{Access, Answer, GivenUp, Served, attack};
 use quorate_models::catalogue::model;
 use quorate_models::mutant::Mutated;
 use quorate_models::reduction::SPENT;
-use quorate_models::replication::atlas::{ROWS, Row, failed_premises};
+use quorate_models::replication::atlas::{ROWS, Row, failed_premises, table};
 use quorate_models::replication::cap::{Attacks, attack_all, cap};
 use quorate_models::replication::delays::Delays;
 use quorate_models::replication::primary_backup::AnyPrimaryBackup;
@@ -210,6 +210,27 @@ fn where_histories_are_sequential_a_write_or_a_read_waits_for_a_message() {
         let sequential = Promise::Consistency(Consistency::Sequential);
         assert!(!kept.contains(&sequential), "{row:?}");
     }
+}
+
+#[test]
+fn a_model_that_is_not_defined_for_an_object_does_not_follow_from_a_stronger_one() {
+    let report = check(
+        "write-once",
+        "default",
+        "--timers accurate --clients 0:wx/1:rx",
+    );
+    let row = ROWS
+        .iter()
+        .find(|row| row.model.name() == "write-once")
+        .unwrap();
+    let line = &table(String::new(), [(row, &report)]).objects[0];
+    let line: serde_json::Value = serde_json::from_str(line).unwrap();
+    let has = |list: &str, model: &str| line[list].as_array().unwrap().contains(&model.into());
+    assert!(has("keeps", "linearizable"), "{line}");
+    assert!(
+        has("not_defined", "regular") && !has("keeps", "regular"),
+        "{line}"
+    );
 }
 
 #[test]

@@ -166,7 +166,8 @@ impl<M: Comparable> Quotient<M> {
     }
 
     /// Compares two states of a class: its canonical form, and what `other` makes of that. These claims must say the same of both; and for one class in
-    /// eight, chosen by its content, the [steps](Quotient::commutes) are compared, too.
+    /// eight, chosen by its content, the [steps](Quotient::commutes) are compared, too. So are then those of the state that the search has found, which it steps in place of
+    /// all others.
     pub fn has_same_steps(
         &self,
         class: &Representative<M::State>,
@@ -180,8 +181,9 @@ impl<M: Comparable> Quotient<M> {
             return true;
         }
         let other = other(&self.model, canonical);
+        let commutes = |state| state == canonical || self.commutes(state, fairness, claims);
         self.shown_by(&other, claims) == self.shown_by(canonical, claims)
-            && (!is_asked || self.commutes(&other, fairness, claims))
+            && (!is_asked || commutes(&other) && commutes(&class.state))
     }
 
     /// A claim about states as one about their classes. It is decided on the canonical form, so that it does not depend on the state that was found first.

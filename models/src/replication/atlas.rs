@@ -241,16 +241,11 @@ fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyReport> {
     properties.find(|property| property.name == promise.name())
 }
 
-/// Whether a promise is kept, or a stronger one.
+/// Whether the search has shown that a promise is kept. A stronger consistency model does not count: the weaker one may not be defined for these
+/// objects.
 fn is_kept(report: &CheckReport, promise: Promise) -> bool {
-    let mut holding = report
-        .properties
-        .iter()
-        .filter(|property| property.holds == Some(true));
-    holding.any(|property| {
-        let kept = property.name.parse::<Promise>();
-        kept.is_ok_and(|kept| kept.implies(promise))
-    })
+    let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
+    holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
 }
 
 /// The verdict on a promise, in a word or two.
