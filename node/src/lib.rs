@@ -9,6 +9,8 @@
 //!
 //! The processes are those that `quorate-models` checks, driven by the same [`Driver`](quorate::protocol::Driver).
 
+mod backoff;
+mod cleaner;
 pub mod key_value;
 pub mod ledger;
 mod pending;

@@ -9,7 +9,7 @@ use std::process::{Command, Output};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::programs::{Running, fails, quorate, serve};
+use crate::programs::{Running, fails, in_shell, quorate, serve};
 use quorate::consistency::{Budget, Consistency};
 use quorate_command::load::free_ports;
 use quorate_histories::files::FileError;
@@ -87,7 +87,7 @@ impl Cluster {
     }
 
     /// All nodes, each started by itself.
-    fn serve_all(&self) -> Vec<Running> {
+    pub fn serve_all(&self) -> Vec<Running> {
         (0..3)
             .map(|node| {
                 let mut running = Running::start(self.serve(node));
@@ -178,16 +178,14 @@ fn nodes_of_a_cluster_that_are_killed_are_restarted() {
     running.stop();
 }
 
-/// Two nodes write their log to a pipe that nobody reads, the third one to a device that is full.
+/// One node writes its log to a pipe that nobody reads, one to a device that is full, and one has no standard error.
 #[test]
 fn nodes_whose_log_cannot_be_written_serve_on() {
     let cluster = Cluster::new();
     cluster.run().stop();
-    let node = cluster.serve(2);
-    let mut full = Command::new("sh");
-    full.args(["-c", "exec \"$0\" \"$@\" 2> /dev/full"]);
-    full.arg(node.get_program()).args(node.get_args());
-    let mut nodes = [cluster.serve(0), cluster.serve(1), full].map(|mut command| {
+    let full = in_shell("exec 2> /dev/full", &cluster.serve(2));
+    let closed = in_shell("exec 2>&-", &cluster.serve(1));
+    let mut nodes = [cluster.serve(0), closed, full].map(|mut command| {
         command.env("RUST_LOG", "debug");
         Running::start(command)
     });
@@ -269,6 +267,7 @@ fn nodes_tell_prometheus_how_they_are() {
             "requests_waiting",
             "messages_dropped",
             "map_hash",
+            "turn_seconds",
         ] {
             assert!(
                 answer.contains(&format!("quorate_{name}")),
@@ -351,6 +350,7 @@ fn only_their_owner_can_read_the_data_of_nodes() {
     let node = cluster.data().join("node-0");
     for (path, expected) in [
         (cluster.data(), 0o700),
+        (cluster.file(), 0o600),
         (node.clone(), 0o700),
         (node.join("quorate.redb"), 0o600),
     ] {

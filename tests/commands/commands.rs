@@ -12,4 +12,5 @@ mod programs;
 mod promises;
 mod registers;
 mod status;
+mod surroundings;
 mod transfer;

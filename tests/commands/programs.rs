@@ -58,12 +58,12 @@ impl Running {
         kill_process(Pid::from_child(&self.child), signal).unwrap();
     }
 
-    /// Tells it to stop, which it should.
-    pub fn stop(&mut self) {
+    /// Tells it to stop, which it should. Returns the rest of its standard error.
+    pub fn stop(&mut self) -> String {
         self.signal(Signal::INT);
-        // It may have more to say until then.
-        std::io::copy(&mut self.errors, &mut std::io::sink()).unwrap();
-        assert!(self.child.wait().unwrap().success());
+        let rest = std::io::read_to_string(&mut self.errors).unwrap();
+        assert!(self.child.wait().unwrap().success(), "{rest}");
+        rest
     }
 }
 
@@ -81,4 +81,13 @@ pub fn fails(mut command: Command, why: &str) {
     let told = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{command:?}: {told}");
     assert!(told.contains(why), "{command:?}: {told}");
+}
+
+/// The same command, after a line of the shell that changes its surroundings.
+pub fn in_shell(line: &str, command: &Command) -> Command {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &format!("{line}; exec \"$0\" \"$@\"")]);
+    shell.arg(command.get_program()).args(command.get_args());
+    shell.env_remove("RUST_LOG");
+    shell
 }

@@ -1,54 +1,114 @@
-//! The client of the key-value store, before a node that gives it no rest.
+//! Clients, before a node that gives them no rest.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate_node::key_value::{Answer, Client, Operation, PROTOCOL, Refusal};
 use quorate_node::storage::Disks;
 use quorate_node::transport::{
-    Caller, Hello, Inboxes, Outbox, Request, Speaker, Transport, TransportSettings, bind,
+    Caller, Hello, Inboxes, ReplyTo, Request, Speaker, Transport, TransportSettings, bind,
 };
+use quorate_node::{ledger, registers};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use tokio::sync::mpsc::channel;
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// Longer than anything takes that is awaited.
 const LONG: Duration = Duration::from_secs(30);
 
-#[tokio::test]
-async fn a_client_whose_sessions_always_end_gives_up_when_its_time_is_over() {
+/// A node of this protocol that answers each request so. It counts them.
+async fn node<Q, A>(protocol: &str, answer: fn(Q) -> A) -> (SocketAddr, Arc<AtomicUsize>)
+where
+    Q: DeserializeOwned + Send + 'static,
+    A: Serialize + 'static,
+{
     let listener = bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into(), false).await;
     let listener = listener.expect("a free port");
     let address = listener.local_addr().expect("it has one");
     let hello = Hello {
         cluster: "test".to_owned(),
-        protocol: PROTOCOL.to_owned(),
+        protocol: protocol.to_owned(),
         speaker: Speaker::Node(ProcessId(0)),
         disks: Disks::new(),
     };
     let (messages, _no_messages) = channel::<(ProcessId, ())>(1);
-    let (to_requests, mut requests) = channel::<(Arc<Outbox>, Request<Operation>)>(1);
+    let (to_requests, mut requests) = channel::<(ReplyTo, Request<Q>)>(1);
     let inboxes = Inboxes {
         messages,
         requests: to_requests,
     };
-    let settings = TransportSettings::default();
-    let _transport = Transport::start(&hello, listener, &BTreeMap::new(), &settings, inboxes);
+    let settings = TransportSettings {
+        connections_max: 1,
+        ..TransportSettings::default()
+    };
+    let transport = Transport::start(&hello, listener, &BTreeMap::new(), &settings, inboxes);
+    let count = Arc::new(AtomicUsize::new(0));
+    let counted = Arc::clone(&count);
     tokio::spawn(async move {
         while let Some((client, request)) = requests.recv().await {
-            let answer = match request.query {
-                Operation::Open { .. } => Ok(Answer::Opened(1)),
-                _ => Err(Refusal::Ended),
-            };
-            Caller::new(&client, request.number).answer(answer);
+            let refused = transport.counters().refused.load(Ordering::Relaxed);
+            assert_eq!(refused, 0, "a client takes one place");
+            count.fetch_add(1, Ordering::Relaxed);
+            Caller::new(&client, request.number).answer(answer(request.query));
         }
     });
+    (address, counted)
+}
+
+#[tokio::test]
+async fn a_client_whose_sessions_always_end_gives_up_when_its_time_is_over() {
+    let ends = |operation| match operation {
+        Operation::Open { .. } => Ok(Answer::Opened(1)),
+        _ => Err(Refusal::Ended),
+    };
+    let (address, _) = node(PROTOCOL, ends).await;
     let patience = Duration::from_millis(300);
     let client = Arc::new(Client::new("test", vec![address], patience));
     let mut session = client.session().await.expect("it opens every one");
     let put = session.put("key".into(), "value".into());
     let put = timeout(LONG, put).await.expect("it gives up");
     assert!(put.is_err(), "{put:?}");
+}
+
+#[tokio::test]
+async fn twenty_thousand_requests_at_once_share_one_connection() {
+    let opens = |_: Operation| Ok::<_, Refusal>(Answer::Opened(1));
+    let (address, _) = node(PROTOCOL, opens).await;
+    let client = Arc::new(Client::new("test", [address], LONG).with_turn(LONG));
+    let clients = std::iter::repeat_n(client, 20_000);
+    let sessions: JoinSet<_> = clients.map(async |client| client.session().await).collect();
+    assert!(sessions.join_all().await.iter().all(Result::is_ok));
+}
+
+#[tokio::test]
+async fn clients_of_a_node_that_is_full_ask_ever_less_often() {
+    let patience = Duration::from_secs(2);
+    let keys = node(PROTOCOL, |_: Operation| Err::<Answer, _>(Refusal::Full)).await;
+    let accounts = node("accounts", |_: ledger::Operation| ledger::Answer::Full).await;
+    let decrees = node(registers::PROTOCOL, |_: registers::Operation| {
+        registers::Answer::Full
+    })
+    .await;
+    let clients = (
+        Client::new("test", [keys.0], patience),
+        ledger::Client::new("test", "accounts", [accounts.0], patience),
+        registers::Client::new("test", [decrees.0], patience),
+    );
+    let ends = tokio::join!(
+        clients.0.get("key".into()),
+        clients.1.transfer(Vec::new()),
+        clients.2.read("name".into()),
+    );
+    assert!(matches!(ends, (Err(_), Err(_), Err(_))), "{ends:?}");
+    for (_, attempts) in [keys, accounts, decrees] {
+        // With equal pauses there would be 100.
+        let attempts = attempts.load(Ordering::Relaxed);
+        assert!((2..=16).contains(&attempts), "{attempts}");
+    }
 }

@@ -207,3 +207,28 @@ fn pairs_of_a_snapshot_have_these_bytes_and_those_out_of_order_are_refused() {
     let part = map.snapshot().remove(0);
     assert_eq!(Map::restore(&[part.clone(), part]), None);
 }
+
+#[test]
+fn a_snapshot_costs_little_more_memory_than_the_pairs_that_were_overwritten() {
+    let mut map = applied(many());
+    let snapshot = map.snapshot();
+    let data: usize = snapshot.iter().map(Map::chunk_size).sum();
+    // Some in each page.
+    let commands = &many()[..1_000];
+    let more = allocation_counter::measure(|| {
+        for command in commands {
+            map.apply(command);
+        }
+    });
+    assert!(
+        more.bytes_current < data as i64 / 3,
+        "{more:?} for {data} bytes"
+    );
+}
+
+#[test]
+fn a_large_map_and_its_snapshot_are_freed_by_another_thread() {
+    let (map, snapshot) = (applied(many()), applied(many()).snapshot());
+    let freed = allocation_counter::measure(|| drop((map, snapshot)));
+    assert!(freed.count_current > -1_000, "{freed:?}");
+}

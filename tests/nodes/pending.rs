@@ -39,3 +39,17 @@ fn a_node_takes_no_more_requests_while_the_pending_ones_have_too_many_bytes() {
     // One was answered.
     assert_eq!(writes(10), 1);
 }
+
+#[test]
+fn a_transfer_of_too_many_changes_takes_little_memory_and_stays_too_long() {
+    use quorate_node::ledger::{CHANGES_MAX, Operation};
+    let change = quorate::ledger::Change {
+        account: String::new(),
+        by: 0,
+    };
+    let transfer = |changes| Operation::Transfer(vec![change.clone(); changes]);
+    for (sent, kept) in [(CHANGES_MAX, CHANGES_MAX), (100_000, CHANGES_MAX + 1)] {
+        let bytes = postcard::to_stdvec(&transfer(sent)).unwrap();
+        assert!(postcard::from_bytes(&bytes) == Ok(transfer(kept)));
+    }
+}

@@ -2,20 +2,20 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use allocation_counter::measure;
 use proptest::prelude::*;
 use quorate::protocol::ProcessId;
 use quorate_node::storage::Disks;
 use quorate_node::transport::{
-    Address, Connection, Error, Hello, Inboxes, Outbox, Speaker, Transport, TransportSettings,
-    VERSION, bind,
+    Address, Connection, Error, Hello, Inboxes, Outbox, ReplyTo, Speaker, Transport,
+    TransportSettings, VERSION, bind,
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::runtime::Runtime;
+use tokio::runtime::{Builder, Runtime};
 use tokio::sync::Mutex;
 use tokio::sync::mpsc::{Receiver, channel};
 use tokio::time::timeout;
@@ -56,7 +56,7 @@ fn any_port() -> SocketAddr {
 struct Node {
     transport: Transport,
     messages: Receiver<(ProcessId, Message)>,
-    requests: Receiver<(Arc<Outbox>, Message)>,
+    requests: Receiver<(ReplyTo, Message)>,
 }
 
 fn start(
@@ -66,7 +66,7 @@ fn start(
     settings: &TransportSettings,
 ) -> Node {
     let (to_messages, messages) = channel(1);
-    let (to_requests, requests) = channel(1);
+    let (to_requests, requests) = channel(8);
     let inboxes = Inboxes {
         messages: to_messages,
         requests: to_requests,
@@ -286,7 +286,10 @@ async fn whoever_is_not_of_the_cluster_is_refused_with_the_reason() {
             of_cluster("other"),
             "it is of cluster \"other\", not \"test\"",
         ),
-        (of_protocol("triples"), "it runs triples, not pairs"),
+        (
+            of_protocol("tri\nples"),
+            r#"it runs "tri\nples", not "pairs""#,
+        ),
         (hello(node(2)), "node 2 is none of the peers here"),
         (hello(node(0)), "node 0 is none of the peers here"),
     ] {
@@ -529,7 +532,6 @@ async fn clients_that_send_half_of_a_long_request_are_closed_and_take_no_room_of
         strangers.push(stream);
     }
     serves(&mut zero, address).await;
-    // It waits until there is room.
     let mut client = dial(address, Speaker::Client).await.unwrap();
     let outbox = Outbox::new(&settings);
     outbox.put(&(2_u64, vec![2_u8; 60_000])).unwrap();
@@ -543,84 +545,112 @@ async fn clients_that_send_half_of_a_long_request_are_closed_and_take_no_room_of
     }
 }
 
-#[tokio::test]
-async fn answers_that_clients_do_not_read_take_bounded_memory() {
-    let settings = with_little_room();
-    let (mut zero, address) = alone(&settings).await;
-    let mut clients = Vec::new();
-    for number in 0..20_u64 {
-        let mut client = dial(address, Speaker::Client).await.unwrap();
-        let outbox = Outbox::new(&settings);
-        outbox.put(&(number, Vec::<u8>::new())).unwrap();
-        let (answers, _) = tokio::select! {
-            request = timeout(PATIENCE, zero.requests.recv()) => request.unwrap().unwrap(),
-            error = client.sender.send_all(&outbox) => panic!("{error}"),
-        };
-        clients.push((client, answers));
+/// The same, but no time-out frees room within a test.
+fn with_little_room_for_good() -> TransportSettings {
+    TransportSettings {
+        stall_timeout: 4 * PATIENCE,
+        ..with_little_room()
     }
-    // Nothing is sent meanwhile: there is one thread.
-    let answer = (7_u64, vec![7_u8; 1000]);
-    let waiting = clients.iter().map(|(_, answers)| {
-        let put = || answers.put(&answer);
-        std::iter::repeat_with(put)
-            .take_while(Result::is_ok)
-            .count()
-            * 1000
-    });
-    let waiting: Vec<usize> = waiting.collect();
-    let all: usize = waiting.iter().sum();
-    assert!(
-        all < settings.clients_bytes_max + 20 * (1 << 14),
-        "{waiting:?}"
-    );
-    // A client with many answers leaves some room to others. Short answers need none.
-    let [first, second, .., last] = waiting[..] else {
-        panic!("20 clients");
+}
+
+/// A new client whose request of so many bytes has arrived, and the outbox for its answers.
+async fn asking(node: &mut Node, address: SocketAddr, bytes: usize) -> (Connection, ReplyTo) {
+    let settings = with_little_room_for_good();
+    let client = Connection::dial(&address.into(), &hello(Speaker::Client), &settings).await;
+    let (mut client, outbox) = (client.unwrap(), Outbox::new(&settings));
+    outbox.put(&(0_u64, vec![0_u8; bytes])).unwrap();
+    let (answers, _) = tokio::select! {
+        request = timeout(PATIENCE, node.requests.recv()) => request.unwrap().unwrap(),
+        error = client.sender.send_all(&outbox) => panic!("{error}"),
     };
-    assert!(first <= (1 << 14) + (1 << 17) / 8 && second > 10_000 && last > 10_000);
-    // Once they are read, there is room again.
-    let (client, answers) = &mut clients[0];
-    timeout(PATIENCE, client.receiver.next::<Message>())
-        .await
-        .unwrap()
-        .unwrap();
-    timeout(PATIENCE, async {
-        while answers.put(&answer).is_err() {
-            client.receiver.next::<Message>().await.unwrap();
-        }
-    })
-    .await
-    .unwrap();
+    (client, answers)
+}
+
+async fn reads_a_long_answer((client, answers): &mut (Connection, ReplyTo)) {
+    let answer = (7_u64, vec![7_u8; 60_000]);
+    answers.put(&answer).unwrap();
+    let read = timeout(PATIENCE, client.receiver.next::<Message>()).await;
+    assert_eq!(read.unwrap().unwrap(), Some(answer));
 }
 
 #[tokio::test]
-async fn clients_that_have_read_their_long_answers_take_no_room() {
-    let settings = with_little_room();
-    let (mut zero, address) = alone(&settings).await;
-    // They stay connected, and each answer takes a third of the room.
-    let mut clients = Vec::new();
-    for number in 0..6_u64 {
-        let hello = hello(Speaker::Client);
-        let client = Connection::dial(&address.into(), &hello, &settings).await;
-        let mut client = client.unwrap();
-        let outbox = Outbox::new(&settings);
-        outbox.put(&(number, Vec::<u8>::new())).unwrap();
-        let (answers, _) = tokio::select! {
-            request = timeout(PATIENCE, zero.requests.recv()) => request.unwrap().unwrap(),
-            error = client.sender.send_all(&outbox) => panic!("{error}"),
-        };
-        let answer = (number, vec![7_u8; 60_000]);
-        timeout(PATIENCE, async {
-            while answers.put(&answer).is_err() {
-                tokio::task::yield_now().await;
-            }
-        })
-        .await
-        .unwrap();
-        let read = timeout(PATIENCE, client.receiver.next::<Message>()).await;
-        assert_eq!(read.unwrap().unwrap(), Some(answer));
-        clients.push(client);
+async fn long_requests_that_do_not_arrive_hold_up_no_other_client() {
+    for arrives in [0, 20_000, 50_000] {
+        let (mut zero, address) = alone(&with_little_room_for_good()).await;
+        let first = first_frame(VERSION, &hello(Speaker::Client));
+        let begun = [&first, &frame(&vec![0; 60_000])[..4 + arrives]].concat();
+        let mut strangers = Vec::new();
+        for _ in 0..10 {
+            let mut stream = TcpStream::connect(address).await.unwrap();
+            stream.write_all(&begun).await.unwrap();
+            serves(&mut zero, address).await;
+            strangers.push(stream);
+        }
+        reads_a_long_answer(&mut asking(&mut zero, address, 60_000).await).await;
+        // A length alone takes no room.
+        let evicted = zero.transport.counters().refused.load(Ordering::Relaxed);
+        assert_eq!(evicted > 0, arrives > 0);
     }
+}
+
+#[tokio::test]
+async fn long_requests_wait_outside_an_inbox_that_has_its_bytes() {
+    let (mut zero, address) = alone(&with_little_room_for_good()).await;
+    let (_client, in_inbox) = asking(&mut zero, address, 20_000).await;
+    let mut other = TcpStream::connect(address).await.unwrap();
+    let long = frame(&postcard::to_stdvec(&(1_u64, vec![1_u8; 20_000])).unwrap());
+    let first = first_frame(VERSION, &hello(Speaker::Client));
+    other.write_all(&[first, long].concat()).await.unwrap();
+    // Short ones overtake it.
+    serves(&mut zero, address).await;
+    serves(&mut zero, address).await;
+    drop(in_inbox);
+    let (_, (number, _)) = timeout(PATIENCE, zero.requests.recv())
+        .await
+        .unwrap()
+        .unwrap();
+    assert_eq!(number, 1);
+}
+
+#[test]
+fn answers_take_bounded_memory_and_a_client_that_does_not_read_harms_only_itself() {
+    const CLIENTS: usize = 20;
+    let settings = with_little_room_for_good();
+    // One thread, whose allocations are counted.
+    let runtime = Builder::new_current_thread().enable_all().build().unwrap();
+    let (mut zero, address) = runtime.block_on(alone(&settings));
+    let mut ask = || runtime.block_on(asking(&mut zero, address, 0));
+    let mut clients: Vec<_> = std::iter::repeat_with(&mut ask).take(CLIENTS).collect();
+    let mut reader = ask();
+
+    let read = measure(|| {
+        for client in &mut clients {
+            runtime.block_on(reads_a_long_answer(client));
+            runtime.block_on(reads_a_long_answer(client));
+        }
+    });
+    // The client's own copy of an answer, and two short buffers at the node.
+    assert!(read.bytes_current < CLIENTS as i64 * 100_000, "{read:?}");
+
+    // Nothing is sent while the runtime stands still.
+    let answer = (7_u64, vec![7_u8; 60_000]);
+    let unread = measure(|| {
+        for (_, answers) in &clients {
+            answers
+                .put(&answer)
+                .expect("clients that have read their answers were not evicted");
+            assert!(matches!(answers.put(&answer), Err(Error::Full)));
+        }
+    });
+    assert!(
+        unread.bytes_max < 2 * settings.clients_bytes_max as u64,
+        "{unread:?}"
+    );
+    runtime.block_on(async {
+        reads_a_long_answer(&mut reader).await;
+        let end = timeout(PATIENCE, clients[0].0.receiver.next::<Message>()).await;
+        assert!(matches!(end, Ok(Ok(None))), "{end:?}");
+    });
 }
 
 #[tokio::test]

@@ -6,20 +6,18 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::service::{Answer, Operation, Refusal, Status};
 use super::{Backup, Chunk, Command, PROTOCOL, Query, Reply};
-use crate::transport::{self, Address, CallError, Calls, NoAnswer};
+use crate::backoff::{Backoff, has_time};
+use crate::pending::FULL;
+use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
 
 /// How long one node is given to answer, before another is asked.
 const TURN: Duration = Duration::from_millis(500);
-/// How long to wait when nobody leads, or a node has too much to do.
-const PAUSE: Duration = Duration::from_millis(20);
-/// The longest pause: each is twice as long as the last one while nodes have too much to do.
-const PAUSE_MAX: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It has one connection to each node that it has asked something.
 #[derive(Debug)]
@@ -178,13 +176,14 @@ impl Client {
     async fn copy_part(&self, node: ProcessId, backup: u64, part: u64) -> Result<Chunk, CallError> {
         let copy = Operation::CopyPart { backup, part };
         let deadline = self.deadline();
+        let mut backoff = Backoff::until(deadline);
         loop {
             match self.calls.ask(node, &copy, deadline).await {
                 Ok(Ok(Answer::Part(chunk))) => return Ok(chunk),
                 Ok(Ok(other)) => return Err(CallError::senseless(&other)),
                 Ok(Err(refusal)) => return Err(CallError::not_done(Trouble::Refused(refusal))),
                 // The connection may have broken.
-                Err(_) if has_time(deadline) => sleep(PAUSE).await,
+                Err(why) if has_time(deadline) => backoff.pause(why.is_overload()).await,
                 Err(why) => return Err(CallError::not_done(why)),
             }
         }
@@ -233,7 +232,7 @@ impl Client {
         deadline: Instant,
     ) -> Result<(ProcessId, Answer), Failed> {
         let mut is_unknown = false;
-        let mut pause = PAUSE;
+        let mut backoff = Backoff::until(deadline);
         loop {
             let node = ProcessId(self.next.load(Ordering::Relaxed));
             let trouble = match self.ask_node(node, operation, deadline).await {
@@ -260,10 +259,6 @@ impl Client {
                     why,
                 });
             }
-            pause = match trouble.is_overload() {
-                true => (2 * pause).min(PAUSE_MAX),
-                false => PAUSE,
-            };
             let leader = match trouble {
                 Trouble::Refused(Refusal::NotLeader { leader } | Refusal::Deposed { leader }) => {
                     leader.filter(|leader| leader.0 < self.calls.count())
@@ -276,7 +271,7 @@ impl Client {
             let order = Ordering::Relaxed;
             let _ = self.next.compare_exchange(node.0, next.0, order, order);
             if leader.is_none_or(|leader| leader == node) {
-                sleep(pause.mul_f64(0.5 + fastrand::f64())).await;
+                backoff.pause(trouble.is_overload()).await;
             }
         }
     }
@@ -376,11 +371,6 @@ impl Session {
     }
 }
 
-/// Whether a request may still be answered before then.
-fn has_time(deadline: Instant) -> bool {
-    Instant::now() + 2 * PAUSE < deadline
-}
-
 /// Why asking has come to an end.
 struct Failed {
     /// Whether it may have been done.
@@ -406,11 +396,10 @@ enum Trouble {
 impl Trouble {
     /// Whether the node has too many requests, or clients.
     fn is_overload(&self) -> bool {
-        matches!(
-            self,
-            Self::Refused(Refusal::Full)
-                | Self::NoAnswer(NoAnswer::NotConnected(transport::Error::Refused { .. }))
-        )
+        match self {
+            Self::NoAnswer(why) => why.is_overload(),
+            Self::Refused(refusal) => *refusal == Refusal::Full,
+        }
     }
 
     /// Whether it may have been done.
@@ -429,10 +418,10 @@ impl Display for Trouble {
             Self::Refused(Refusal::NotLeader { .. } | Refusal::Deposed { .. }) => {
                 write!(
                     f,
-                    "no leader answered in time: a majority of the nodes must be up"
+                    "no leader answered in time: allow more time, or see by `status` whether a majority is up"
                 )
             }
-            Self::Refused(Refusal::Full) => write!(f, "too much is under way: try again later"),
+            Self::Refused(Refusal::Full) => write!(f, "{FULL}"),
             Self::Refused(Refusal::Ended) => write!(f, "the session has ended"),
             Self::Refused(Refusal::TooLong { key_max, value_max }) => {
                 write!(f, "a key has at most {key_max} bytes, a value {value_max}")

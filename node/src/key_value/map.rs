@@ -8,8 +8,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use super::page::{Page, Pages};
+use super::page::{FREED_AT_ONCE_MAX, Page, Pages};
 use super::{Command, Query, Reply};
+use crate::cleaner::drop_in_background;
 use quorate::raft::StateMachine;
 
 /// Bytes of pairs in a part of a snapshot, and in an answer to a range: at least one pair, and no more than reaches this.
@@ -57,6 +58,15 @@ impl From<&[u8]> for First {
         Self {
             prefix: u128::from_be_bytes(prefix),
             key: SmallVec::from_slice(key),
+        }
+    }
+}
+
+/// A follower that installs a snapshot drops its map in a step.
+impl Drop for Map {
+    fn drop(&mut self) {
+        if self.pages.len() > FREED_AT_ONCE_MAX {
+            drop_in_background(std::mem::take(&mut self.pages));
         }
     }
 }
@@ -157,7 +167,7 @@ impl Map {
         }
     }
 
-    fn get(&self, key: &[u8]) -> Option<&[u8]> {
+    fn get(&self, key: &[u8]) -> Option<Bytes> {
         self.page(key)?.get(key)
     }
 
@@ -208,7 +218,7 @@ impl StateMachine for Map {
             }
             Command::Delete { key } => Reply::Swapped(self.delete(key)),
             Command::CompareAndSwap { key, expected, new } => {
-                let is_expected = self.get(key) == expected.as_deref();
+                let is_expected = self.get(key) == *expected;
                 match new {
                     _ if !is_expected => {}
                     Some(value) => self.put(key, value),
@@ -223,7 +233,7 @@ impl StateMachine for Map {
 
     fn query(&self, query: &Query) -> Reply {
         match query {
-            Query::Get { key } => Reply::Value(self.get(key).map(Bytes::copy_from_slice)),
+            Query::Get { key } => Reply::Value(self.get(key)),
             Query::Range { from, to, limit } => self.range(from, to.as_ref(), *limit),
         }
     }

@@ -1,13 +1,14 @@
-//! Pages: the pairs of a map, in order, some of them in one piece of memory.
+//! Pages: the pairs of a map, in order, a few of them together.
 //!
-//! A snapshot shares its pages with the map that it was taken of. The map copies a page before it changes it, if somebody else has the page, too. So
-//! a snapshot is taken and restored without a look at each pair.
+//! A snapshot shares its pages with the map that it was taken of. So it is taken and restored without a look at each pair. The map copies a shared
+//! page before it changes it, and the copy still shares the pairs. So a snapshot costs little more memory than the pairs that were overwritten since.
 
 use std::fmt::{self, Debug};
 use std::hash::BuildHasher;
+use std::iter::repeat_n;
 use std::sync::Arc;
 
-use bytes::Bytes;
+use bytes::{Buf, BufMut, Bytes};
 use foldhash::fast::FixedState;
 use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::ser::SerializeSeq;
@@ -15,33 +16,64 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use twox_hash::XxHash3_64;
 
 use super::packed;
+use crate::cleaner::drop_in_background;
 
 /// Bytes of keys and values in a page, before it is split. A single pair may have more.
 const BYTES_MAX: usize = 1 << 15;
 /// Pairs in a page, before it is split.
-const PAIRS_MAX: usize = 1 << 9;
+const PAIRS_MAX: usize = 1 << 7;
+/// More pages than this are freed in the background.
+pub(super) const FREED_AT_ONCE_MAX: usize = 1 << 3;
 
-/// Pairs in the order of their keys, of which no two are equal.
-#[derive(Clone, Default)]
-pub(super) struct Page {
-    /// Each key with its value behind it.
-    bytes: Vec<u8>,
-    pairs: Vec<Pair>,
-    /// A part of the hash of each key. A search compares these first, because they are close to each other in memory.
-    tags: Vec<u16>,
-    /// The sum of the hashes of all pairs: the order in which they were written does not matter.
-    hash: u64,
-}
+/// A key and its value in one allocation: the hash of both, the length of the key, the key, the value.
+#[derive(Clone)]
+struct Pair(Arc<[u8]>);
 
-/// The place of a pair in the bytes of its page. The value ends where the next pair begins.
-#[derive(Clone, Copy)]
-struct Pair {
-    key: u32,
-    value: u32,
-}
+impl Pair {
+    /// The offset of the key's length.
+    const LENGTH: usize = size_of::<u64>();
+    /// The offset of the key.
+    const KEY: usize = Self::LENGTH + size_of::<u32>();
 
-fn tag(key: &[u8]) -> u16 {
-    FixedState::default().hash_one(key) as u16
+    fn new(key: &[u8], value: &[u8]) -> Self {
+        let mut bytes: Arc<[u8]> = repeat_n(0, Self::KEY + key.len() + value.len()).collect();
+        Self::encode(Arc::make_mut(&mut bytes), key, value);
+        Self(bytes)
+    }
+
+    /// Overwrites the pair: in place, if no snapshot has it and the length stays.
+    fn set(&mut self, key: &[u8], value: &[u8]) {
+        let fits = self.bytes() == key.len() + value.len();
+        match Arc::get_mut(&mut self.0) {
+            Some(bytes) if fits => Self::encode(bytes, key, value),
+            Some(_) | None => *self = Self::new(key, value),
+        }
+    }
+
+    fn encode(mut bytes: &mut [u8], key: &[u8], value: &[u8]) {
+        bytes.put_u64_le(pair_hash(key, value));
+        bytes.put_u32_le(u32::try_from(key.len()).expect("a key fits into a frame"));
+        bytes.put_slice(key);
+        bytes.put_slice(value);
+    }
+
+    fn hash(&self) -> u64 {
+        (&self.0[..]).get_u64_le()
+    }
+
+    /// Bytes of the key and the value.
+    fn bytes(&self) -> usize {
+        self.0.len() - Self::KEY
+    }
+
+    fn key_and_value(&self) -> (&[u8], &[u8]) {
+        let length = (&self.0[Self::LENGTH..]).get_u32_le();
+        self.0[Self::KEY..].split_at(length as usize)
+    }
+
+    fn key(&self) -> &[u8] {
+        self.key_and_value().0
+    }
 }
 
 /// The hash of a pair. It is the same in every version, for nodes compare their maps by it.
@@ -50,10 +82,20 @@ fn pair_hash(key: &[u8], value: &[u8]) -> u64 {
     XxHash3_64::oneshot_with_seed(value, key)
 }
 
-/// An offset in the bytes of a page.
-fn offset(bytes: usize) -> u32 {
-    u32::try_from(bytes)
-        .expect("a page has few pairs, and each is in memory with the message that it came by")
+/// Pairs in the order of their keys, of which no two are equal.
+#[derive(Clone, Default)]
+pub(super) struct Page {
+    pairs: Vec<Pair>,
+    /// A part of the hash of each key. A search compares these first, because they are close to each other in memory.
+    tags: Vec<u16>,
+    /// Bytes of all keys and values.
+    bytes: usize,
+    /// The sum of the hashes of all pairs: the order in which they were written does not matter.
+    hash: u64,
+}
+
+fn tag(key: &[u8]) -> u16 {
+    FixedState::default().hash_one(key) as u16
 }
 
 impl Page {
@@ -68,7 +110,7 @@ impl Page {
 
     /// Bytes of all keys and values.
     pub(super) fn bytes(&self) -> usize {
-        self.bytes.len()
+        self.bytes
     }
 
     /// The sum of the hashes of all pairs.
@@ -76,41 +118,25 @@ impl Page {
         self.hash
     }
 
-    fn pair_hash(&self, place: usize) -> u64 {
-        pair_hash(self.key(place), self.value(place))
-    }
-
     pub(super) fn key(&self, place: usize) -> &[u8] {
-        let Pair { key, value } = self.pairs[place];
-        &self.bytes[key as usize..value as usize]
-    }
-
-    fn value(&self, place: usize) -> &[u8] {
-        &self.bytes[self.pairs[place].value as usize..self.end(place)]
-    }
-
-    /// The offset behind a pair.
-    fn end(&self, place: usize) -> usize {
-        let next = self.pairs.get(place + 1);
-        next.map_or(self.bytes.len(), |next| next.key as usize)
+        self.pairs[place].key()
     }
 
     pub(super) fn pairs(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
-        (0..self.len()).map(|place| (self.key(place), self.value(place)))
+        self.pairs.iter().map(Pair::key_and_value)
     }
 
     pub(super) fn first_key(&self) -> Option<&[u8]> {
-        self.pairs().next().map(|(key, _)| key)
+        self.pairs.first().map(Pair::key)
     }
 
     pub(super) fn last_key(&self) -> Option<&[u8]> {
-        self.len().checked_sub(1).map(|last| self.key(last))
+        self.pairs.last().map(Pair::key)
     }
 
     /// The number of keys before this one.
     pub(super) fn rank(&self, key: &[u8]) -> usize {
-        let own = |pair: &Pair| &self.bytes[pair.key as usize..pair.value as usize];
-        self.pairs.partition_point(|pair| own(pair) < key)
+        self.pairs.partition_point(|pair| pair.key() < key)
     }
 
     fn find(&self, key: &[u8]) -> Option<usize> {
@@ -120,130 +146,82 @@ impl Page {
         place.map(|(place, _)| place)
     }
 
-    /// The value of a key.
-    pub(super) fn get(&self, key: &[u8]) -> Option<&[u8]> {
-        self.find(key).map(|place| self.value(place))
+    /// The value of a key. It is not copied: many reads of a long value would hold up the node.
+    pub(super) fn get(&self, key: &[u8]) -> Option<Bytes> {
+        let mut value = Bytes::from_owner(Arc::clone(&self.pairs[self.find(key)?].0));
+        value.advance(Pair::KEY + key.len());
+        Some(value)
     }
 
     /// Gives a key a value. Returns whether the key is new.
     pub(super) fn put(&mut self, key: &[u8], value: &[u8]) -> bool {
-        if let Some(place) = self.find(key) {
-            self.hash = self.hash.wrapping_sub(self.pair_hash(place));
-            let begin = self.pairs[place].value as usize;
-            self.replace(place + 1, begin..self.end(place), [value, &[]]);
-            self.hash = self.hash.wrapping_add(self.pair_hash(place));
-            return false;
-        }
-        let place = self.rank(key);
-        let begin = self
-            .pairs
-            .get(place)
-            .map_or(self.bytes.len(), |next| next.key as usize);
-        self.replace(place, begin..begin, [key, value]);
-        let pair = Pair {
-            key: offset(begin),
-            value: offset(begin + key.len()),
-        };
-        self.pairs.insert(place, pair);
-        self.tags.insert(place, tag(key));
-        self.hash = self.hash.wrapping_add(self.pair_hash(place));
-        true
-    }
-
-    /// Removes a key. Returns whether it was there.
-    pub(super) fn delete(&mut self, key: &[u8]) -> bool {
         let Some(place) = self.find(key) else {
-            return false;
+            self.insert(self.rank(key), Pair::new(key, value));
+            return true;
         };
-        self.hash = self.hash.wrapping_sub(self.pair_hash(place));
-        let begin = self.pairs[place].key as usize;
-        self.replace(place + 1, begin..self.end(place), [&[], &[]]);
-        self.pairs.remove(place);
-        self.tags.remove(place);
-        true
+        self.subtract_from_sums(place);
+        self.pairs[place].set(key, value);
+        self.add_to_sums(place);
+        false
     }
 
-    /// Replaces a range of the bytes. The pairs from `behind` on move.
-    fn replace(&mut self, behind: usize, range: std::ops::Range<usize>, by: [&[u8]; 2]) {
-        let (old, new) = (range.len(), by[0].len() + by[1].len());
-        let length = self.bytes.len();
-        if new > old {
-            let more = new - old;
-            if self.bytes.capacity() - length < more {
-                // Not twice as much: a map has many pages.
-                self.bytes.reserve_exact(more.max(length / 8));
-            }
-            self.bytes.resize(length + more, 0);
+    /// Removes a key, if it is there.
+    pub(super) fn delete(&mut self, key: &[u8]) {
+        if let Some(place) = self.find(key) {
+            self.subtract_from_sums(place);
+            self.pairs.remove(place);
+            self.tags.remove(place);
         }
-        if new != old {
-            self.bytes.copy_within(range.end..length, range.start + new);
-            self.bytes.truncate(length + new - old);
-            for pair in &mut self.pairs[behind..] {
-                pair.key = offset(pair.key as usize + new - old);
-                pair.value = offset(pair.value as usize + new - old);
-            }
-        }
-        let middle = range.start + by[0].len();
-        self.bytes[range.start..middle].copy_from_slice(by[0]);
-        self.bytes[middle..range.start + new].copy_from_slice(by[1]);
+    }
+
+    fn insert(&mut self, place: usize, pair: Pair) {
+        self.tags.insert(place, tag(pair.key()));
+        self.pairs.insert(place, pair);
+        self.add_to_sums(place);
+    }
+
+    /// Adds a pair whose key is higher than all others.
+    fn push(&mut self, pair: Pair) {
+        self.insert(self.len(), pair);
+    }
+
+    fn add_to_sums(&mut self, place: usize) {
+        self.bytes += self.pairs[place].bytes();
+        self.hash = self.hash.wrapping_add(self.pairs[place].hash());
+    }
+
+    fn subtract_from_sums(&mut self, place: usize) {
+        self.bytes -= self.pairs[place].bytes();
+        self.hash = self.hash.wrapping_sub(self.pairs[place].hash());
     }
 
     /// Whether the page is to be split.
     pub(super) fn is_too_long(&self) -> bool {
-        self.len() > PAIRS_MAX || self.bytes() > BYTES_MAX && self.len() > 1
+        self.len() > PAIRS_MAX || self.bytes > BYTES_MAX && self.len() > 1
     }
 
     /// Whether the page has so few pairs that it may be joined with another such page.
     pub(super) fn is_small(&self) -> bool {
-        self.len() <= PAIRS_MAX / 4 && self.bytes() <= BYTES_MAX / 4
+        self.len() <= PAIRS_MAX / 4 && self.bytes <= BYTES_MAX / 4
     }
 
     /// Removes the second half of the pairs, and returns it.
     pub(super) fn split(&mut self) -> Self {
         let middle = self.len() / 2;
-        let begin = self.pairs[middle].key;
-        let mut second = Self {
-            bytes: self.bytes.split_off(begin as usize),
-            pairs: self.pairs.split_off(middle),
-            tags: self.tags.split_off(middle),
-            hash: 0,
-        };
-        for pair in &mut second.pairs {
-            pair.key -= begin;
-            pair.value -= begin;
+        let mut halves = [Self::default(), Self::default()];
+        for (place, pair) in self.pairs.drain(..).enumerate() {
+            halves[usize::from(place >= middle)].push(pair);
         }
-        second.hash =
-            (0..second.len()).fold(0, |sum, place| sum.wrapping_add(second.pair_hash(place)));
-        self.hash = self.hash.wrapping_sub(second.hash);
-        self.shrink();
+        let [first, second] = halves;
+        *self = first;
         second
     }
 
     /// Adds the pairs of a page whose keys are higher.
     pub(super) fn append(&mut self, other: &Self) {
-        for (key, value) in other.pairs() {
-            self.push(key, value);
+        for pair in &other.pairs {
+            self.push(pair.clone());
         }
-    }
-
-    /// Adds a pair whose key is higher than all others.
-    fn push(&mut self, key: &[u8], value: &[u8]) {
-        let begin = self.bytes.len();
-        self.pairs.push(Pair {
-            key: offset(begin),
-            value: offset(begin + key.len()),
-        });
-        self.tags.push(tag(key));
-        self.bytes.extend_from_slice(key);
-        self.bytes.extend_from_slice(value);
-        self.hash = self.hash.wrapping_add(pair_hash(key, value));
-    }
-
-    /// Gives back memory that is not used.
-    pub(super) fn shrink(&mut self) {
-        self.bytes.shrink_to_fit();
-        self.pairs.shrink_to_fit();
-        self.tags.shrink_to_fit();
     }
 }
 
@@ -267,13 +245,20 @@ impl Pages {
         self.0.iter().map(|page| page.bytes()).sum()
     }
 
-    fn push(&mut self, mut page: Page) {
-        page.shrink();
+    fn push(&mut self, page: Page) {
         self.0.push(Arc::new(page));
     }
 
     fn pairs(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
         self.0.iter().flat_map(|page| page.pairs())
+    }
+}
+
+impl Drop for Pages {
+    fn drop(&mut self) {
+        if self.0.len() > FREED_AT_ONCE_MAX {
+            drop_in_background(std::mem::take(&mut self.0));
+        }
     }
 }
 
@@ -354,7 +339,7 @@ impl<'de> Visitor<'de> for Pairs {
             if page.len() >= PAIRS_MAX / 2 || page.bytes() >= BYTES_MAX / 2 {
                 pages.push(std::mem::take(&mut page));
             }
-            page.push(&key, &value);
+            page.push(Pair::new(&key, &value));
             last = Some(key);
         }
         if !page.is_empty() {

@@ -440,8 +440,12 @@ fn fits(operation: &Operation) -> bool {
                 key.len() <= KEY_MAX && is_value(expected) && is_value(new)
             }
         },
+        Operation::Read(Query::Get { key }) => key.len() <= KEY_MAX,
+        // The first key behind the longest one has one more byte.
+        Operation::Read(Query::Range { from, to, .. }) => {
+            to.iter().chain([from]).all(|key| key.len() <= KEY_MAX + 1)
+        }
         Operation::Open { .. }
-        | Operation::Read(_)
         | Operation::Status
         | Operation::TransferLeadership { .. }
         | Operation::BeginBackup { .. }

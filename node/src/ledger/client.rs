@@ -2,17 +2,15 @@
 
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::service::{ACCOUNT_MAX, Answer, CHANGES_MAX, Operation, Status};
-use crate::pending::DISK_NEARLY_FULL;
+use crate::backoff::{Backoff, has_time};
+use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::atomic_commit::{COORDINATOR, Decision};
 use quorate::ledger::{Amount, Change, Obstacle, shard_of};
 use quorate::protocol::ProcessId;
-
-/// How long to wait before it is asked again.
-const PAUSE: Duration = Duration::from_millis(20);
 
 /// A client of a ledger.
 #[derive(Debug)]
@@ -44,7 +42,7 @@ impl Client {
         shard_of(account, self.calls.count().saturating_sub(1))
     }
 
-    /// Makes all these changes, or none. It is asked once.
+    /// Makes all these changes, or none. A transfer that the coordinator may have begun is not repeated.
     ///
     /// # Errors
     ///
@@ -52,11 +50,13 @@ impl Client {
     pub async fn transfer(&self, changes: Vec<Change>) -> Result<(), CallError> {
         let deadline = Instant::now() + self.patience;
         let operation = Operation::Transfer(changes);
+        let mut backoff = Backoff::until(deadline);
         let answer = loop {
             match self.calls.ask(COORDINATOR, &operation, deadline).await {
+                Ok(Answer::Full) if has_time(deadline) => backoff.pause(true).await,
                 Ok(answer) => break answer,
-                Err(NoAnswer::NotConnected(_)) if Instant::now() + 2 * PAUSE < deadline => {
-                    sleep(PAUSE).await;
+                Err(why @ NoAnswer::NotConnected(_)) if has_time(deadline) => {
+                    backoff.pause(why.is_overload()).await;
                 }
                 Err(why) => return Err(why.into()),
             }
@@ -82,21 +82,23 @@ impl Client {
     pub async fn balance(&self, account: &str) -> Result<Amount, CallError> {
         let deadline = Instant::now() + self.patience;
         let operation = Operation::Balance(account.to_owned());
+        let mut backoff = Backoff::until(deadline);
         loop {
             let answer = self.calls.ask(self.shard(account), &operation, deadline);
-            let why = match answer.await {
+            let (why, is_overload) = match answer.await {
                 Ok(Answer::Balance(Ok(balance))) => return Ok(balance),
                 Ok(Answer::Balance(Err(obstacle @ Obstacle::Locked { .. }))) => {
-                    obstacle.to_string()
+                    (obstacle.to_string(), false)
                 }
                 Ok(Answer::Balance(Err(obstacle))) => return Err(CallError::not_done(obstacle)),
+                Ok(Answer::Full) => (FULL.to_owned(), true),
                 Ok(other) => return Err(unexpected(&other)),
-                Err(why) => why.to_string(),
+                Err(why) => (why.to_string(), why.is_overload()),
             };
-            if Instant::now() + 2 * PAUSE >= deadline {
+            if !has_time(deadline) {
                 return Err(CallError::not_done(why));
             }
-            sleep(PAUSE).await;
+            backoff.pause(is_overload).await;
         }
     }
 
@@ -120,7 +122,7 @@ fn unexpected(answer: &Answer) -> CallError {
         Answer::TooLong => CallError::not_done(format_args!(
             "a name has at most {ACCOUNT_MAX} bytes, a transfer at most {CHANGES_MAX} changes"
         )),
-        Answer::Full => CallError::not_done("too much is under way: try again later"),
+        Answer::Full => CallError::not_done(FULL),
         Answer::DiskNearlyFull => CallError::not_done(DISK_NEARLY_FULL),
         other => CallError::senseless(other),
     }

@@ -1,10 +1,12 @@
 //! What a node of a ledger offers to clients.
 
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use metrics::{Gauge, gauge};
-use serde::{Deserialize, Serialize};
+use serde::de::{SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::pending::PendingRequests;
 use crate::runtime::Service;
@@ -25,11 +27,35 @@ pub const CHANGES_MAX: usize = 1 << 10;
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
     /// Coordinator: all these changes, or none. Answered by [`Answer::Finished`].
-    Transfer(Vec<Change>),
+    Transfer(#[serde(deserialize_with = "first_changes")] Vec<Change>),
     /// Shard: the balance of an account. Answered by [`Answer::Balance`].
     Balance(String),
     /// Requests the node's status. Answered by [`Answer::Status`].
     Status,
+}
+
+/// Decodes changes, and keeps only as many as show that they are too many: a change of 2 bytes on the wire has 32 in memory.
+fn first_changes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Change>, D::Error> {
+    struct Changes;
+
+    impl<'de> Visitor<'de> for Changes {
+        type Value = Vec<Change>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            write!(f, "changes")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Vec<Change>, A::Error> {
+            let mut changes = Vec::new();
+            while let Some(change) = list.next_element()? {
+                changes.truncate(CHANGES_MAX);
+                changes.push(change);
+            }
+            Ok(changes)
+        }
+    }
+
+    deserializer.deserialize_seq(Changes)
 }
 
 /// A node's answer to a client.
@@ -59,7 +85,7 @@ pub enum Answer {
 pub struct Status {
     /// A coordinator's transfers that are not finished, a shard's transactions that are not decided here.
     pub under_way: u64,
-    /// The transactions that the protocol of atomic commit remembers. Three-phase commit forgets none.
+    /// The transactions that the protocol of atomic commit remembers. Three-phase commit forgets only abandoned ones.
     pub remembered: u64,
     /// A shard's accounts.
     pub accounts: u64,

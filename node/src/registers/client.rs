@@ -5,17 +5,16 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::service::{Answer, NAME_MAX, Name, Operation, PROTOCOL, Status, VALUE_MAX};
-use crate::pending::DISK_NEARLY_FULL;
+use crate::backoff::{Backoff, has_time};
+use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 
 /// How long one node is given to answer, before another is asked.
 const TURN: Duration = Duration::from_secs(2);
-/// How long to wait when a node cannot be asked, or has too much to do.
-const PAUSE: Duration = Duration::from_millis(20);
 
 /// A client of registers.
 #[derive(Debug)]
@@ -97,29 +96,30 @@ impl Client {
         let deadline = Instant::now() + self.patience;
         let mut is_unknown = false;
         let mut full_disks = HashSet::new();
+        let mut backoff = Backoff::until(deadline);
         loop {
             let node = ProcessId(self.next.load(Ordering::Relaxed) % self.calls.count());
             let turn = deadline.min(Instant::now() + TURN);
-            let why = match self.calls.ask(node, operation, turn).await {
-                Ok(Answer::Full) => "too much is under way".to_owned(),
+            let (why, is_overload) = match self.calls.ask(node, operation, turn).await {
+                Ok(Answer::Full) => (FULL.to_owned(), true),
                 // Another node may have room.
                 Ok(Answer::DiskNearlyFull) => {
                     full_disks.insert(node);
-                    DISK_NEARLY_FULL.to_owned()
+                    (DISK_NEARLY_FULL.to_owned(), false)
                 }
                 Ok(answer) => return Ok(answer),
                 Err(why) => {
                     is_unknown |= NoAnswer::is_unknown(&why);
-                    why.to_string()
+                    (why.to_string(), why.is_overload())
                 }
             };
             let next = (node.0 + 1) % self.calls.count();
             self.next.store(next, Ordering::Relaxed);
             let are_full = full_disks.len() == usize::from(self.calls.count());
-            if are_full || Instant::now() + 2 * PAUSE >= deadline {
+            if are_full || !has_time(deadline) {
                 return Err(CallError::new(is_unknown, why));
             }
-            sleep(PAUSE).await;
+            backoff.pause(is_overload).await;
         }
     }
 }

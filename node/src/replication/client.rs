@@ -3,16 +3,14 @@
 use std::time::Duration;
 
 use derive_where::derive_where;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::{Answer, NAME_MAX, Objects, Operation, Status, VALUE_MAX};
-use crate::pending::DISK_NEARLY_FULL;
+use crate::backoff::{Backoff, has_time};
+use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 use quorate::replication::{self, Response};
-
-/// How long to wait when the node cannot be reached, or has too many requests.
-const PAUSE: Duration = Duration::from_millis(20);
 
 /// A client of replicated objects, at one node.
 #[derive_where(Debug)]
@@ -86,13 +84,27 @@ impl<O: Objects> Client<O> {
         let deadline = Instant::now() + self.patience;
         match self
             .calls
-            .ask(node, &Operation::<O::Write>::Status, deadline)
+            .inspect(node, &Operation::<O::Write>::Status, deadline)
             .await
         {
             Ok(Answer::Status(status)) => Ok(status),
             Ok(other) => Err(CallError::senseless(&other)),
             Err(why) => Err(CallError::not_done(why)),
         }
+    }
+
+    /// Waits until the client's node has given it a place, and has answered.
+    ///
+    /// # Errors
+    ///
+    /// If it does not do so in time.
+    pub async fn connect(&self) -> Result<(), CallError> {
+        let (status, deadline) = (
+            Operation::<O::Write>::Status,
+            Instant::now() + self.patience,
+        );
+        let answer = self.calls.ask(self.node, &status, deadline).await;
+        answer.map(drop).map_err(CallError::not_done)
     }
 
     async fn request(
@@ -102,8 +114,9 @@ impl<O: Objects> Client<O> {
     ) -> Result<Response<O::Value>, CallError> {
         let deadline = Instant::now() + self.patience;
         let operation = Operation::Request { name, operation };
+        let mut backoff = Backoff::until(deadline);
         loop {
-            let why = match self.calls.ask(self.node, &operation, deadline).await {
+            let (why, is_overload) = match self.calls.ask(self.node, &operation, deadline).await {
                 Ok(Answer::Done(response)) => return Ok(response),
                 Ok(Answer::TooLong) => {
                     return Err(CallError::not_done(format_args!(
@@ -116,17 +129,18 @@ impl<O: Objects> Client<O> {
                         "node {node} refuses it: {DISK_NEARLY_FULL}"
                     )));
                 }
-                Ok(Answer::Full) => "the node has too many requests".to_owned(),
+                Ok(Answer::Full) => (FULL.to_owned(), true),
                 Ok(other @ Answer::Status(_)) => return Err(CallError::senseless(&other)),
-                Err(NoAnswer::NotConnected(error)) => {
-                    format!("node {} cannot be reached: {error}", self.node.0)
-                }
+                Err(ref why @ NoAnswer::NotConnected(ref error)) => (
+                    format!("node {} cannot be reached: {error}", self.node.0),
+                    why.is_overload(),
+                ),
                 Err(why) => return Err(why.into()),
             };
-            if Instant::now() + 2 * PAUSE >= deadline {
+            if !has_time(deadline) {
                 return Err(CallError::not_done(why));
             }
-            sleep(PAUSE).await;
+            backoff.pause(is_overload).await;
         }
     }
 }

@@ -14,7 +14,7 @@ use super::log::{DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Service, Trace};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
-use crate::transport::{Address, Hello, Inboxes, Outbox, Transport, TransportSettings};
+use crate::transport::{Address, Hello, Inboxes, ReplyTo, Transport, TransportSettings};
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
 
 /// Batches that wait for the disk, each the work of a turn.
@@ -244,7 +244,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     async fn run(
         mut self,
         mut messages: Receiver<(ProcessId, P::Message)>,
-        mut requests: Receiver<(Arc<Outbox>, S::Request)>,
+        mut requests: Receiver<(ReplyTo, S::Request)>,
         mut written: UnboundedReceiver<Written>,
         stop: CancellationToken,
     ) -> Result<(), Error> {
@@ -307,7 +307,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         &mut self,
         done: &mut Vec<Written>,
         received: &mut Vec<(ProcessId, P::Message)>,
-        asked: &mut Vec<(Arc<Outbox>, S::Request)>,
+        asked: &mut Vec<(ReplyTo, S::Request)>,
     ) -> Result<(), Error> {
         let now = Instant::now();
         let host = &mut self.surroundings;

@@ -22,6 +22,7 @@ use redb::{
 use serde::Serialize;
 
 use super::{BEGINS, Error, PIECE, RECORDS, Store, record};
+use crate::cleaner::drop_in_background;
 
 /// By blob, and by the number of the piece.
 const BLOBS: TableDefinition<(u64, u32), &[u8]> = TableDefinition::new("blobs");
@@ -69,7 +70,7 @@ pub struct Blob<R> {
     is_wanted: Arc<AtomicBool>,
 }
 
-/// The blobs of one process, and the threads that write and delete them.
+/// The blobs of one process, and the thread that writes and deletes them.
 #[derive_where(Debug)]
 pub struct Blobs<R> {
     #[derive_where(skip)]
@@ -77,8 +78,6 @@ pub struct Blobs<R> {
     next: u64,
     pace: Pace,
     writer: Worker<Job<R>>,
-    /// Frees memory, which takes long, too.
-    cleaner: Worker<(Vec<Blob<R>>, Vec<R>)>,
 }
 
 enum Job<R> {
@@ -115,7 +114,6 @@ impl<R: Data> Blobs<R> {
             }
         });
         writer.send(Job::Delete(store.obsolete.clone()));
-        let cleaner = Worker::start("cleaner", drop);
         let blobs = known.into_iter().map(|(id, record)| Blob {
             id,
             record,
@@ -128,7 +126,6 @@ impl<R: Data> Blobs<R> {
             next: store.next_blob,
             pace,
             writer,
-            cleaner,
         }
     }
 
@@ -174,7 +171,7 @@ impl<R: Data> Blobs<R> {
     pub fn delete(&self, blobs: Vec<Blob<R>>, records: Vec<R>) {
         let ids = blobs.iter().map(|blob| blob.id);
         self.writer.send(Job::Delete(ids.collect()));
-        self.cleaner.send((blobs, records));
+        drop_in_background((blobs, records));
     }
 }
 

@@ -6,8 +6,7 @@ use super::{Identity, VERSION};
 use quorate::protocol::ProcessId;
 use thiserror::Error;
 
-const FROM_ANOTHER: &str =
-    "do not start this node on it: remove the node from the cluster, and add a new one";
+const FROM_ANOTHER: &str = "do not start this node on it: leave the node out; to have all nodes again, restore a backup into a new cluster";
 
 /// Why a store is not opened, or nothing is written. Where there is a cause, the text has it.
 #[derive(Debug, Error)]

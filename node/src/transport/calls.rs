@@ -5,6 +5,8 @@ use std::fmt::{self, Debug, Display};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, Shared, WeakShared};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
@@ -63,7 +65,7 @@ impl Caller {
 #[derive(Debug)]
 pub enum NoAnswer {
     /// It was not asked.
-    NotConnected(Error),
+    NotConnected(Arc<Error>),
     /// The connection ended after it was asked.
     Broken,
     /// It was asked, and has not answered in time.
@@ -71,6 +73,15 @@ pub enum NoAnswer {
 }
 
 impl NoAnswer {
+    /// Whether the node has refused or closed the connection, or too much waits to be sent to it.
+    pub(crate) fn is_overload(&self) -> bool {
+        match self {
+            Self::NotConnected(error) => matches!(**error, Error::Refused { .. } | Error::Full),
+            Self::Broken => true,
+            Self::Silent => false,
+        }
+    }
+
     /// Whether it may have been done what was asked.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Self::Broken | Self::Silent)
@@ -148,7 +159,11 @@ pub struct Calls<A> {
     nodes: Vec<Address>,
     settings: TransportSettings,
     connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
+    /// The latest attempt to connect to each node, while requests wait for it. They share it, so that they take one of the node's places.
+    dialling: Mutex<HashMap<ProcessId, WeakShared<Dial<A>>>>,
 }
+
+type Dial<A> = BoxFuture<'static, Result<Arc<Calling<A>>, Arc<Error>>>;
 
 /// A connection to a node.
 #[derive(Debug)]
@@ -177,6 +192,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
                 disks: Disks::new(),
             },
             nodes: nodes.into_iter().map(Into::into).collect(),
+            dialling: Mutex::default(),
             settings: TransportSettings::default(),
             connections: Mutex::default(),
         }
@@ -240,42 +256,54 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     }
 
     /// Connects to a node.
-    async fn connect(&self, node: ProcessId) -> Result<Arc<Calling<A>>, Error> {
-        let calling = Arc::new(self.dial(node, Speaker::Client).await?);
-        let mut connections = lock(&self.connections);
-        // Somebody else may have dialled meanwhile: one connection is enough.
-        if let Some(other) = connections.get(&node).filter(|other| other.is_up()) {
-            return Ok(Arc::clone(other));
-        }
-        connections.insert(node, Arc::clone(&calling));
+    async fn connect(&self, node: ProcessId) -> Result<Arc<Calling<A>>, Arc<Error>> {
+        let calling = self.shared_dial(node).await?;
+        lock(&self.connections).insert(node, Arc::clone(&calling));
         Ok(calling)
     }
 
-    async fn dial(&self, node: ProcessId, speaker: Speaker) -> Result<Calling<A>, Error> {
-        let address = &self.nodes[node.index()];
+    /// The attempt that is under way, or a new one.
+    fn shared_dial(&self, node: ProcessId) -> Shared<Dial<A>> {
+        let mut dialling = lock(&self.dialling);
+        let latest = dialling.get(&node).and_then(WeakShared::upgrade);
+        latest
+            .filter(|dial| dial.peek().is_none())
+            .unwrap_or_else(|| {
+                let dial = self.dial(node, Speaker::Client).shared();
+                dialling.extend(dial.downgrade().map(|dial| (node, dial)));
+                dial
+            })
+    }
+
+    fn dial(&self, node: ProcessId, speaker: Speaker) -> Dial<A> {
+        let (address, settings) = (self.nodes[node.index()].clone(), self.settings.clone());
         let hello = Hello {
             speaker,
             ..self.hello.clone()
         };
-        let connection = Connection::dial(address, &hello, &self.settings).await?;
-        match connection.hello.speaker {
-            Speaker::Node(found) if found == node => Ok(Calling::new(connection, &self.settings)),
-            other => Err(Error::OtherNode {
-                found: other.node(),
-                expected: node,
-            }),
-        }
+        Box::pin(async move {
+            let connection = Connection::dial(&address, &hello, &settings).await?;
+            match connection.hello.speaker {
+                Speaker::Node(found) if found == node => {
+                    Ok(Arc::new(Calling::new(connection, &settings)))
+                }
+                other => Err(Arc::new(Error::OtherNode {
+                    found: other.node(),
+                    expected: node,
+                })),
+            }
+        })
     }
 }
 
 /// The connection, if there is one in time.
 async fn connected<C>(
     deadline: Instant,
-    connection: impl Future<Output = Result<C, Error>>,
+    connection: impl Future<Output = Result<C, Arc<Error>>>,
 ) -> Result<C, NoAnswer> {
     let in_time = timeout_at(deadline, connection).await;
     in_time
-        .unwrap_or(Err(Error::Silent))
+        .unwrap_or_else(|_| Err(Error::Silent.into()))
         .map_err(NoAnswer::NotConnected)
 }
 
@@ -298,11 +326,11 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
         let (sender, receiver) = oneshot::channel();
         match lock(&self.waiting).as_mut() {
             Some(waiting) => drop(waiting.insert(number, sender)),
-            None => return Err(NoAnswer::NotConnected(Error::Closed)),
+            None => return Err(NoAnswer::NotConnected(Error::Closed.into())),
         }
         if let Err(error) = self.outbox.put(&Request { number, query }) {
             self.forget(number);
-            return Err(NoAnswer::NotConnected(error));
+            return Err(NoAnswer::NotConnected(error.into()));
         }
         match timeout_at(deadline, receiver).await {
             Ok(answer) => answer.map_err(|_| NoAnswer::Broken),

@@ -11,7 +11,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::time::timeout;
 
 use super::hello::{Answer, HELLO_MAX, first, read};
-use super::room::{FREE, Room};
+use super::room::FREE;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
 
 /// A connection, by which both sides have said who they are.
@@ -33,8 +33,6 @@ pub struct Receiver {
     frame_max: usize,
     /// The last frame.
     frame: Vec<u8>,
-    /// The room for long frames, if they need any, and the time within which they must arrive.
-    room: Option<(Room, Duration)>,
 }
 
 /// The end by which frames go.
@@ -104,11 +102,6 @@ impl Connection {
 }
 
 impl Receiver {
-    /// From now on, long frames are read only while there is room for them.
-    pub(super) fn limit(&mut self, room: Room, settings: &TransportSettings) {
-        self.room = Some((room, settings.stall_timeout));
-    }
-
     /// The next that comes; nothing once the other side has ended.
     ///
     /// # Errors
@@ -121,37 +114,68 @@ impl Receiver {
         }
     }
 
-    async fn frame(&mut self) -> Result<Option<&[u8]>, Error> {
-        self.frame.clear();
-        if self.room.is_some() {
-            // The memory of the last frame is not reserved any more.
-            self.frame.shrink_to(FREE);
+    /// The next request of the client with this outbox, and its length. A long one must arrive within `time`. It keeps room for its length, which the caller gives back.
+    pub(super) async fn request<T: DeserializeOwned>(
+        &mut self,
+        client: &Outbox,
+        time: Duration,
+    ) -> Result<Option<(T, usize)>, Error> {
+        let Some(length) = self.length().await? else {
+            return Ok(None);
+        };
+        if length <= FREE {
+            read_body(&mut self.stream, &mut self.frame, length, |_, _| ()).await?;
+            return Ok(Some((frame::decode(&self.frame)?, length)));
         }
+        let mut long = Vec::new();
+        let grows = |from, to| client.resize(from, to);
+        within(time, read_body(&mut self.stream, &mut long, length, grows)).await?;
+        Ok(Some((frame::decode(&long)?, length)))
+    }
+
+    async fn frame(&mut self) -> Result<Option<&[u8]>, Error> {
+        let Some(length) = self.length().await? else {
+            return Ok(None);
+        };
+        read_body(&mut self.stream, &mut self.frame, length, |_, _| ()).await?;
+        Ok(Some(&self.frame))
+    }
+
+    /// The length of the next frame; nothing once the other side has ended.
+    async fn length(&mut self) -> Result<Option<usize>, Error> {
         if self.stream.fill_buf().await?.is_empty() {
             return Ok(None);
         }
-        let length = self.stream.read_u32_le().await? as usize;
-        if length > self.frame_max {
-            let max = self.frame_max;
-            return Err(Error::TooLong { max });
-        }
-        // Memory is taken as bytes arrive, whatever length the other side has announced.
-        let mut body = (&mut self.stream).take(length as u64);
-        let read = body.read_to_end(&mut self.frame);
-        match &self.room {
-            Some((room, time)) if length > FREE => {
-                let _reserved = room.reserve(length).await;
-                within(*time, async { Ok(read.await?) }).await?;
-            }
-            _ => {
-                read.await?;
-            }
-        }
-        match self.frame.len() == length {
-            true => Ok(Some(&self.frame)),
-            false => Err(io::Error::from(io::ErrorKind::UnexpectedEof).into()),
+        let (length, max) = (self.stream.read_u32_le().await? as usize, self.frame_max);
+        match length <= max {
+            true => Ok(Some(length)),
+            false => Err(Error::TooLong { max }),
         }
     }
+}
+
+/// Reads `length` bytes into `frame`. Memory is taken as they arrive, whatever length the other side has announced: `grows` is told the
+/// capacity before and after.
+async fn read_body(
+    stream: &mut BufReader<OwnedReadHalf>,
+    frame: &mut Vec<u8>,
+    length: usize,
+    grows: impl Fn(usize, usize),
+) -> Result<(), Error> {
+    frame.clear();
+    let mut body = stream.take(length as u64);
+    while frame.len() < length {
+        let arrived = frame.len();
+        if arrived == frame.capacity() {
+            let more = arrived.max(FREE).min(length - arrived);
+            grows(arrived, arrived + more);
+            frame.reserve_exact(more);
+        }
+        if body.read_buf(frame).await? == 0 {
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
+        }
+    }
+    Ok(())
 }
 
 impl Sender {
@@ -191,7 +215,6 @@ fn ends(stream: TcpStream, settings: &TransportSettings) -> Result<(Receiver, Se
         stream: BufReader::with_capacity(FREE, read),
         frame_max: HELLO_MAX,
         frame: Vec::new(),
-        room: None,
     };
     Ok((receiver, Sender(write)))
 }

@@ -40,6 +40,11 @@ pub enum Error {
     /// As much waits to be sent as may.
     #[error("too much waits to be sent")]
     Full,
+    /// Clients have more bytes under way than they may, and this one was the slowest.
+    #[error(
+        "the memory for clients is full, and this one is the slowest: let it read its answers, or allow clients more bytes"
+    )]
+    Evicted,
     /// A frame is longer than frames may be.
     #[error("a frame has more than {max} bytes")]
     TooLong {
@@ -78,7 +83,7 @@ pub enum Error {
         expected: String,
     },
     /// The other side runs another protocol.
-    #[error("it runs {found}, not {expected}: give the addresses of one cluster only")]
+    #[error("it runs {found:?}, not {expected:?}: give the addresses of one cluster only")]
     OtherProtocol {
         /// The protocol of the other side.
         found: String,

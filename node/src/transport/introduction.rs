@@ -23,7 +23,8 @@ use quorate::protocol::ProcessId;
 use tokio::net::TcpListener;
 use tokio::time::sleep;
 
-use super::{Address, Connection, Error, Hello, Speaker, TransportSettings, lock};
+use super::listener::accept;
+use super::{Address, Connection, Error, Hello, Limit, Speaker, TransportSettings, lock};
 use crate::storage::Disks;
 
 /// The disks that a new node knows.
@@ -166,19 +167,13 @@ async fn answer_all(
         }
         Speaker::NewNode(_) => Ok(()),
     };
-    let mut answers = FuturesUnordered::new();
+    let (mut answers, failures) = (FuturesUnordered::new(), Limit::default());
     loop {
         tokio::select! {
-            accepted = listener.accept(), if answers.len() < settings.connections_max => {
-                match accepted {
-                    Ok((stream, _)) => answers.push(async move {
-                        Connection::answer(stream, &hello(), settings, check).await
-                    }),
-                    Err(error) => {
-                        tracing::warn!(%error, "no connection can be accepted");
-                        sleep(settings.redial_min).await;
-                    }
-                }
+            (stream, _) = accept(listener, &failures), if answers.len() < settings.greetings_max => {
+                answers.push(async move {
+                    Connection::answer(stream, &hello(), settings, check).await
+                });
             }
             Some(_) = answers.next() => {}
         }

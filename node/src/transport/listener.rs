@@ -12,20 +12,19 @@ use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::room::FREE;
 use super::{
-    Address, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Receiver, Room, Sender,
-    Speaker, TransportSettings, count, lock,
+    Address, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Receiver, ReplyTo, Room,
+    Sender, Speaker, TransportSettings, count, lock,
 };
 use quorate::protocol::ProcessId;
 
 /// How long to wait when the system cannot accept a connection: it may lack files.
 const AFTER_REFUSAL: Duration = Duration::from_millis(100);
-/// The highest number of connections without a hello. Another one closes the oldest of them, so that silent strangers do not keep others out.
-const GREETINGS_MAX: usize = 1 << 8;
 /// The highest number of connections of one peer. Another one closes the oldest, which the peer has given up.
-const OF_PEER_MAX: usize = 4;
+pub(super) const OF_PEER_MAX: usize = 4;
 /// The highest number of connections of operators. Another one closes the oldest.
-const OPERATORS_MAX: usize = 16;
+pub(super) const OPERATORS_MAX: usize = 16;
 
 /// Listens at an address of this machine alone, unless others are [allowed](Address::is_local).
 ///
@@ -45,6 +44,21 @@ pub async fn bind(address: &Address, allows_remote: bool) -> Result<TcpListener,
     Ok(TcpListener::bind(&found[..]).await?)
 }
 
+/// Waits for the next connection that the system can accept.
+pub(super) async fn accept(listener: &TcpListener, failures: &Limit) -> (TcpStream, SocketAddr) {
+    loop {
+        match listener.accept().await {
+            Ok(accepted) => return accepted,
+            Err(error) => {
+                if let Some(unlogged) = failures.allows() {
+                    tracing::warn!(%error, unlogged, "no connection can be accepted");
+                }
+                sleep(AFTER_REFUSAL).await;
+            }
+        }
+    }
+}
+
 /// Connections that run, the oldest first, each with the address of the other side.
 type Tasks = VecDeque<(SocketAddr, AbortHandle)>;
 
@@ -59,10 +73,13 @@ pub(super) struct Reception<Message, Request> {
     pub(super) clients: Arc<Semaphore>,
     /// The room for their long requests and answers.
     pub(super) room: Room,
+    /// The bytes of long requests that the inbox can still take.
+    pub(super) inbox_bytes: Arc<Semaphore>,
     pub(super) counters: Arc<Counters>,
     pub(super) settings: TransportSettings,
     pub(super) inboxes: Inboxes<Message, Request>,
     pub(super) refusals: Limit,
+    pub(super) breaks: Limit,
     pub(super) stop: CancellationToken,
 }
 
@@ -73,18 +90,15 @@ where
 {
     /// Receives whoever dials, for ever.
     pub(super) async fn receive_all(self: Arc<Self>, listener: TcpListener) {
-        let mut greetings = Tasks::new();
+        let (mut greetings, failures) = (Tasks::new(), Limit::default());
         loop {
-            let (stream, from) = match listener.accept().await {
-                Ok(accepted) => accepted,
-                Err(error) => {
-                    tracing::warn!(%error, "no connection can be accepted");
-                    sleep(AFTER_REFUSAL).await;
-                    continue;
-                }
-            };
+            let (stream, from) = accept(&listener, &failures).await;
             let greeting = self.spawn(Arc::clone(&self).greet(stream, from));
-            self.keep_newest(&mut greetings, GREETINGS_MAX, (from, greeting));
+            self.keep_newest(
+                &mut greetings,
+                self.settings.greetings_max,
+                (from, greeting),
+            );
         }
     }
 
@@ -119,7 +133,10 @@ where
     fn end(&self, from: SocketAddr, how: Result<(), Error>) {
         match how {
             Ok(()) => tracing::debug!(%from, "ended"),
-            Err(Error::Network(error)) => tracing::info!(%from, %error, "broken"),
+            Err(Error::Network(error)) => match self.breaks.allows() {
+                Some(unlogged) => tracing::info!(%from, %error, unlogged, "broken"),
+                None => tracing::debug!(%from, %error, "broken"),
+            },
             Err(error) => self.refuse(from, &error),
         }
     }
@@ -175,10 +192,11 @@ where
     }
 
     /// Receives a client's requests, and sends it the answers.
-    async fn serve(&self, mut receiver: Receiver, mut sender: Sender) -> Result<(), Error> {
-        receiver.limit(self.room.clone(), &self.settings);
-        let outbox = Arc::new(Outbox::of_client(&self.settings, self.room.clone()));
+    async fn serve(&self, receiver: Receiver, mut sender: Sender) -> Result<(), Error> {
+        let outbox = Outbox::of_client(&self.settings, &self.room);
         let ended = tokio::select! {
+            biased;
+            () = outbox.evicted() => Err(Error::Evicted),
             error = sender.send_all(&outbox) => Err(error),
             ended = self.receive_requests(&outbox, receiver) => ended,
         };
@@ -201,16 +219,45 @@ where
         outbox: &Arc<Outbox>,
         mut receiver: Receiver,
     ) -> Result<(), Error> {
-        let idle_max = self.settings.idle_max;
-        while let Some(request) = timeout(idle_max, receiver.next())
-            .await
-            .unwrap_or(Ok(None))?
+        let TransportSettings {
+            idle_max,
+            stall_timeout,
+            ..
+        } = self.settings;
+        while let Some((request, length)) =
+            timeout(idle_max, receiver.request(outbox, stall_timeout))
+                .await
+                .unwrap_or(Ok(None))?
         {
-            let request = (Arc::clone(outbox), request);
-            if self.inboxes.requests.send(request).await.is_err() {
+            let reply_to = self.admit(outbox, length).await;
+            if self
+                .inboxes
+                .requests
+                .send((reply_to, request))
+                .await
+                .is_err()
+            {
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Waits until the inbox can take a request of this length, which then needs no room any more. That depends on the node, and on no client.
+    async fn admit(&self, outbox: &Arc<Outbox>, length: usize) -> ReplyTo {
+        let mut bytes = None;
+        if length > FREE {
+            let all = self.settings.inbox_bytes_max();
+            let needed = u32::try_from(length).unwrap_or(all).min(all);
+            bytes = Arc::clone(&self.inbox_bytes)
+                .acquire_many_owned(needed)
+                .await
+                .ok();
+            outbox.resize(length, 0);
+        }
+        ReplyTo {
+            outbox: Arc::clone(outbox),
+            _bytes: bytes,
+        }
     }
 }

@@ -14,6 +14,7 @@
 //! [postcard]: https://docs.rs/postcard
 
 use std::collections::BTreeMap;
+use std::ops::Deref;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -22,7 +23,7 @@ use derive_where::derive_where;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::ProcessId;
@@ -61,8 +62,10 @@ pub struct TransportSettings {
     pub outbox_max: usize,
     /// Connections of clients. While there are so many, further ones are refused. Peers and operators have places of their own.
     pub connections_max: usize,
-    /// Bytes of long requests that arrive from clients, and of answers that they have not read, over all connections. What is more waits, or is
-    /// dropped.
+    /// Connections without a hello. At a node that runs, another one closes the oldest of them, so that silent strangers do not keep others out.
+    pub greetings_max: usize,
+    /// Bytes of clients' long requests, and of answers that they have not read, over all connections. A quarter is for requests that wait for the node.
+    /// When the rest is full, the slowest connection is closed.
     pub clients_bytes_max: usize,
     /// The time without requests after which a client's connection is closed.
     pub idle_max: Duration,
@@ -83,6 +86,7 @@ impl Default for TransportSettings {
             frame_max: 8 << 20,
             outbox_max: 64 << 20,
             connections_max: 1 << 10,
+            greetings_max: 1 << 8,
             clients_bytes_max: 256 << 20,
             idle_max: Duration::from_secs(600),
             hello_timeout: Duration::from_secs(5),
@@ -93,6 +97,45 @@ impl Default for TransportSettings {
     }
 }
 
+impl TransportSettings {
+    /// The same, with no more connections of clients and strangers than fit a program that may open so many files, and has so many peers.
+    #[must_use]
+    pub fn within_files(self, files: usize, peers: usize) -> Self {
+        /// The files of the store, the runtime, the log and the metrics, with some to spare.
+        const OTHERS: usize = 48;
+        let reserved = OTHERS + listener::OPERATORS_MAX + peers * (listener::OF_PEER_MAX + 1);
+        let left = files.saturating_sub(reserved).max(4);
+        let greetings_max = self.greetings_max.min(left / 4);
+        Self {
+            greetings_max,
+            connections_max: self.connections_max.min(left - greetings_max),
+            ..self
+        }
+    }
+
+    /// Bytes of long requests in the inbox.
+    fn inbox_bytes_max(&self) -> u32 {
+        u32::try_from(self.clients_bytes_max / 4)
+            .unwrap_or(u32::MAX)
+            .max(1)
+    }
+}
+
+/// The outbox for the answer to a request. Until this is dropped, the request counts as in the inbox.
+#[derive(Debug)]
+pub struct ReplyTo {
+    outbox: Arc<Outbox>,
+    _bytes: Option<OwnedSemaphorePermit>,
+}
+
+impl Deref for ReplyTo {
+    type Target = Arc<Outbox>;
+
+    fn deref(&self) -> &Arc<Outbox> {
+        &self.outbox
+    }
+}
+
 /// Where it goes what comes in. While an inbox is full, nothing more of its kind is read.
 #[derive(Debug)]
 #[derive_where(Clone)]
@@ -100,7 +143,7 @@ pub struct Inboxes<Message, Request> {
     /// The messages of other nodes, each with who sent it.
     pub messages: mpsc::Sender<(ProcessId, Message)>,
     /// The requests of clients, each with where its responses go.
-    pub requests: mpsc::Sender<(Arc<Outbox>, Request)>,
+    pub requests: mpsc::Sender<(ReplyTo, Request)>,
 }
 
 /// The counters of a transport.
@@ -171,12 +214,13 @@ impl Transport {
             clients: Arc::new(Semaphore::new(
                 settings.connections_max.min(Semaphore::MAX_PERMITS),
             )),
-            // Each frame fits.
-            room: Room::new(settings.clients_bytes_max.max(settings.frame_max)),
+            room: Room::new(settings.clients_bytes_max / 4 * 3),
+            inbox_bytes: Arc::new(Semaphore::new(settings.inbox_bytes_max() as usize)),
             counters: Arc::clone(&counters),
             settings: settings.clone(),
             inboxes,
             refusals: Limit::default(),
+            breaks: Limit::default(),
             stop: stop.clone(),
         };
         let receive = Arc::new(reception).receive_all(listener);

@@ -1,14 +1,14 @@
 //! What waits to be sent by one connection: bytes, so many and no more.
 
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::Serialize;
 use tokio::sync::Notify;
 
-use super::room::{FREE, Reserved, Room};
+use super::room::{FREE, Room, Share};
 use super::{Error, TransportSettings, frame, lock};
 
-/// Bytes of memory that stay with a connection when nothing waits.
+/// Bytes of memory that stay with a connection when nothing waits, unless they would need room.
 const CAPACITY_MAX: usize = 1 << 20;
 
 /// The frames that wait to be sent by one connection. Adding a frame never waits for the network.
@@ -18,20 +18,15 @@ pub struct Outbox {
     changed: Notify,
     frame_max: usize,
     bytes_max: usize,
-    /// The room for many bytes, if they need any.
-    room: Option<Room>,
+    /// The room of a client's connection.
+    share: Option<Share>,
+    evicted: Notify,
 }
 
 #[derive(Debug)]
 struct Queue {
     frames: Vec<u8>,
     is_open: bool,
-    /// The room of the frames that wait.
-    reserved: Vec<Reserved>,
-    /// Bytes of that room.
-    reserved_bytes: usize,
-    /// The room of the frames that are being sent.
-    sending: Vec<Reserved>,
 }
 
 impl Outbox {
@@ -43,12 +38,14 @@ impl Outbox {
     }
 
     /// Of a client's connection. What it does not read needs room.
-    pub(super) fn of_client(settings: &TransportSettings, room: Room) -> Self {
-        Self {
-            bytes_max: settings.outbox_max.min(settings.clients_bytes_max / 8),
-            room: Some(room),
+    pub(super) fn of_client(settings: &TransportSettings, room: &Room) -> Arc<Self> {
+        Arc::new_cyclic(|outbox| Self {
+            bytes_max: settings
+                .outbox_max
+                .min(FREE.max(settings.clients_bytes_max / 8)),
+            share: Some(room.share(outbox.clone())),
             ..Self::new(settings)
-        }
+        })
     }
 
     /// Of a connection that there is not yet.
@@ -56,16 +53,14 @@ impl Outbox {
         let waiting = Queue {
             frames: Vec::new(),
             is_open: false,
-            reserved: Vec::new(),
-            reserved_bytes: 0,
-            sending: Vec::new(),
         };
         Self {
             waiting: Mutex::new(waiting),
             changed: Notify::new(),
             frame_max: settings.frame_max,
             bytes_max: settings.outbox_max,
-            room: None,
+            share: None,
+            evicted: Notify::new(),
         }
     }
 
@@ -79,16 +74,35 @@ impl Outbox {
         let mut waiting = self.lock();
         waiting.is_open = false;
         waiting.frames = Vec::new();
-        waiting.reserved.clear();
-        waiting.reserved_bytes = 0;
-        waiting.sending.clear();
+        self.share.iter().for_each(Share::release);
+    }
+
+    /// Closes it, because other clients need its room.
+    pub(super) fn evict(&self) {
+        self.close();
+        self.evicted.notify_one();
+    }
+
+    /// Waits until that happens.
+    pub(super) async fn evicted(&self) {
+        self.evicted.notified().await;
+    }
+
+    /// Counts that another buffer of the connection has changed its capacity, and makes room for it.
+    pub(super) fn resize(&self, from: usize, to: usize) {
+        if let Some(share) = &self.share {
+            share.resize(from, to);
+            if to > from {
+                share.make_room();
+            }
+        }
     }
 
     /// Puts a message in, to be sent after those that wait.
     ///
     /// # Errors
     ///
-    /// If it is too long, or there is no room, or no connection: it is dropped.
+    /// If it is too long, or too much waits, or there is no connection: it is dropped.
     pub fn put(&self, message: &impl Serialize) -> Result<(), Error> {
         let mut waiting = self.lock();
         if !waiting.is_open {
@@ -97,35 +111,29 @@ impl Outbox {
         if waiting.frames.len() >= self.bytes_max {
             return Err(Error::Full);
         }
-        let before = waiting.frames.len();
-        let was_empty = before == 0;
-        frame::put(&mut waiting.frames, message, self.frame_max)?;
-        let lacking = waiting
-            .frames
-            .len()
-            .saturating_sub(FREE + waiting.reserved_bytes);
-        if let Some(room) = self.room.as_ref().filter(|_| lacking > 0) {
-            // With some more, so that the next answers need not reserve any.
-            let bytes = lacking.max(FREE);
-            let Some(reserved) = room.try_reserve(bytes) else {
-                waiting.frames.truncate(before);
-                return Err(Error::Full);
-            };
-            waiting.reserved.push(reserved);
-            waiting.reserved_bytes += bytes;
+        let (was_empty, before) = (waiting.frames.is_empty(), waiting.frames.capacity());
+        let put = frame::put(&mut waiting.frames, message, self.frame_max);
+        if put.is_err() {
+            waiting.frames.shrink_to(before);
         }
+        let after = waiting.frames.capacity();
+        let share = self.share.as_ref().filter(|_| after != before);
+        // Counted before the sender can take the frames, and shrink their buffer.
+        share.inspect(|share| share.resize(before, after));
         drop(waiting);
+        share.inspect(|share| share.make_room());
         if was_empty {
             self.changed.notify_one();
         }
-        Ok(())
+        put
     }
 
     /// Takes out all that waits, once something does. The bytes that are given back are used for what comes next.
     pub(super) async fn take(&self, mut sent: Vec<u8>) -> Vec<u8> {
         sent.clear();
-        sent.shrink_to(CAPACITY_MAX);
-        self.lock().sending.clear();
+        let before = sent.capacity();
+        sent.shrink_to(self.share.as_ref().map_or(CAPACITY_MAX, |_| FREE));
+        self.resize(before, sent.capacity());
         while !self.swap(&mut sent) {
             self.changed.notified().await;
         }
@@ -138,8 +146,6 @@ impl Outbox {
         let any_waits = !waiting.frames.is_empty();
         if any_waits {
             std::mem::swap(&mut waiting.frames, bytes);
-            waiting.sending = std::mem::take(&mut waiting.reserved);
-            waiting.reserved_bytes = 0;
         }
         any_waits
     }

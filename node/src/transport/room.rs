@@ -1,36 +1,129 @@
 //! The memory for long requests and answers of all clients together.
 //!
-//! Each connection has a little memory of its own in each direction, so that short requests are always served. What is longer needs room. A client that
-//! sends half a request, or does not read its answers, holds room only until its connection is closed.
+//! Each buffer of a connection has a little memory of its own, so that short requests are always served. What is more needs room. If clients waited for
+//! room, a few that send half a request, or do not read their answers, would hold up all others. So nobody waits: when the room is full, the
+//! connection is closed that has held room for the longest time without giving any back.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Instant;
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use super::{Outbox, lock};
 
-/// Bytes that each connection may use in each direction without room.
+/// Bytes that each buffer may have without room.
 pub(super) const FREE: usize = 1 << 14;
 
 /// Room for a number of bytes. Clones are the same room.
 #[derive(Clone, Debug)]
-pub(super) struct Room(Arc<Semaphore>);
+pub(super) struct Room(Arc<Mutex<Holders>>);
 
-/// Reserved room. It is free again when this is dropped.
-pub(super) type Reserved = OwnedSemaphorePermit;
+#[derive(Debug)]
+struct Holders {
+    bytes_max: usize,
+    /// Bytes of all holders.
+    bytes: usize,
+    /// The number of the next connection.
+    next: u64,
+    /// The connections that were not evicted, by their numbers.
+    connections: BTreeMap<u64, Holder>,
+}
+
+#[derive(Debug)]
+struct Holder {
+    bytes: usize,
+    /// When it began to hold room, or last gave some back.
+    since: Instant,
+    outbox: Weak<Outbox>,
+}
 
 impl Room {
-    pub(super) fn new(bytes: usize) -> Self {
-        Self(Arc::new(Semaphore::new(bytes.min(Semaphore::MAX_PERMITS))))
+    pub(super) fn new(bytes_max: usize) -> Self {
+        Self(Arc::new(Mutex::new(Holders {
+            bytes_max,
+            bytes: 0,
+            next: 0,
+            connections: BTreeMap::new(),
+        })))
     }
 
-    /// Reserves room for a frame. Waits until there is some.
-    pub(super) async fn reserve(&self, bytes: usize) -> Option<Reserved> {
-        let bytes = u32::try_from(bytes).ok()?;
-        Arc::clone(&self.0).acquire_many_owned(bytes).await.ok()
+    /// The share of a new connection: nothing yet.
+    pub(super) fn share(&self, outbox: Weak<Outbox>) -> Share {
+        let mut holders = lock(&self.0);
+        let number = holders.next;
+        holders.next += 1;
+        holders.connections.insert(
+            number,
+            Holder {
+                bytes: 0,
+                since: Instant::now(),
+                outbox,
+            },
+        );
+        let room = self.clone();
+        Share { room, number }
+    }
+}
+
+impl Holders {
+    fn remove(&mut self, number: u64) -> Option<Holder> {
+        let holder = self.connections.remove(&number)?;
+        self.bytes -= holder.bytes;
+        Some(holder)
+    }
+}
+
+/// The room of one connection. It is free again when this is dropped.
+#[derive(Debug)]
+pub(super) struct Share {
+    room: Room,
+    number: u64,
+}
+
+impl Share {
+    /// Counts that a buffer of the connection has changed its capacity.
+    pub(super) fn resize(&self, from: usize, to: usize) {
+        let [from, to] = [from, to].map(|bytes| bytes.saturating_sub(FREE));
+        if from != to {
+            let holders = &mut *lock(&self.room.0);
+            if let Some(holder) = holders.connections.get_mut(&self.number) {
+                if holder.bytes == 0 || to < from {
+                    holder.since = Instant::now();
+                }
+                holder.bytes = holder.bytes + to - from;
+                holders.bytes = holders.bytes + to - from;
+            }
+        }
     }
 
-    /// Reserves room for bytes, if there is any.
-    pub(super) fn try_reserve(&self, bytes: usize) -> Option<Reserved> {
-        let bytes = u32::try_from(bytes).ok()?;
-        Arc::clone(&self.0).try_acquire_many_owned(bytes).ok()
+    /// Evicts connections until all fit, perhaps this one. It locks their outboxes, so the caller must not have locked its own.
+    pub(super) fn make_room(&self) {
+        while let Some(slowest) = self.remove_slowest() {
+            if let Some(outbox) = slowest.outbox.upgrade() {
+                outbox.evict();
+            }
+        }
+    }
+
+    /// Nothing if all fit. A connection alone always fits: a small room forbids no frame.
+    fn remove_slowest(&self) -> Option<Holder> {
+        let mut holders = lock(&self.room.0);
+        if holders.bytes <= holders.bytes_max {
+            return None;
+        }
+        let all = holders.connections.iter();
+        let all = all.filter(|(_, holder)| (1..holders.bytes).contains(&holder.bytes));
+        let (&slowest, _) = all.min_by_key(|(_, holder)| holder.since)?;
+        holders.remove(slowest)
+    }
+
+    /// The connection has ended: its buffers count no more.
+    pub(super) fn release(&self) {
+        lock(&self.room.0).remove(self.number);
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        self.release();
     }
 }

@@ -67,7 +67,7 @@ fn read(file: &Path) -> Result<Backup> {
 pub(crate) fn restore(arguments: &cluster::Arguments, from: &Path) -> Result<Exit> {
     let backup = read(from)?;
     cluster::restore(arguments, &backup)?;
-    print(Format::Text, &backup)?;
+    print(arguments.format, &backup)?;
     note(format_args!(
         "`quorate cluster --directory {}` runs it",
         arguments.directory.display()

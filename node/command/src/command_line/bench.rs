@@ -12,7 +12,7 @@ use self::kinds::Kind;
 use super::cluster::{Running, make};
 use super::config::{Cluster, ObjectArguments, Protocol};
 use super::measurement::Bench;
-use super::output::{Exit, print_json, print_line};
+use super::output::{Exit, Format, print_json, print_line};
 use super::recording::Recording;
 use crate::command_line::single_threaded;
 
@@ -75,11 +75,14 @@ pub(crate) struct Arguments {
     /// The first node's port. Any that is free by default.
     #[arg(long)]
     port: Option<u16>,
-    /// A line of JSON for each measurement, instead of a table.
-    #[arg(long)]
+    /// The format of the measurements.
+    #[arg(long, default_value = "text", default_value_if("json", "true", "json"))]
+    format: Format,
+    /// Short for `--format json`.
+    #[arg(long, conflicts_with = "format")]
     json: bool,
     /// A picture of throughput against latency is drawn there, as SVG.
-    #[arg(long, conflicts_with = "json")]
+    #[arg(long, conflicts_with_all = ["format", "json"])]
     plot: Option<PathBuf>,
     /// Writes the clients' operations on keys or registers to this file, for `cargo models history`. This slows the clients down
     /// a little.
@@ -147,7 +150,7 @@ fn cluster(arguments: &Arguments) -> Result<Cluster> {
 /// Measures a cluster, or one of each kind.
 fn measure(arguments: &Arguments, cluster: &Cluster, recorder: Option<&Recording>) -> Result<()> {
     let disk = Disk::measure(&arguments.directory)?;
-    if !arguments.json {
+    if arguments.format == Format::Text {
         print_line(&disk)?;
     }
     let runtime = single_threaded()?;
@@ -167,7 +170,7 @@ fn measure(arguments: &Arguments, cluster: &Cluster, recorder: Option<&Recording
         }
         Ok(all)
     })?;
-    if arguments.json {
+    if arguments.format == Format::Json {
         return print_json(&measured);
     }
     print_line(table(&measured))?;

@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::ops::Range;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::config::{Cluster, ObjectArguments, Protocol};
 use super::host;
-use super::output::{Exit, note};
+use super::output::{Exit, Format, note, print_json};
 use crate::command_line::single_threaded;
 
 /// The mark of a directory in which a cluster is being made; it becomes the cluster's file.
@@ -56,6 +57,9 @@ pub(crate) struct Arguments {
     /// Serve metrics for Prometheus, at the ports after the nodes' own.
     #[arg(long)]
     metrics: bool,
+    /// The format of the result. In JSON, a cluster prints its addresses once it serves.
+    #[arg(long, default_value = "text")]
+    pub(crate) format: Format,
 }
 
 /// Runs a cluster until it is told to stop. Nodes that end once it has served are restarted.
@@ -87,7 +91,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
         biased;
         () = &mut is_told => Ok(false),
         ended = running.first_to_end() => Err(ended),
-        () = announce(&cluster, &file) => Ok(true),
+        told = announce(&cluster, &file, arguments.format) => told.map(|()| true),
     };
     if let Ok(true) = serves {
         tokio::select! {
@@ -318,7 +322,11 @@ fn prepare(directory: &Path) -> Result<File> {
     if !mark.exists() && fs::read_dir(directory)?.next().is_some() {
         bail!("it is not empty, and has no cluster.toml: give another --directory");
     }
-    let locked = File::options().create(true).append(true).open(&mark)?;
+    let locked = File::options()
+        .create(true)
+        .append(true)
+        .mode(0o600)
+        .open(&mark)?;
     if locked.try_lock().is_err() {
         bail!("another command is making a cluster there: give another --directory");
     }
@@ -402,7 +410,7 @@ fn start(directory: &Path, file: &Path, node: u16, log: Option<&str>) -> Result<
 }
 
 /// Waits until the cluster serves, and prints commands to try.
-async fn announce(cluster: &Cluster, file: &Path) {
+async fn announce(cluster: &Cluster, file: &Path, format: Format) -> Result<()> {
     // As whoever started it has called it.
     let quorate = std::env::args().next().unwrap_or_default();
     let config = match file == Path::new("quorate-data/cluster.toml") {
@@ -414,6 +422,15 @@ async fn announce(cluster: &Cluster, file: &Path) {
         note(format_args!(
             "not all nodes serve yet: this machine may be busy, or a node has said why"
         ));
+    }
+    if format == Format::Json {
+        let Cluster {
+            name,
+            nodes,
+            metrics,
+            ..
+        } = cluster;
+        print_json(&[serde_json::json!({"cluster": name, "nodes": nodes, "metrics": metrics})])?;
     }
     let ports = cluster
         .nodes
@@ -427,4 +444,5 @@ async fn announce(cluster: &Cluster, file: &Path) {
     for example in service.examples() {
         note(format_args!("  {quorate} {example}{config}"));
     }
+    Ok(())
 }

@@ -2,8 +2,10 @@
 
 use std::ffi::OsString;
 use std::fs::File;
+use std::io::Write;
 use std::io::{self, Read};
 use std::os::unix::ffi::OsStringExt;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
@@ -67,7 +69,13 @@ fn read(file: &Path) -> Result<Bytes> {
 pub(crate) fn write(file: &Path, value: &[u8]) -> Result<()> {
     match file == Path::new(STANDARD) {
         true => super::output::write_all(value),
-        false => std::fs::write(file, value)
+        false => std::fs::File::options()
+            .write(true)
+            .create(true)
+            .truncate(true)
+            .mode(0o600)
+            .open(file)
+            .and_then(|mut file| file.write_all(value))
             .with_context(|| format!("{} cannot be written", file.display())),
     }
 }

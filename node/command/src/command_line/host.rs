@@ -11,6 +11,7 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate_node::runtime::{self, Node, NodeSettings, Service, Trace};
 use quorate_node::storage::{self, DiskSpace, Disks, Identity, Store};
 use quorate_node::transport::{Address, Hello, Speaker, TransportSettings};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
@@ -53,7 +54,7 @@ impl Host<'_> {
     {
         let Self { me, cluster, .. } = self;
         let settings = NodeSettings {
-            transport: cluster.clients.transport(),
+            transport: transport(cluster),
             ..settings
         };
         let nodes = (0..).map(ProcessId).zip(cluster.nodes.iter().cloned());
@@ -131,6 +132,36 @@ impl Host<'_> {
         tracing::info!(records, was_interrupted, "data read");
         Ok(store)
     }
+}
+
+/// The settings of the transport, with as many places for clients as the system allows: they must not take the files that peers need.
+fn transport(cluster: &Cluster) -> TransportSettings {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    // If the limit cannot be raised, it holds as it is.
+    let _ = setrlimit(
+        Resource::Nofile,
+        Rlimit {
+            current: maximum,
+            maximum,
+        },
+    );
+    let files = getrlimit(Resource::Nofile).current;
+    let files = files
+        .and_then(|files| files.try_into().ok())
+        .unwrap_or(usize::MAX);
+    let settings = cluster
+        .clients
+        .transport()
+        .within_files(files, cluster.nodes.len() - 1);
+    let connections = settings.connections_max;
+    if connections < cluster.clients.connections {
+        tracing::warn!(
+            files,
+            connections,
+            "fewer places for clients than the cluster's file says: allow more open files (ulimit -n)"
+        );
+    }
+    settings
 }
 
 /// The store of a new node.

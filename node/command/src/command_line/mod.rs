@@ -263,7 +263,11 @@ struct ObjectClientArguments {
 
 fn seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().map_err(|_| "give a number of seconds")?;
-    Duration::try_from_secs_f64(seconds).map_err(|error| error.to_string())
+    // Much more could not be added to the time of day.
+    match (0.0..=1e9).contains(&seconds) {
+        true => Ok(Duration::from_secs_f64(seconds)),
+        false => Err("give from 0 to 1000000000 seconds".to_owned()),
+    }
 }
 
 /// A runtime on this thread.

@@ -41,7 +41,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     trace: Option<PathBuf>,
     /// The format of the log.
-    #[arg(long, default_value = "text")]
+    #[arg(long, visible_alias = "format", default_value = "text")]
     log_format: LogFormat,
     /// Stops when its standard input ends, so that it does not outlive who has started it.
     #[arg(long)]

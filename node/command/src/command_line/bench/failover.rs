@@ -17,7 +17,7 @@ use super::Arguments;
 use crate::command_line::cluster::{Running, make};
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::PATIENCE;
-use crate::command_line::output::{print_json, print_line};
+use crate::command_line::output::{Format, print_json, print_line};
 use crate::command_line::single_threaded;
 
 /// The number of failovers of each kind.
@@ -76,7 +76,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let directory = arguments.directory.join("cluster");
     let outcomes = runtime.block_on(measure(&directory, cluster, clients))?;
-    if arguments.json {
+    if arguments.format == Format::Json {
         return print_json(&outcomes);
     }
     let mut table = Table::new();

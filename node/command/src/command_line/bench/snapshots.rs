@@ -17,7 +17,7 @@ use super::Arguments;
 use crate::command_line::cluster::{Running, make};
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::{Bench, PATIENCE};
-use crate::command_line::output::{print_json, print_line};
+use crate::command_line::output::{Format, print_json, print_line};
 use crate::command_line::single_threaded;
 
 /// The number of snapshots of each node that are waited for.
@@ -60,7 +60,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         };
         outcomes.push(runtime.block_on(measure(arguments, &cluster, takes_snapshots))?);
     }
-    if arguments.json {
+    if arguments.format == Format::Json {
         return print_json(&outcomes);
     }
     let mut table = Table::new();

@@ -295,7 +295,7 @@ fn status(arguments: &ClientArguments) -> Result<Exit> {
                     status.last.into(),
                     status.snapshot.into(),
                     status.keys.into(),
-                    behind.map_or("nobody leads".into(), Value::from),
+                    behind.map_or("no leader answered".into(), Value::from),
                     match forgetful.contains(node) {
                         true => "older copy".into(),
                         false => disk(status.is_disk_low),

@@ -377,11 +377,11 @@ fn ask<K: Kind>(
         }
         Some(node) => runtime.block_on(what(at(ProcessId(node)))),
         None => runtime.block_on(async {
-            let any = &at(ProcessId(0));
-            let all = (0..count).map(ProcessId);
-            let all = all.map(|node| Box::pin(async move { any.status(node).await.map(|_| node) }));
+            let all = (0..count).map(ProcessId).map(at);
+            let all =
+                all.map(|client| Box::pin(async move { client.connect().await.map(|()| client) }));
             let (first, _) = select_ok(all.collect::<Vec<_>>()).await?;
-            what(at(first)).await
+            what(first).await
         }),
     }
 }

@@ -24,7 +24,7 @@ use super::Arguments;
 use super::kinds::Kind;
 use crate::command_line::cluster::{Running, make};
 use crate::command_line::config::{Cluster, Protocol};
-use crate::command_line::output::print_line;
+use crate::command_line::output::{Format, print_line};
 use crate::command_line::single_threaded;
 
 mod clients;
@@ -79,12 +79,12 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         };
         let outcome = runtime.block_on(experiment.run(kind.name, way));
         let outcome = outcome.with_context(|| kind.name)?;
-        if arguments.json {
+        if arguments.format == Format::Json {
             print_line(serde_json::to_string(&outcome)?)?;
         }
         outcomes.push(outcome);
     }
-    if !arguments.json {
+    if arguments.format == Format::Text {
         print_line(table(&outcomes))?;
     }
     if let Some(file) = &arguments.plot {
