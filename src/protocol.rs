@@ -167,7 +167,7 @@ pub trait Protocol {
 }
 
 /// The contents of a disk: the fold of the records that were written to it. The default is an empty disk.
-pub trait DiskState: Clone + Debug + Default + Eq + Hash {
+pub trait DiskState: Clone + Debug + Default + Eq + Hash + Send + 'static {
     /// A record that a process writes to its disk.
     type Record: Data;
 

@@ -159,7 +159,7 @@ fn write_history(disk: &ForgetfulDisk) -> usize {
         }
         let obsolete = blobs.keep(&[blob]);
         assert_eq!(obsolete.len(), usize::from(number > 1));
-        blobs.delete(obsolete, Vec::new());
+        blobs.delete(obsolete);
     }
     6
 }

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::log::{DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Service, Trace};
+use crate::cleaner::drop_in_background;
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
 use crate::transport::{Address, Hello, Inboxes, ReplyTo, Transport, TransportSettings};
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
@@ -144,7 +145,7 @@ where
                 prepared: None,
             },
             obsolete: Vec::new(),
-            replaced: Vec::new(),
+            replaced: None,
             replaced_by: None,
             process,
             surroundings,
@@ -220,8 +221,8 @@ struct Turns<P: Protocol, S> {
     log: DiskLog<P>,
     /// The blobs to which it referred before it was last replaced.
     obsolete: Vec<Blob<RecordOf<P>>>,
-    /// The records that the prepared one replaces. Another thread frees them, which takes long.
-    replaced: Vec<RecordOf<P>>,
+    /// A share of what the prepared record replaces, so that the step which writes it frees little. Another thread frees the rest.
+    replaced: Option<P::Durable>,
     /// The number of the batch that replaces the log, until it is durable.
     replaced_by: Option<u64>,
     writer: Writer,
@@ -327,8 +328,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     self.metrics.sync_seconds.record(now - since);
                     if self.replaced_by.take_if(|by| number >= *by).is_some() {
                         let blobs = std::mem::take(&mut self.obsolete);
-                        let records = std::mem::take(&mut self.replaced);
-                        self.log.blobs.delete(blobs, records);
+                        self.log.blobs.delete(blobs);
+                        drop_in_background(self.replaced.take());
                     }
                     self.process.durable(records, now, host);
                 }
@@ -336,7 +337,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     let prepared = self.log.prepared.as_ref();
                     let is_prepared = prepared.is_some_and(|prepared| prepared.blob == blob);
                     if self.log.blobs.on_durable(blob) && is_prepared {
-                        self.replaced = self.process.believed_durable().records();
+                        self.replaced = Some(self.process.believed_durable());
                         host.service.prepared();
                     }
                 }

@@ -35,8 +35,8 @@ const UNSYNCED_MAX: usize = 4;
 const DELETED_MAX: usize = 1 << 6;
 /// Pieces of a blob that are written without pauses: a short one ends soon.
 const UNPACED: u32 = 1 << 7;
-/// The pause after a part that is written in the background, by the time that this took.
-const PAUSE: u32 = 3;
+/// The pause after a part that is written in the background, by the time that this took. The log grows in memory until the blob is written.
+const PAUSE: u32 = 1;
 
 /// The number of a blob in its store.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -64,7 +64,7 @@ pub struct Blob<R> {
     id: BlobId,
     record: R,
     is_durable: bool,
-    /// Whether the disk is left to others most of the time.
+    /// Whether the disk is left to others half of the time.
     in_background: bool,
     /// Reset if the blob is not needed any more. Then it is written no further.
     is_wanted: Arc<AtomicBool>,
@@ -167,11 +167,11 @@ impl<R: Data> Blobs<R> {
         removed.collect()
     }
 
-    /// Deletes blobs to which no log refers durably, and all records that were replaced durably. Frees their memory, and that of `records`.
-    pub fn delete(&self, blobs: Vec<Blob<R>>, records: Vec<R>) {
+    /// Deletes blobs to which no log refers durably, and all records that were replaced durably. Frees their memory.
+    pub fn delete(&self, blobs: Vec<Blob<R>>) {
         let ids = blobs.iter().map(|blob| blob.id);
         self.writer.send(Job::Delete(ids.collect()));
-        drop_in_background((blobs, records));
+        drop_in_background(blobs);
     }
 }
 
@@ -230,7 +230,7 @@ impl<J> Drop for Worker<J> {
     }
 }
 
-/// Leaves the disk to others most of the time, while there are any.
+/// Leaves the disk to others half of the time, while there are any.
 #[derive(Clone, Debug)]
 struct Pace(Arc<AtomicBool>);
 
