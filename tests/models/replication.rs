@@ -228,7 +228,7 @@ fn a_model_that_is_not_defined_for_an_object_does_not_follow_from_a_stronger_one
     let has = |list: &str, model: &str| line[list].as_array().unwrap().contains(&model.into());
     assert!(has("keeps", "linearizable"), "{line}");
     assert!(
-        has("not_defined", "regular") && !has("keeps", "regular"),
+        has("not_defined", "regular-weak") && !has("keeps", "regular-weak"),
         "{line}"
     );
 }
