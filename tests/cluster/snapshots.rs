@@ -53,7 +53,8 @@ fn write(processes: &Processes, written: &Arc<AtomicU64>) -> JoinSet<()> {
 
 /// A follower that was down while more was written than a snapshot has catches up on a slow link, while clients go on writing.
 pub async fn a_follower_catches_up(bug: Bug) -> Result<(), String> {
-    let mut processes = start(bug, STATE_BYTES as u64 / 8).await;
+    // One snapshot follows the other, also where clients write slowly.
+    let mut processes = start(bug, VALUE_BYTES as u64).await;
     let follower = (processes.leader().await + 1) % NODES;
     processes.kill(follower);
     let written = Arc::new(AtomicU64::new(0));
