@@ -586,7 +586,8 @@ impl Store {
         let transaction = self.database.begin_write()?;
         {
             let mut table = transaction.open_table(RECORDS)?;
-            let mut begins = transaction.open_table(BEGINS)?;
+            // Each table that is opened adds to the work of the commit.
+            let begins = || transaction.open_table(BEGINS);
             for (ProcessId(process), write) in batch.0 {
                 let next = self.next.entry(process).or_insert(0);
                 let records = match write {
@@ -596,7 +597,7 @@ impl Store {
                         records
                     }
                     Write::Begin(records) => {
-                        begins.insert(process, *next)?;
+                        begins()?.insert(process, *next)?;
                         self.begin.insert(process, *next);
                         records
                     }
@@ -607,7 +608,7 @@ impl Store {
                     Write::Fill(records) => {
                         let first = self.reserved.remove(&process);
                         let first = first.expect("places were reserved");
-                        begins.insert(process, first)?;
+                        begins()?.insert(process, first)?;
                         self.begin.insert(process, first);
                         insert_records(&mut table, process, first, records)?;
                         continue;
