@@ -14,9 +14,9 @@ const PENDING_MAX: usize = 1 << 16;
 /// The size of pending requests, in bytes, at which a node refuses further writes.
 const PENDING_BYTES_MAX: usize = 256 << 20;
 
-/// What a client is told whose request is refused because of these limits.
+/// The error message for a request that is refused because of these limits.
 pub(crate) const FULL: &str = "the node is full: too much is under way, try again later";
-/// What a client is told whose write is refused because of the node's disk.
+/// The error message for a write that is refused because of the node's disk.
 pub(crate) const DISK_NEARLY_FULL: &str =
     "the node's disk is nearly full: free some space, and it accepts writes again";
 
