@@ -1,7 +1,8 @@
-//! The pauses of a client between its attempts.
+//! The attempts of a client: how long each may take, and the pauses between them.
 
 use std::time::Duration;
 
+use quorate::protocol::ProcessId;
 use tokio::time::{Instant, sleep};
 
 /// The pause when a node is down, or nobody leads.
@@ -16,17 +17,40 @@ pub(crate) fn has_time(deadline: Instant) -> bool {
     Instant::now() + ATTEMPT_MIN < deadline
 }
 
-/// The pauses of one request.
+/// The attempts of one request.
 #[derive(Debug)]
 pub(crate) struct Backoff {
     pause: Duration,
     deadline: Instant,
+    /// The node of each attempt that has timed out.
+    silent: Vec<ProcessId>,
 }
 
 impl Backoff {
     pub(crate) fn until(deadline: Instant) -> Self {
-        let pause = PAUSE;
-        Self { pause, deadline }
+        Self {
+            pause: PAUSE,
+            deadline,
+            silent: Vec::new(),
+        }
+    }
+
+    /// Makes an attempt, which is given its deadline. A node has one turn to answer, and twice as long each time that it has not: it may be slow,
+    /// and not down.
+    pub(crate) async fn attempt<T, E, F: Future<Output = Result<T, E>>>(
+        &mut self,
+        node: ProcessId,
+        turn: Duration,
+        ask: impl FnOnce(Instant) -> F,
+    ) -> Result<T, E> {
+        let silent = self.silent.iter().filter(|silent| **silent == node);
+        let turn = silent.fold(turn, |turn, _| 2 * turn);
+        let deadline = self.deadline.min(Instant::now() + turn);
+        let answer = ask(deadline).await;
+        if answer.is_err() && deadline <= Instant::now() {
+            self.silent.push(node);
+        }
+        answer
     }
 
     /// Waits before the next attempt, with jitter, and leaves time for that attempt.

@@ -7,7 +7,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::programs::{Running, fails, in_shell, quorate, serve};
 use quorate::consistency::{Budget, Consistency};
@@ -180,7 +180,7 @@ fn nodes_of_a_cluster_that_are_killed_are_restarted() {
 
 /// One node writes its log to a pipe that nobody reads, one to a device that is full, and one has no standard error.
 #[test]
-fn nodes_whose_log_cannot_be_written_serve_on() {
+fn nodes_whose_log_cannot_be_written_serve_on_and_count_the_dropped_lines() {
     let cluster = Cluster::new();
     cluster.run().stop();
     let full = in_shell("exec 2> /dev/full", &cluster.serve(2));
@@ -190,12 +190,27 @@ fn nodes_whose_log_cannot_be_written_serve_on() {
         Running::start(command)
     });
     cluster.prints(0, ["put", "key", "value"]);
-    // At this level, the log has a line about each stranger: together more than a pipe holds.
-    for address in cluster.addresses() {
-        for _ in 0..500 {
-            let mut stranger = TcpStream::connect(address).unwrap();
-            // Refused before it has spoken, if there are too many.
-            let _ = stranger.write_all(b"I am no node of this cluster.");
+    let has_dropped = |node| {
+        let metrics = cluster.prometheus(node, "/metrics");
+        let mut lines = metrics.lines();
+        let dropped = lines.find_map(|line| line.strip_prefix("quorate_log_lines_dropped "));
+        dropped.is_some_and(|dropped| dropped != "0")
+    };
+    // At this level, the log has a line about each stranger. Nobody reads those of node 0.
+    let deadline = Instant::now() + Duration::from_secs(60);
+    loop {
+        assert!(Instant::now() < deadline, "no line is counted as dropped");
+        let addresses = cluster.addresses().into_iter().cycle().take(300);
+        let strangers = addresses.map(|address| {
+            let mut stranger = TcpStream::connect(address)?;
+            stranger.write_all(b"I am no node of this cluster.")?;
+            // The node may reset the connection.
+            let _ = stranger.read(&mut [0]);
+            std::io::Result::Ok(())
+        });
+        // A node may not listen yet.
+        if strangers.flatten().count() == 300 && has_dropped(0) && has_dropped(2) {
+            break;
         }
     }
     cluster.prints(0, ["put", "key", "other"]);

@@ -160,7 +160,7 @@ fn a_flag_of_another_protocol_is_refused_and_so_are_quorums_that_cannot_be() {
 }
 
 /// The lines of JSON that `quorate bench` prints with these arguments.
-fn measured(arguments: &[&str]) -> Vec<Value> {
+pub fn measured(arguments: &[&str]) -> Vec<Value> {
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let mut bench = quorate(["bench", "--format", "json", "--directory"]);
     bench.arg(directory.path().join("data")).args(arguments);

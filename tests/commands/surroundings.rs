@@ -6,16 +6,22 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
+use futures_util::future::try_join_all;
 use quorate::protocol::ProcessId;
-use quorate_node::key_value::{Client, KEY_MAX, PROTOCOL};
+use quorate::raft::{ClientId, Limits};
+use quorate_node::key_value::{Answer, Client, KEY_MAX, Operation, PROTOCOL, Refusal, VALUE_MAX};
 use quorate_node::replication::PRIMARY_BACKUP_REGISTERS;
 use quorate_node::storage::Disks;
-use quorate_node::transport::{CallError, Connection, Error, Hello, Speaker, TransportSettings};
+use quorate_node::transport::{
+    CallError, Calls, Connection, Error, Hello, Speaker, TransportSettings,
+};
 use rustix::process::Signal;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
 use crate::cluster::Cluster;
+use crate::objects::measured;
 use crate::programs::{Running, in_shell, quorate};
 
 /// Longer than anything takes that is awaited.
@@ -121,6 +127,56 @@ async fn twenty_thousand_clients_over_few_connections_are_served_or_told_why_not
             "{end:?}"
         );
     }
+}
+
+#[tokio::test]
+#[ignore = "slow: .ci/nightly runs it"]
+async fn clients_that_together_write_more_than_a_node_has_room_for_are_all_served() {
+    let cluster = made(&[]);
+    let _nodes = cluster.serve_all();
+    let value = Bytes::from(vec![0; VALUE_MAX]);
+    let puts = std::iter::repeat_n(value, 300).map(|value| {
+        let client = Arc::new(Client::new(&cluster.name(), cluster.addresses(), 5 * LONG));
+        async move { client.session().await?.put("key".into(), value).await }
+    });
+    for end in puts.collect::<JoinSet<_>>().join_all().await {
+        assert_eq!(end, Ok(()));
+    }
+}
+
+/// Nothing tells such a stranger from many clients, so that it does end the sessions that were idle for longest.
+#[tokio::test]
+async fn a_client_is_served_after_a_stranger_with_many_ids_has_ended_its_session() {
+    let cluster = made(&[]);
+    let _nodes = cluster.serve_all();
+    let client = Client::new(&cluster.name(), cluster.addresses(), LONG).with_turn(LONG);
+    let client = Arc::new(client);
+    let mut session = client.session().await.unwrap();
+    let stranger =
+        Calls::<Result<Answer, Refusal>>::new(&cluster.name(), PROTOCOL, cluster.addresses());
+    let deadline = (Instant::now() + LONG).into();
+    let (mut opened, mut node) = (0, 0);
+    while opened < Limits::default().sessions_max {
+        let opens = (0..1000).map(|_| {
+            let client = ClientId(fastrand::u128(..).to_le_bytes());
+            stranger.ask(ProcessId(node), Operation::Open { client }, deadline)
+        });
+        match try_join_all(opens).await.unwrap().iter().flatten().count() {
+            0 => node = (node + 1) % 3,
+            more => opened += more,
+        }
+    }
+    session.put("key".into(), "value".into()).await.unwrap();
+    assert_eq!(client.get("key".into()).await, Ok(Some("value".into())));
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn snapshots_under_load_can_be_measured() {
+    let rows = &measured(&["--snapshots", "--keys", "10000", "--seconds", "1"])[0];
+    assert_eq!(rows[0]["snapshots"], 0.0, "{rows}");
+    assert!(rows[1]["snapshots"].as_f64() >= Some(10.0), "{rows}");
+    assert!(rows[1]["memory_by_data"].as_f64() > Some(1.0), "{rows}");
 }
 
 #[test]

@@ -17,13 +17,26 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::mpsc::channel;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 /// Longer than anything takes that is awaited.
 const LONG: Duration = Duration::from_secs(30);
 
 /// A node of this protocol that answers each request so. It counts them.
 async fn node<Q, A>(protocol: &str, answer: fn(Q) -> A) -> (SocketAddr, Arc<AtomicUsize>)
+where
+    Q: DeserializeOwned + Send + 'static,
+    A: Serialize + 'static,
+{
+    slow_node(protocol, Duration::ZERO, answer).await
+}
+
+/// The same, but each answer takes so long.
+async fn slow_node<Q, A>(
+    protocol: &str,
+    delay: Duration,
+    answer: fn(Q) -> A,
+) -> (SocketAddr, Arc<AtomicUsize>)
 where
     Q: DeserializeOwned + Send + 'static,
     A: Serialize + 'static,
@@ -55,7 +68,11 @@ where
             let refused = transport.counters().refused.load(Ordering::Relaxed);
             assert_eq!(refused, 0, "a client takes one place");
             count.fetch_add(1, Ordering::Relaxed);
-            Caller::new(&client, request.number).answer(answer(request.query));
+            let caller = Caller::new(&client, request.number);
+            tokio::spawn(async move {
+                sleep(delay).await;
+                caller.answer(answer(request.query));
+            });
         }
     });
     (address, counted)
@@ -111,4 +128,17 @@ async fn clients_of_a_node_that_is_full_ask_ever_less_often() {
         let attempts = attempts.load(Ordering::Relaxed);
         assert!((2..=16).contains(&attempts), "{attempts}");
     }
+}
+
+#[tokio::test]
+async fn clients_are_served_by_a_node_that_takes_longer_than_they_wait_at_first() {
+    let delay = Duration::from_millis(2100);
+    let opens = |_: Operation| Ok::<_, Refusal>(Answer::Opened(1));
+    let (keys, _) = slow_node(PROTOCOL, delay, opens).await;
+    let holds = |_: registers::Operation| registers::Answer::Holds(None);
+    let (decrees, _) = slow_node(registers::PROTOCOL, delay, holds).await;
+    let keys = Arc::new(Client::new("test", [keys], LONG));
+    let decrees = registers::Client::new("test", [decrees], LONG);
+    let ends = tokio::join!(keys.session(), decrees.read("name".into()));
+    assert!(matches!(ends, (Ok(_), Ok(None))), "{ends:?}");
 }

@@ -5,6 +5,7 @@ mod blobs;
 mod client;
 mod hold_back;
 mod introductions;
+mod key_value;
 mod lazy_records;
 mod map;
 mod packed;

@@ -16,7 +16,7 @@ use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
 
-/// How long one node is given to answer, before another is asked.
+/// How long one node is given to answer at first, before another is asked.
 const TURN: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It has one connection to each node that it has asked something.
@@ -27,7 +27,7 @@ pub struct Client {
     calls: Calls<Result<Answer, Refusal>>,
     /// How long it goes on asking.
     patience: Duration,
-    /// How long one node is given to answer, before another is asked.
+    /// How long one node is given to answer at first, before another is asked.
     turn: Duration,
     /// The node that the next request goes to.
     next: AtomicU16,
@@ -68,7 +68,7 @@ impl Client {
         }
     }
 
-    /// Gives one node so long to answer, before it asks another.
+    /// Gives one node so long to answer, before it asks another. A node that was silent has twice as long when a request comes to it again.
     #[must_use]
     pub fn with_turn(self, turn: Duration) -> Self {
         Self { turn, ..self }
@@ -235,9 +235,11 @@ impl Client {
         let mut backoff = Backoff::until(deadline);
         loop {
             let node = ProcessId(self.next.load(Ordering::Relaxed));
-            let trouble = match self.ask_node(node, operation, deadline).await {
-                Ok(answer) => return Ok((node, answer)),
-                Err(trouble) => trouble,
+            let ask = |deadline| self.calls.ask(node, operation, deadline);
+            let trouble = match backoff.attempt(node, self.turn, ask).await {
+                Ok(Ok(answer)) => return Ok((node, answer)),
+                Ok(Err(refusal)) => Trouble::Refused(refusal),
+                Err(why) => Trouble::NoAnswer(why),
             };
             is_unknown |= trouble.is_unknown();
             // The leader has aborted the transfer: the outcomes of earlier attempts are known, too.
@@ -274,17 +276,6 @@ impl Client {
                 backoff.pause(trouble.is_overload()).await;
             }
         }
-    }
-
-    async fn ask_node(
-        &self,
-        node: ProcessId,
-        operation: &Operation,
-        deadline: Instant,
-    ) -> Result<Answer, Trouble> {
-        let deadline = deadline.min(Instant::now() + self.turn);
-        let answer = self.calls.ask(node, operation, deadline).await;
-        answer.map_err(Trouble::NoAnswer)?.map_err(Trouble::Refused)
     }
 }
 

@@ -23,13 +23,6 @@ pub struct Chunk {
     pairs: Pages,
 }
 
-impl Chunk {
-    /// The value of [`Map::written`] when the snapshot was taken.
-    pub(super) fn written(&self) -> u64 {
-        self.written
-    }
-}
-
 /// The map: pages by the first key that belongs into each. The first page begins with the empty key, so that every key belongs into one.
 #[derive(Clone, Debug, Default)]
 pub struct Map {

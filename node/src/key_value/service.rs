@@ -15,8 +15,8 @@ use crate::storage::DiskSpace;
 use crate::transport::{self, Caller, Outbox};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{
-    self, ClientId, Durable, Extensions, Index, Message, Origin, Output, Proposal, Record, Request,
-    Role as RaftRole, Snapshot, State, Term, Ticket, Timer,
+    self, ClientId, Durable, Entry, Extensions, Index, Message, Origin, Output, Proposal, Record,
+    Request, Role as RaftRole, State, StateMachine, Term, Ticket, Timer,
 };
 
 /// A request of a client.
@@ -164,7 +164,7 @@ pub struct KeyValueSettings {
     /// How long a follower waits at least until it campaigns, and at most half as long again, by chance. A new leader needs a majority that
     /// has waited.
     pub election: Duration,
-    /// Bytes of commands applied after which a snapshot takes their place; or, by chance, up to half as many more: while a
+    /// Bytes of committed entries after which a snapshot takes their place; or, by chance, up to half as many more: while a
     /// node takes one, others serve.
     pub snapshot_bytes: u64,
 }
@@ -227,13 +227,16 @@ pub struct KeyValue {
     reads: Vec<(Ticket, Query)>,
     /// The clients that wait for a session or a read, by the ticket of their request.
     by_ticket: HashMap<Ticket, WaitingClient>,
-    /// The clients that wait for a command, by its session and number.
-    by_origin: HashMap<Origin, WaitingClient>,
+    /// The clients that wait for a command, by its session and number, each with the index that the command was proposed for.
+    by_origin: HashMap<Origin, (WaitingClient, Index)>,
+    /// The index up to which the server has reported entries as committed, and has replied to their commands.
+    replied: Index,
     /// The term in which it leads, as far as clients wait for it.
     leads: Option<Term>,
     /// The number of times in a row that each follower has rejected entries which it had acknowledged to this leader.
     rejections: BTreeMap<ProcessId, u32>,
-    /// By how many bytes [`Map::written`] must exceed its value in the latest snapshot before the next one is requested.
+    uncompacted: Uncompacted,
+    /// The size of those entries, in bytes, at which the next snapshot is requested.
     compact_after: u64,
     compaction: Compaction,
     /// The targets of requested leadership transfers that were not submitted yet.
@@ -248,6 +251,33 @@ pub struct KeyValue {
     /// The hash of the map after each of the latest turns in which it has changed, by the index of the last applied entry.
     hashes: VecDeque<(Index, u64)>,
     metrics: Metrics,
+}
+
+/// The committed entries that no snapshot covers. All count, for those that change nothing in the map take room as well.
+#[derive(Debug, Default)]
+struct Uncompacted {
+    after: Index,
+    through: Index,
+    bytes: u64,
+}
+
+impl Uncompacted {
+    /// Counts the entries that were committed since the last call.
+    fn update(&mut self, state: &State<Map>) {
+        let taken = state.taken.as_ref();
+        let after = taken.map_or(state.log.before(), |taken| taken.last).index;
+        if after != self.after {
+            (self.after, self.through, self.bytes) = (after, after, 0);
+        }
+        if self.through < state.commit {
+            let size = |entry: &Entry<Command>| match entry {
+                Entry::Command { command, .. } => Map::size(command),
+                Entry::NoOp | Entry::OpenSession { .. } => size_of_val(entry),
+            };
+            self.bytes += state.log.bytes(self.through, state.commit, size) as u64;
+            self.through = state.commit;
+        }
+    }
 }
 
 /// The state of a compaction.
@@ -299,7 +329,9 @@ impl KeyValue {
             reads: Vec::new(),
             by_ticket: HashMap::new(),
             by_origin: HashMap::new(),
+            replied: 0,
             leads: None,
+            uncompacted: Uncompacted::default(),
             rejections: BTreeMap::new(),
             compaction: Compaction::None,
             transfers: Vec::new(),
@@ -382,6 +414,20 @@ impl KeyValue {
         }
     }
 
+    /// Takes the client that waits for this command.
+    fn take_waiting(&mut self, origin: Origin) -> Option<WaitingClient> {
+        self.by_origin.remove(&origin).map(|(waiting, _)| waiting)
+    }
+
+    /// Forgets commands that were committed without a reply, because their session had applied a later one. Looks for them only when they are
+    /// most of all.
+    fn forget_past_commands(&mut self, state: &State<Map>) {
+        let pending = state.log.last().index.saturating_sub(self.replied);
+        if self.by_origin.len() as u64 > 2 * pending {
+            self.by_origin.retain(|_, (_, index)| *index > self.replied);
+        }
+    }
+
     fn refuse(&mut self, request: Request<Map>, why: raft::Refusal) {
         let refusal = match why {
             raft::Refusal::NotLeader { leader } => Refusal::NotLeader { leader },
@@ -392,7 +438,7 @@ impl KeyValue {
         };
         let proposals = |proposal: Proposal<Command>| match proposal {
             Proposal::OpenSession { ticket, .. } => self.by_ticket.remove(&ticket),
-            Proposal::Command { origin, .. } => self.by_origin.remove(&origin?),
+            Proposal::Command { origin, .. } => self.take_waiting(origin?),
         };
         let waiting: Vec<_> = match request {
             Request::Propose(refused) => refused.into_iter().filter_map(proposals).collect(),
@@ -416,16 +462,6 @@ impl KeyValue {
             waiting.answer(Err(refusal.clone()));
         }
     }
-}
-
-/// The value of [`Map::written`] in a snapshot.
-fn written(snapshot: &Snapshot<Map>) -> u64 {
-    let mut parts = snapshot.chunks.iter();
-    let written = parts.find_map(|part| match part {
-        raft::Chunk::Machine(chunk) => Some(chunk.written()),
-        raft::Chunk::Sessions(_) => None,
-    });
-    written.unwrap_or(0)
 }
 
 /// Whether keys and values are short enough.
@@ -496,11 +532,17 @@ where
                 self.by_ticket.insert(ticket, waiting);
             }
             Operation::Execute { origin, command } => {
+                // A retry waits for the entry of the first attempt: a slow leader would otherwise get ever more to write.
+                if let Some((earlier, _)) = self.by_origin.get_mut(&origin) {
+                    earlier.caller = waiting.caller;
+                    return;
+                }
                 self.proposals.push(Proposal::Command {
                     origin: Some(origin),
                     command,
                 });
-                self.by_origin.insert(origin, waiting);
+                let index = state.log.last().index + self.proposals.len() as Index;
+                self.by_origin.insert(origin, (waiting, index));
             }
             Operation::Read(query) => {
                 let ticket = fastrand::u64(..);
@@ -584,9 +626,9 @@ where
                 (self.by_ticket.remove(&ticket), Ok(Answer::Opened(session)))
             }
             Output::Replied { origin, reply } => {
-                (self.by_origin.remove(&origin), Ok(Answer::Replied(reply)))
+                (self.take_waiting(origin), Ok(Answer::Replied(reply)))
             }
-            Output::Ended { origin } => (self.by_origin.remove(&origin), Err(Refusal::Ended)),
+            Output::Ended { origin } => (self.take_waiting(origin), Err(Refusal::Ended)),
             Output::Answered { ticket, reply } => {
                 (self.by_ticket.remove(&ticket), Ok(Answer::Replied(reply)))
             }
@@ -599,7 +641,10 @@ where
             Output::Malformed { last } => {
                 return tracing::error!(?last, "the snapshot that the leader has sent is none");
             }
-            Output::Committed { .. } => return,
+            Output::Committed { last, .. } => {
+                self.replied = last;
+                return;
+            }
         };
         if let Some(waiting) = waiting {
             match waiting.backup {
@@ -615,7 +660,7 @@ where
             // What waits is done by the next leader or not at all, and nobody here will hear of it.
             let leader = state.leader(self.me);
             let by_ticket = self.by_ticket.drain().map(|(_, waiting)| waiting);
-            let by_origin = self.by_origin.drain().map(|(_, waiting)| waiting);
+            let by_origin = self.by_origin.drain().map(|(_, (waiting, _))| waiting);
             for waiting in by_ticket.chain(by_origin) {
                 waiting.answer(Err(Refusal::Deposed { leader }));
             }
@@ -629,6 +674,7 @@ where
                 waiting.answer(Ok(Answer::Leads(leader)));
             }
         }
+        self.forget_past_commands(state);
         self.begin_backups(state);
         let map = &state.applied.machine;
         if self.hashes.back().map(|(index, _)| *index) != Some(state.commit) {
@@ -641,11 +687,8 @@ where
             // There was nothing to take, or a later snapshot of the leader has replaced it.
             self.compaction = Compaction::None;
         }
-        let covered = state
-            .snapshot
-            .as_ref()
-            .map_or(0, |snapshot| written(snapshot));
-        let is_due = map.written() - covered >= self.compact_after;
+        self.uncompacted.update(state);
+        let is_due = self.uncompacted.bytes >= self.compact_after;
         if is_due && self.compaction == Compaction::None {
             self.compact_after = self.settings.compact_after();
             self.compaction = Compaction::Begins;

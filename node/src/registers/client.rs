@@ -13,7 +13,7 @@ use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 
-/// How long one node is given to answer, before another is asked.
+/// How long one node is given to answer at first, before another is asked.
 const TURN: Duration = Duration::from_secs(2);
 
 /// A client of registers.
@@ -99,8 +99,8 @@ impl Client {
         let mut backoff = Backoff::until(deadline);
         loop {
             let node = ProcessId(self.next.load(Ordering::Relaxed) % self.calls.count());
-            let turn = deadline.min(Instant::now() + TURN);
-            let (why, is_overload) = match self.calls.ask(node, operation, turn).await {
+            let ask = |deadline| self.calls.ask(node, operation, deadline);
+            let (why, is_overload) = match backoff.attempt(node, TURN, ask).await {
                 Ok(Answer::Full) => (FULL.to_owned(), true),
                 // Another node may have room.
                 Ok(Answer::DiskNearlyFull) => {

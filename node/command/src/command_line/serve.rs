@@ -1,8 +1,9 @@
 //! One node.
 
 use std::convert::Infallible;
-use std::io::IsTerminal;
+use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -61,11 +62,11 @@ enum LogFormat {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     // Written by a thread of its own, so that the node runs on if standard error is slow, full or closed.
     let writer = NonBlockingBuilder::default().buffered_lines_limit(LOG_LINES_MAX);
-    let (writer, _written_at_the_end) = writer.finish(std::io::stderr());
+    let (writer, _written_at_the_end) = writer.finish(StandardError);
     let dropped = writer.error_counter();
     let log = tracing_subscriber::fmt()
         .with_env_filter(EnvFilter::try_from_default_env().unwrap_or_else(|_| "info".into()))
-        .with_ansi(std::io::stderr().is_terminal())
+        .with_ansi(io::stderr().is_terminal())
         .with_writer(writer)
         .log_internal_errors(false);
     match arguments.log_format {
@@ -95,10 +96,30 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     Ok(Exit::Done)
 }
 
+/// The number of lines of the log that could not be written.
+static UNWRITTEN: AtomicUsize = AtomicUsize::new(0);
+
+/// Standard error, written a line at a time. A line that it refuses is counted, and dropped.
+struct StandardError;
+
+impl Write for StandardError {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        if io::stderr().write_all(line).is_err() {
+            UNWRITTEN.fetch_add(1, Ordering::Relaxed);
+        }
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 /// Keeps the metric of the dropped lines up to date.
 async fn count_dropped(dropped: &ErrorCounter) -> Infallible {
     loop {
-        gauge!("quorate_log_lines_dropped").set(dropped.dropped_lines() as f64);
+        let lines = dropped.dropped_lines() + UNWRITTEN.load(Ordering::Relaxed);
+        gauge!("quorate_log_lines_dropped").set(lines as f64);
         sleep(Duration::from_secs(1)).await;
     }
 }

@@ -26,6 +26,8 @@ const SNAPSHOTS: f64 = 10.0;
 const SNAPSHOTS_WITHIN: Duration = Duration::from_secs(300);
 /// Bytes of commands after which a node takes the next snapshot: as soon as the last one is written.
 const SNAPSHOT_BYTES: u64 = 2 << 20;
+/// The longest time between two samples. A node remembers its turns for 40 seconds at least.
+const SAMPLE_WITHIN: Duration = Duration::from_secs(20);
 /// The clients that write all keys.
 const WRITERS: u64 = 256;
 /// The default number of clients that are measured.
@@ -50,6 +52,12 @@ struct Outcome {
 
 /// Measures, and prints the results.
 pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
+    if arguments.seconds > SAMPLE_WITHIN {
+        bail!(
+            "nodes forget their longest turn: with --snapshots, --seconds is at most {}",
+            SAMPLE_WITHIN.as_secs()
+        );
+    }
     let runtime = single_threaded()?;
     let mut outcomes = Vec::new();
     for takes_snapshots in [false, true] {
@@ -160,7 +168,9 @@ async fn load(
         put.await.map_err(anyhow::Error::from)
     };
     let before = (snapshots(cluster).await?, term(&connections[0]).await?);
+    let mut peaks = Peaks::default();
     let mut measured = bench.load("put").measure(&mut sessions, put).await?;
+    peaks.sample(cluster, &processes).await?;
     let begin = Instant::now();
     while takes_snapshots && least(&snapshots(cluster).await?, &before.0) < SNAPSHOTS {
         if begin.elapsed() > SNAPSHOTS_WITHIN {
@@ -168,22 +178,36 @@ async fn load(
         }
         let more = bench.load("put").measure(&mut sessions, put).await?;
         measured.p999_milliseconds = measured.p999_milliseconds.max(more.p999_milliseconds);
+        peaks.sample(cluster, &processes).await?;
     }
     let data = keys * (key(0).len() + value.len()) as u64;
-    let mut turn = Duration::ZERO;
-    for node in &cluster.metrics {
-        let longest = metric(node, "quorate_turn_seconds{quantile=\"1\"}").await?;
-        turn = turn.max(Duration::from_secs_f64(longest));
-    }
     Ok(Outcome {
         takes_snapshots,
         measured,
         snapshots: least(&snapshots(cluster).await?, &before.0),
         terms: term(&connections[0]).await? - before.1,
-        longest_turn_milliseconds: turn.as_secs_f64() * 1e3,
-        memory_by_data: memory(&processes)? as f64 / data as f64,
+        longest_turn_milliseconds: peaks.turn_seconds * 1e3,
+        memory_by_data: peaks.memory_bytes as f64 / data as f64,
         restart_seconds: 0.0,
     })
+}
+
+/// The highest values that any node has had in any sample.
+#[derive(Debug, Default)]
+struct Peaks {
+    turn_seconds: f64,
+    memory_bytes: u64,
+}
+
+impl Peaks {
+    async fn sample(&mut self, cluster: &Cluster, processes: &[u32]) -> Result<()> {
+        self.memory_bytes = self.memory_bytes.max(memory(processes)?);
+        for node in &cluster.metrics {
+            let longest = metric(node, "quorate_turn_seconds{quantile=\"1\"}").await?;
+            self.turn_seconds = self.turn_seconds.max(longest);
+        }
+        Ok(())
+    }
 }
 
 /// The number of snapshots that each node has taken.

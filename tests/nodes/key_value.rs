@@ -1,0 +1,136 @@
+//! The key-value service of a leader, under requests that change nothing in its map.
+
+use std::sync::Arc;
+
+use quorate::cluster::Cluster;
+use quorate::protocol::ProcessId;
+use quorate::raft::{ClientId, Limits, Origin, State, Timer};
+use quorate_node::key_value::{Command, KeyValue, KeyValueSettings, Map, Operation, Protocol};
+use quorate_node::runtime::Service;
+use quorate_node::transport::{Outbox, Request, TransportSettings};
+
+const LEADER: ProcessId = ProcessId(0);
+const CLIENT: ClientId = ClientId([1; 16]);
+
+/// Three servers in memory, the service of their leader, and a client that has a session.
+struct Served {
+    cluster: Cluster<Protocol>,
+    service: Box<dyn Service<Protocol, Request = Request<Operation>>>,
+    connection: Arc<Outbox>,
+}
+
+impl Served {
+    fn new() -> Self {
+        let mut cluster = Cluster::new(Protocol::new(3, Limits::default()).unwrap(), 0);
+        cluster.expire(LEADER, Timer::Election);
+        cluster.settle();
+        let settings = KeyValueSettings {
+            snapshot_bytes: 1000,
+            ..KeyValueSettings::default()
+        };
+        let mut served = Self {
+            cluster,
+            service: Box::new(KeyValue::new(LEADER, settings)),
+            connection: Arc::new(Outbox::new(&TransportSettings::default())),
+        };
+        served.ask(Operation::Open { client: CLIENT });
+        served.settle();
+        served
+    }
+
+    fn state(&self) -> &State<Map> {
+        self.cluster.state(LEADER).unwrap()
+    }
+
+    /// The number of requests for which the service keeps the connection.
+    fn waiting(&self) -> usize {
+        Arc::strong_count(&self.connection) - 1
+    }
+
+    fn ask(&mut self, query: Operation) {
+        let state = self.cluster.state(LEADER).unwrap();
+        let request = Request { number: 0, query };
+        self.service.ask(state, &self.connection, request);
+        for request in self.service.submit(state) {
+            self.cluster.submit(LEADER, request);
+        }
+        self.end_turn();
+    }
+
+    fn settle(&mut self) {
+        self.cluster.settle();
+        self.end_turn();
+    }
+
+    fn end_turn(&mut self) {
+        let outputs = self.cluster.outputs.drain(..);
+        for (_, output) in outputs.filter(|(server, _)| *server == LEADER) {
+            self.service.tell(output);
+        }
+        let state = self.cluster.state(LEADER).unwrap();
+        self.service.turned(state);
+        if self.service.prepare(state).is_some() {
+            self.service.prepared();
+        }
+    }
+}
+
+/// A command in the first session, which is opened behind the leader's own entry.
+fn command(client: ClientId, sequence: u64) -> Operation {
+    let origin = Origin {
+        client,
+        session: 2,
+        sequence,
+    };
+    let command = Command::Delete { key: "key".into() };
+    Operation::Execute { origin, command }
+}
+
+#[test]
+fn a_command_that_is_sent_again_while_it_is_pending_is_appended_once() {
+    let mut served = Served::new();
+    (0..10).for_each(|_| served.ask(command(CLIENT, 1)));
+    assert_eq!((served.state().log.last().index, served.waiting()), (3, 1));
+    served.settle();
+    assert_eq!(served.waiting(), 0);
+    // The answer may have been lost.
+    served.ask(command(CLIENT, 1));
+    served.settle();
+    assert_eq!((served.state().commit, served.waiting()), (4, 0));
+}
+
+#[test]
+fn entries_that_change_nothing_in_the_map_are_compacted_too() {
+    let stranger = ClientId([2; 16]);
+    let open = Operation::Open { client: stranger };
+    for operation in [command(CLIENT, 1), command(stranger, 1), open] {
+        let mut served = Served::new();
+        for _ in 0..1000 {
+            served.ask(operation.clone());
+            served.settle();
+        }
+        let entries = served.state().log.entries().count();
+        assert!(entries < 100, "{entries} entries of {operation:?}");
+    }
+}
+
+#[test]
+fn commands_that_their_session_has_passed_are_forgotten() {
+    let mut served = Served::new();
+    for sequence in (1..=20).rev() {
+        served.ask(command(CLIENT, sequence));
+    }
+    served.cluster.settle();
+    served.ask(command(CLIENT, 21));
+    assert_eq!(served.waiting(), 1);
+}
+
+#[test]
+fn a_client_is_not_forgotten_while_its_reply_is_held_back() {
+    let mut served = Served::new();
+    served.ask(command(CLIENT, 1));
+    served.cluster.settle();
+    served.cluster.outputs.clear();
+    served.end_turn();
+    assert_eq!((served.state().commit, served.waiting()), (3, 1));
+}
