@@ -147,13 +147,28 @@ where
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Debug + PartialEq + Send,
 {
-    let options = Options {
+    let mut options = Options {
         stop_at: Some(mutant.breaks),
         ..options.clone()
     };
+    let needs_search = claimed.properties.iter().any(
+        |Property {
+             name, condition, ..
+         }| {
+            *name == mutant.breaks && (condition.is_liveness() || condition.witness_is_example())
+        },
+    );
+    let mut reason = Vec::new();
+    if let Some(walks) = options.walks.as_mut().filter(|_| needs_search) {
+        walks.count = 0;
+        reason.push("No walk can refute this kind of claim: use `mutants`.".to_owned());
+    }
     let model = &claimed.model;
     let exploration = explore_or_walk(model, &claimed.properties, &claimed.fairness, &options);
-    mutant_report(mutant, model, &exploration, describe)
+    MutantReport {
+        reason,
+        ..mutant_report(mutant, model, &exploration, describe)
+    }
 }
 
 /// The report of a search for a mutant. `describe` makes one of a run.

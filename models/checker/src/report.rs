@@ -256,7 +256,7 @@ pub struct MutantReport {
     pub complete: bool,
     /// The shortest counterexample.
     pub counterexample: Option<RunReport>,
-    /// The violation, in sentences, where a run alone does not explain it.
+    /// The violation, in sentences, where a run alone does not explain it; or why none can be found.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
     /// Where the counterexample opens when the Explorer serves the mutant at its default address.

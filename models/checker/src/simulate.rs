@@ -3,7 +3,8 @@
 //! A walk begins in an initial state, and takes steps by chance until it has taken enough or none is left. The kinds of actions that it
 //! prefers are drawn anew for each walk, so that some have many crashes and some have none: *swarm testing* (A. Groce, C. Zhang, E. Eide,
 //! Y. Chen, J. Regehr: Swarm Testing, ISSTA 2012). A kind that has few actions, such as crashes, is chosen as often as one that has many,
-//! such as deliveries.
+//! such as deliveries. Every other walk also postpones some actions for many steps: by chance alone, a message or a write is hardly ever
+//! that late.
 //!
 //! A walk that shows something is made small: actions are left out of it as long as it still shows that (A. Zeller, R. Hildebrandt:
 //! Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
@@ -34,6 +35,10 @@ pub struct Walks {
 
 /// A walk prefers a kind of action to another by a factor of up to two to the power of this number.
 const PREFERENCE: u64 = 6;
+/// A walk that postpones actions does so with one of this many that it chooses.
+const POSTPONES_ONE_OF: u32 = 4;
+/// The most steps for which an action is postponed.
+const POSTPONED_MAX: usize = 24;
 /// The longest time for making a run smaller.
 const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
@@ -199,11 +204,10 @@ where
             property.condition.is_shown_by(self.model, &state)
         });
         self.states.add(&state);
-        let mut actions = Vec::new();
+        let mut actions = Actions::new(seed, random);
         while walk.actions.len() < self.walks.steps {
-            actions.clear();
-            self.model.actions(&state, &mut actions);
-            let Some(next) = self.step(&state, &mut actions, walk, &mut random) else {
+            self.model.actions(&state, actions.begin_step());
+            let Some(next) = self.step(&state, &mut actions, walk) else {
                 break;
             };
             state = next;
@@ -218,12 +222,10 @@ where
     fn step(
         &self,
         state: &M::State,
-        actions: &mut Vec<M::Action>,
+        actions: &mut Actions<M::Action>,
         walk: &mut Walk<M>,
-        random: &mut Rng,
     ) -> Option<M::State> {
-        while !actions.is_empty() {
-            let action = actions.swap_remove(choose(actions, walk.seed, random));
+        for action in actions {
             walk.actions.push(action.clone());
             walk.is_trying = true;
             let next = self.model.next_state(state, action.clone());
@@ -420,6 +422,60 @@ where
     }
 }
 
+/// The actions of a step, in the order in which a walk tries them.
+struct Actions<A> {
+    seed: u64,
+    random: Rng,
+    enabled: Vec<A>,
+    /// Those that were chosen in this step, but are postponed. They come last.
+    passed: Vec<A>,
+    /// The postponed actions, each with the number of steps that it still waits.
+    postponed: Vec<(A, usize)>,
+}
+
+impl<A> Actions<A> {
+    fn new(seed: u64, random: Rng) -> Self {
+        Self {
+            seed,
+            random,
+            enabled: Vec::new(),
+            passed: Vec::new(),
+            postponed: Vec::new(),
+        }
+    }
+
+    /// Returns an empty list for the actions that are enabled.
+    fn begin_step(&mut self) -> &mut Vec<A> {
+        self.postponed.retain_mut(|(_, steps)| {
+            *steps -= 1;
+            *steps > 0
+        });
+        self.passed.clear();
+        self.enabled.clear();
+        &mut self.enabled
+    }
+}
+
+impl<A: Clone + PartialEq> Iterator for Actions<A> {
+    type Item = A;
+
+    fn next(&mut self) -> Option<A> {
+        while !self.enabled.is_empty() {
+            let chosen = choose(&self.enabled, self.seed, &mut self.random);
+            let action = self.enabled.swap_remove(chosen);
+            if self.postponed.iter().all(|(other, _)| *other != action) {
+                if self.seed.is_multiple_of(2) || self.random.u32(..POSTPONES_ONE_OF) > 0 {
+                    return Some(action);
+                }
+                let steps = self.random.usize(1..=POSTPONED_MAX);
+                self.postponed.push((action.clone(), steps));
+            }
+            self.passed.push(action);
+        }
+        (!self.passed.is_empty()).then(|| self.passed.remove(0))
+    }
+}
+
 /// Chooses an action: first its kind, as the walk prefers it, and then one of this kind.
 fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
     let mut kinds: Vec<(Discriminant<A>, u64)> = Vec::new();
@@ -572,6 +628,24 @@ mod tests {
             (0..count / 2).for_each(|state| sketch.add(&state));
             let error = (sketch.count() as f64 - f64::from(count)).abs();
             assert!(error <= 0.03 * f64::from(count), "{count}: {error}");
+        }
+    }
+
+    #[test]
+    fn some_walks_pass_over_an_action_for_long_and_none_loses_one() {
+        let passes_over = |seed: &u64| {
+            let mut actions = Actions::new(*seed, Rng::with_seed(*seed));
+            (1..=16).all(|other| {
+                actions.begin_step().extend([0, other, -other].map(Some));
+                actions.next() != Some(Some(0))
+            })
+        };
+        // By chance alone, 15 would.
+        assert!((0..10_000).filter(passes_over).count() > 100);
+        let mut actions = Actions::new(1, Rng::with_seed(1));
+        for _ in 0..100 {
+            actions.begin_step().extend([Some(1), Some(2), None]);
+            assert_eq!(actions.by_ref().count(), 3);
         }
     }
 

@@ -442,6 +442,7 @@ pub fn mutant(line: &CommandLine, report: &MutantReport) {
             },
         };
         print(&format!("  {why}"));
+        indented(&report.reason);
         if let Some(panic) = &report.panic {
             indented(&panic.lines());
         }
