@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 /// The pause when a node is down, or nobody leads.
 const PAUSE: Duration = Duration::from_millis(20);
 /// The longest pause: each is twice as long as the last one while nodes have too much to do.
-const PAUSE_MAX: Duration = Duration::from_millis(500);
+const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// The least time for an attempt. With less, a write would only be sent to have an unknown outcome.
 const ATTEMPT_MIN: Duration = Duration::from_millis(40);
 

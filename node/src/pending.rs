@@ -11,8 +11,9 @@ use crate::transport::Caller;
 
 /// The most requests that may be pending at a node.
 const PENDING_MAX: usize = 1 << 16;
-/// The size of pending requests, in bytes, at which a node refuses further writes.
-const PENDING_BYTES_MAX: usize = 256 << 20;
+/// The size of pending requests, in bytes, at which a node refuses further writes. Their messages must fit the outbox for a peer several times:
+/// otherwise those that are resent displace the answers.
+const PENDING_BYTES_MAX: usize = 16 << 20;
 
 /// The error message for a request that is refused because of these limits.
 pub(crate) const FULL: &str = "the node is full: too much is under way, try again later";
@@ -53,6 +54,11 @@ impl PendingRequests {
 
     pub(crate) fn len(&self) -> u64 {
         self.requests.len() as u64
+    }
+
+    /// The size of their names and values.
+    pub(crate) fn bytes(&self) -> usize {
+        self.bytes
     }
 
     /// Whether the node refuses another request. Reads are small: pending writes alone keep none out.

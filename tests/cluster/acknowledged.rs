@@ -1,16 +1,20 @@
-//! When a write is acknowledged: not before the disks of a majority have synced it. Each disk is asked.
+//! When a write is acknowledged: not before the disks of a majority have synced it. Each disk is asked, and one may stall.
 
 use std::collections::HashSet;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::sleep;
 use std::time::Duration;
 
+use quorate::protocol::ProcessId;
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Client, PROTOCOL};
+use quorate_node::runtime::NodeSettings;
 use quorate_node::storage::Store;
+use quorate_node::transport::CallError;
 use redb::StorageBackend;
 use redb::backends::InMemoryBackend;
 use tokio::task::LocalSet;
@@ -36,6 +40,8 @@ const SYNC: Duration = Duration::from_millis(2);
 struct Watched {
     disk: Arc<InMemoryBackend>,
     values: Arc<Mutex<Values>>,
+    /// Whether syncs do not end.
+    is_stalled: Arc<AtomicBool>,
 }
 
 #[derive(Debug, Default)]
@@ -73,6 +79,9 @@ impl StorageBackend for Watched {
     fn sync_data(&self) -> io::Result<()> {
         let written = std::mem::take(&mut self.values().written);
         sleep(SYNC);
+        while self.is_stalled.load(Ordering::Relaxed) {
+            sleep(SYNC);
+        }
         self.disk.sync_data()?;
         self.values().synced.extend(written);
         Ok(())
@@ -84,16 +93,60 @@ impl StorageBackend for Watched {
     }
 }
 
-/// Three nodes in this process, on such disks: how many writes were acknowledged, or one that was too early.
+/// Many clients write: how many writes were acknowledged, or one that was too early.
 pub fn check(bug: Bug) -> Result<u64, String> {
+    let backlog_max = NodeSettings::default().backlog_max;
+    block_on(with_nodes(bug, backlog_max, async |addresses, disks| {
+        let clients = (0..CLIENTS).map(|client| write(client, addresses, disks));
+        let written = futures_util::future::try_join_all(clients).await?;
+        Ok(written.into_iter().sum())
+    }))
+}
+
+/// The disk of the leader stalls while a client writes values of 4 KiB, which all succeed: how many entries that node has taken meanwhile.
+pub fn entries_behind_a_stalled_disk(backlog_max: usize) -> Result<u64, String> {
+    block_on(with_nodes(
+        Bug::None,
+        backlog_max,
+        async |addresses, disks| {
+            let patience = Duration::from_secs(30);
+            let client = Arc::new(Client::new(CLUSTER, addresses.to_vec(), patience));
+            let operator = Client::new(CLUSTER, addresses.to_vec(), patience).with_turn(patience);
+            let taken = async {
+                let mut session = client.session().await?;
+                let leader = loop {
+                    if let Some(leader) = operator.status(ProcessId(0)).await?.leader {
+                        break leader;
+                    }
+                };
+                let before = operator.status(leader).await?.last;
+                disks[leader.index()]
+                    .is_stalled
+                    .store(true, Ordering::Relaxed);
+                for _ in 0..VALUES {
+                    session.put("key".into(), vec![0; 4 << 10].into()).await?;
+                }
+                Ok(operator.status(leader).await?.last - before)
+            };
+            taken.await.map_err(|error: CallError| error.to_string())
+        },
+    ))
+}
+
+fn block_on(nodes: impl Future<Output = Result<u64, String>>) -> Result<u64, String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(|error| error.to_string())?;
-    LocalSet::new().block_on(&runtime, write_all(bug))
+    LocalSet::new().block_on(&runtime, nodes)
 }
 
-async fn write_all(bug: Bug) -> Result<u64, String> {
+/// Runs three nodes in this process, on such disks, while clients use them.
+async fn with_nodes(
+    bug: Bug,
+    backlog_max: usize,
+    clients: impl AsyncFnOnce(&[SocketAddr], &[Watched]) -> Result<u64, String>,
+) -> Result<u64, String> {
     let first = free_ports(NODES);
     let addresses: Vec<_> = (first..first + NODES)
         .map(|port| SocketAddr::from(([127, 0, 0, 1], port)))
@@ -121,20 +174,23 @@ async fn write_all(bug: Bug) -> Result<u64, String> {
         let store =
             Store::create_on(disk.clone(), &identity(node, PROTOCOL), 0).expect("a new store");
         let stop = stop.clone();
-        nodes.push(tokio::task::spawn_local(async {
-            let node = assemble(arguments, store, None).await;
+        nodes.push(tokio::task::spawn_local(async move {
+            let mut node = assemble(arguments, store, None).await;
+            node.settings.backlog_max = backlog_max;
             node.run(stop).await
         }));
     }
-    let clients = (0..CLIENTS).map(|client| write(client, &addresses, &disks));
-    let outcome = futures_util::future::try_join_all(clients).await;
+    let outcome = clients(&addresses, &disks).await;
+    for disk in &disks {
+        disk.is_stalled.store(false, Ordering::Relaxed);
+    }
     stop.cancel();
     for node in nodes {
         node.await
             .expect("no panic")
             .map_err(|error| error.to_string())?;
     }
-    Ok(outcome?.into_iter().sum())
+    outcome
 }
 
 /// What one client does: how many writes were acknowledged.

@@ -71,6 +71,21 @@ fn main() {
             },
         ),
         Trial::test(
+            "a leader whose disk stalls takes few more entries, and another serves",
+            || match acknowledged::entries_behind_a_stalled_disk(16 << 10)? {
+                ..25 => Ok(()),
+                entries => Err(format!("{entries} entries").into()),
+            },
+        ),
+        Trial::test(
+            "without a limit on its backlog, a leader whose disk stalls takes ever more",
+            || match acknowledged::entries_behind_a_stalled_disk(usize::MAX)? {
+                25.. => Ok(()),
+                entries => Err(format!("{entries} entries").into()),
+            },
+        )
+        .with_ignored_flag(true),
+        Trial::test(
             "whatever befalls nodes, what clients see is linearizable, and no acknowledged write is lost",
             move || Ok(faults::withstands(rounds, Bug::None)?),
         ),

@@ -11,6 +11,7 @@ use futures_util::future::try_join_all;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Limits};
 use quorate_node::key_value::{Answer, Client, KEY_MAX, Operation, PROTOCOL, Refusal, VALUE_MAX};
+use quorate_node::registers;
 use quorate_node::replication::PRIMARY_BACKUP_REGISTERS;
 use quorate_node::storage::Disks;
 use quorate_node::transport::{
@@ -142,6 +143,22 @@ async fn clients_that_together_write_more_than_a_node_has_room_for_are_all_serve
     for end in puts.collect::<JoinSet<_>>().join_all().await {
         assert_eq!(end, Ok(()));
     }
+}
+
+#[tokio::test]
+#[ignore = "slow: .ci/nightly runs it"]
+async fn many_large_values_at_once_are_all_chosen() {
+    let cluster = made(&["--protocol", "paxos"]);
+    let _nodes = cluster.serve_all();
+    let writes = (0..200).map(async |number| {
+        let client = registers::Client::new(&cluster.name(), cluster.addresses(), 5 * LONG);
+        let value = Bytes::from(vec![0; registers::VALUE_MAX]);
+        client
+            .write(format!("{number}").into(), value)
+            .await
+            .map(drop)
+    });
+    try_join_all(writes).await.unwrap();
 }
 
 /// Nothing tells such a stranger from many clients, so that it does end the sessions that were idle for longest.

@@ -185,13 +185,15 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
     }
 
     fn duration(&mut self, timer: &Timer<Name>) -> Duration {
-        match timer {
+        let duration = match timer {
             // Two that reject each other do not go on doing so.
             Timer::Decree {
                 timer: paxos::Timer::Campaign,
                 ..
             } => self.settings.campaign.mul_f64(1.0 + fastrand::f64()),
             Timer::Decree { .. } | Timer::Read(_) => self.settings.resend,
-        }
+        };
+        // Large values take longer, and each attempt sends them between all nodes again: as long again for each mebibyte.
+        duration.saturating_mul(1 + (self.pending.bytes() >> 20) as u32)
     }
 }

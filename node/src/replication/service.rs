@@ -1,5 +1,6 @@
 //! What a node of replicated objects offers to clients.
 
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -103,7 +104,7 @@ pub struct Service<O: Objects, S> {
     tickets: Range<Ticket>,
     #[derive_where(skip)]
     has_room: Limit<S, O::Write>,
-    requests: Vec<Request<String, O::Write>>,
+    requests: VecDeque<Request<String, O::Write>>,
     pending: PendingRequests,
 }
 
@@ -116,7 +117,7 @@ impl<O: Objects, S> Service<O, S> {
             settings,
             tickets: first..first.saturating_add(TICKETS),
             has_room: |_, _| true,
-            requests: Vec::new(),
+            requests: VecDeque::new(),
             pending: PendingRequests::new(),
         }
     }
@@ -143,7 +144,7 @@ where
 {
     type Request = transport::Request<Operation<O::Write>>;
 
-    fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: Self::Request) {
+    fn ask(&mut self, _: &P::State, client: &Arc<Outbox>, request: Self::Request) {
         let caller = Caller::new(client, request.number);
         let (key, operation) = match request.query {
             Operation::Request { name, operation } => (name, operation),
@@ -178,15 +179,20 @@ where
             key,
             operation,
         };
-        if !(self.has_room)(state, &request) {
-            return caller.answer(Answer::<O::Value>::TooLong);
-        }
-        self.requests.push(request);
+        self.requests.push_back(request);
         self.pending.insert(ticket, caller, bytes);
     }
 
-    fn submit(&mut self, _: &P::State) -> Vec<Request<String, O::Write>> {
-        std::mem::take(&mut self.requests)
+    /// One at a time: whether there is room for a request depends on those before it.
+    fn submit(&mut self, state: &P::State) -> Vec<Request<String, O::Write>> {
+        while let Some(request) = self.requests.pop_front() {
+            if (self.has_room)(state, &request) {
+                return vec![request];
+            }
+            self.pending
+                .answer(request.ticket, Answer::<O::Value>::TooLong);
+        }
+        Vec::new()
     }
 
     fn tell(&mut self, Output { ticket, response }: Output<O::Value>) {

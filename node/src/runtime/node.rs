@@ -41,6 +41,9 @@ pub struct NodeSettings {
     /// How long records for which nothing waits may wait themselves, to be written together with others: a sync less. A crash
     /// loses them, as it may lose any lazy record.
     pub lazy_max: Duration,
+    /// Bytes of records that may wait for the disk. With more, the node ignores its peers, as if their messages were lost: a majority with quicker
+    /// disks would otherwise fill its memory. It still answers clients, whose pending requests have limits of their own.
+    pub backlog_max: usize,
 }
 
 impl Default for NodeSettings {
@@ -51,6 +54,7 @@ impl Default for NodeSettings {
             turn_max: 1 << 10,
             log_bytes_max: 64 << 20,
             lazy_max: Duration::from_millis(20),
+            backlog_max: 256 << 20,
         }
     }
 }
@@ -87,6 +91,8 @@ enum Finished {
         number: u64,
         /// The number of its records.
         records: usize,
+        /// Their size.
+        bytes: usize,
         /// When the writer took it.
         since: Instant,
     },
@@ -153,6 +159,7 @@ where
             to_written,
             batch_records: 0,
             batches: 0,
+            writer_bytes: 0,
             lazy_since: None,
             log_bytes,
             log_bytes_max: self.settings.log_bytes_max.max(2 * fewest),
@@ -231,6 +238,8 @@ struct Turns<P: Protocol, S> {
     batch_records: usize,
     /// The number of batches that the writer was given.
     batches: u64,
+    /// The size of those that are not durable yet.
+    writer_bytes: usize,
     /// Since when there are records that the disk was not given, because nothing waits for them.
     lazy_since: Option<Instant>,
     /// Bytes written since the log was last replaced.
@@ -323,8 +332,10 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 Finished::Batch {
                     number,
                     records,
+                    bytes,
                     since,
                 } => {
+                    self.writer_bytes -= bytes;
                     self.metrics.sync_seconds.record(now - since);
                     if self.replaced_by.take_if(|by| number >= *by).is_some() {
                         let blobs = std::mem::take(&mut self.obsolete);
@@ -342,6 +353,12 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     }
                 }
             }
+        }
+        if self.writer_bytes + self.log.batch.bytes() > self.settings.backlog_max {
+            self.metrics
+                .messages_ignored
+                .increment(received.len() as u64);
+            received.clear();
         }
         for (from, message) in received.drain(..) {
             let state = self.process.state();
@@ -413,10 +430,11 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     fn write(&mut self) -> Result<(), Error> {
         if self.batch_records > 0 && self.log.is_ready() {
             let (batch, records) = (std::mem::take(&mut self.log.batch), self.batch_records);
-            let to_written = self.to_written.clone();
+            let (bytes, to_written) = (batch.bytes(), self.to_written.clone());
             let finished = Finished::Batch {
                 number: self.batches,
                 records,
+                bytes,
                 since: Instant::now(),
             };
             let done = move |result| {
@@ -428,6 +446,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     self.metrics.records.record(records as f64);
                     self.batch_records = 0;
                     self.batches += 1;
+                    self.writer_bytes += bytes;
                 }
                 // When something is durable there is room.
                 Err(Refused::Full(batch)) => self.log.batch = batch,

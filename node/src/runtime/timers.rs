@@ -1,50 +1,54 @@
 //! Timers that are set, and when they fire.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-/// The timers of a process that are set. There are few.
-#[derive(Clone, Debug)]
-pub struct Timers<Timer>(BTreeMap<Timer, Instant>);
+use derive_where::derive_where;
 
-impl<Timer> Default for Timers<Timer> {
-    fn default() -> Self {
-        Self(BTreeMap::new())
-    }
+/// The timers of a process that are set. There may be one for each pending request.
+#[derive(Clone, Debug)]
+#[derive_where(Default)]
+pub struct Timers<Timer> {
+    by_timer: BTreeMap<Timer, Instant>,
+    by_time: BTreeSet<(Instant, Timer)>,
 }
 
 impl<Timer: Ord + Clone> Timers<Timer> {
     /// Sets one, or sets it anew: it fires after so long. One that would never fire within what the clock can tell never does.
     pub fn set(&mut self, timer: Timer, now: Instant, after: Duration) {
-        match now.checked_add(after) {
-            Some(at) => self.0.insert(timer, at),
-            None => self.0.remove(&timer),
-        };
+        self.cancel(&timer);
+        if let Some(at) = now.checked_add(after) {
+            self.by_time.insert((at, timer.clone()));
+            self.by_timer.insert(timer, at);
+        }
     }
 
     /// Lets all run longer.
     pub fn delay(&mut self, by: Duration) {
-        self.0.values_mut().for_each(|at| *at += by);
+        for (at, timer) in std::mem::take(self).by_time {
+            self.set(timer, at, by);
+        }
     }
 
     /// Stops one.
     pub fn cancel(&mut self, timer: &Timer) {
-        self.0.remove(timer);
+        if let Some((timer, at)) = self.by_timer.remove_entry(timer) {
+            self.by_time.remove(&(at, timer));
+        }
     }
 
     /// When the next one fires.
     pub fn next(&self) -> Option<Instant> {
-        self.0.values().min().copied()
+        self.by_time.first().map(|(at, _)| *at)
     }
 
     /// Takes out one that has fired by now: the earliest.
     pub fn fired(&mut self, now: Instant) -> Option<Timer> {
-        let (timer, at) = self.0.iter().min_by_key(|(_, at)| **at)?;
-        if *at > now {
+        if self.next()? > now {
             return None;
         }
-        let timer = timer.clone();
-        self.0.remove(&timer);
+        let (_, timer) = self.by_time.pop_first()?;
+        self.by_timer.remove(&timer);
         Some(timer)
     }
 }

@@ -64,10 +64,15 @@ impl Service for Keys {
                 .unwrap_or(usize::MAX),
             ..NodeSettings::default()
         };
+        let limits = Limits {
+            // A burst of writes alone must not make a leader ignore its followers.
+            uncommitted_bytes_max: settings.backlog_max / 4,
+            ..Limits::default()
+        };
         let extensions = timing.extensions();
         let service = KeyValue::new(host.me, timing).with_disk(host.disk());
         Box::pin(async move {
-            let protocol = Raft::new(host.cluster.nodes.len(), Limits::default())?;
+            let protocol = Raft::new(host.cluster.nodes.len(), limits)?;
             let protocol = protocol.with_extensions(extensions);
             let store = host.open()?;
             host.run(store, protocol, service, settings).await
