@@ -153,10 +153,7 @@ async fn many_large_values_at_once_are_all_chosen() {
     let writes = (0..200).map(async |number| {
         let client = registers::Client::new(&cluster.name(), cluster.addresses(), 5 * LONG);
         let value = Bytes::from(vec![0; registers::VALUE_MAX]);
-        client
-            .write(format!("{number}").into(), value)
-            .await
-            .map(drop)
+        client.write(format!("{number}"), value).await.map(drop)
     });
     try_join_all(writes).await.unwrap();
 }

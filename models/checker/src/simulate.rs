@@ -1,14 +1,17 @@
 //! Random walks through a model that is too large to be searched.
 //!
-//! A walk begins in an initial state, and takes steps by chance until it has taken enough or none is left. The kinds of actions that it
-//! prefers are drawn anew for each walk, so that some have many crashes and some have none: *swarm testing* (A. Groce, C. Zhang, E. Eide,
+//! A walk begins in an initial state, and takes steps by chance to states in which it has not been. At a dead end it branches off from any of its
+//! earlier states: walks that all began anew would spend their steps on the same few likely runs.
+//!
+//! The kinds of actions that it prefers are drawn anew for each branch, so that some have many crashes and some have none:
+//! *swarm testing* (A. Groce, C. Zhang, E. Eide,
 //! Y. Chen, J. Regehr: Swarm Testing, ISSTA 2012). A kind that has few actions, such as crashes, is chosen as often as one that has many,
-//! such as deliveries. Every other walk also postpones some actions for many steps: by chance alone, a message or a write is hardly ever
-//! that late.
+//! such as deliveries.
 //!
 //! A walk that shows something is made small: actions are left out of it as long as it still shows that (A. Zeller, R. Hildebrandt:
 //! Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
 
+use std::collections::HashSet;
 use std::hash::{BuildHasher, Hash};
 use std::mem::{Discriminant, discriminant};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -29,16 +32,14 @@ use super::{End, Exploration, Memory, Options, Panic, Progress, Property, Run, V
 pub struct Walks {
     /// Their number. Each has a seed: its number, from 0.
     pub count: u64,
-    /// The most steps of a walk.
+    /// The most steps of a walk, in all its branches. It keeps as many states in memory.
     pub steps: usize,
 }
 
 /// A walk prefers a kind of action to another by a factor of up to two to the power of this number.
 const PREFERENCE: u64 = 6;
-/// A walk that postpones actions does so with one of this many that it chooses.
-const POSTPONES_ONE_OF: u32 = 4;
-/// The most steps for which an action is postponed.
-const POSTPONED_MAX: usize = 24;
+/// A walk looks at the limits of time and memory after so many steps.
+const LIMITS_EVERY: usize = 1 << 12;
 /// The longest time for making a run smaller.
 const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
@@ -92,7 +93,7 @@ fn on_all_threads(
     })
 }
 
-/// A walk, by its actions.
+/// A walk, by the actions that lead to its current state.
 #[derive_where(Clone; M::State, M::Action)]
 struct Walk<M: Model> {
     seed: u64,
@@ -100,6 +101,45 @@ struct Walk<M: Model> {
     actions: Vec<M::Action>,
     /// Whether the last action is being tried.
     is_trying: bool,
+    /// Whether it has shown a property with which the walks end.
+    is_last: bool,
+}
+
+/// A state of a walk, from which it may branch off.
+struct Fork<M: Model> {
+    state: M::State,
+    untried: Vec<M::Action>,
+    /// The step that has led here: its place in [`Branches::steps`].
+    step: Option<usize>,
+}
+
+/// All branches of a walk.
+struct Branches<M: Model> {
+    random: Rng,
+    /// The seed of the current branch's preferences.
+    preferences: u64,
+    /// The fingerprints of the states.
+    visited: HashSet<u64>,
+    /// Each step, with the place of the one before it.
+    steps: Vec<(Option<usize>, M::Action)>,
+    forks: Vec<Fork<M>>,
+}
+
+impl<M: Model<Action: Clone>> Branches<M> {
+    /// Takes the walk back to one of its forks, if one is left.
+    fn branch_off(&mut self, walk: &mut Walk<M>) -> Option<Fork<M>> {
+        let fork = self.random.choice(0..self.forks.len())?;
+        let fork = self.forks.swap_remove(fork);
+        self.preferences = self.random.u64(..);
+        let back = std::iter::successors(fork.step, |step| self.steps[*step].0);
+        walk.actions = back.map(|step| self.steps[step].1.clone()).collect();
+        walk.actions.reverse();
+        Some(fork)
+    }
+}
+
+fn fingerprint(state: &impl Hash) -> u64 {
+    FixedState::default().hash_one(state)
 }
 
 /// The first walk that shows something.
@@ -150,6 +190,9 @@ where
             }
             let mut walk = None;
             let taken = catch_unwind(AssertUnwindSafe(|| self.walk(seed, &mut walk)));
+            if let Ok(Some(end)) = taken {
+                return Some(end);
+            }
             if let Err(panic) = taken {
                 let mut caught = lock(&self.caught);
                 if caught.as_ref().is_none_or(|(first, _)| seed < *first) {
@@ -185,57 +228,92 @@ where
         }
     }
 
-    /// Takes the walk with this seed. `walk` has it as far as it has come.
-    fn walk(&self, seed: u64, walk: &mut Option<Walk<M>>) {
+    /// Takes the walk with this seed. `walk` has it as far as it has come. Returns the limit that has stopped it, if one has.
+    fn walk(&self, seed: u64, walk: &mut Option<Walk<M>>) -> Option<End> {
         let mut random = Rng::with_seed(seed);
         let mut initial = self.model.init_states();
         initial.retain(|state| self.model.within_boundary(state));
-        if initial.is_empty() {
-            return;
-        }
-        let mut state = initial.swap_remove(random.usize(..initial.len()));
+        let state = random.choice(initial)?;
         let walk = walk.insert(Walk {
             seed,
             initial: state.clone(),
             actions: Vec::new(),
             is_trying: false,
+            is_last: false,
         });
         self.judge(walk, |property| {
             property.condition.is_shown_by(self.model, &state)
         });
-        self.states.add(&state);
-        let mut actions = Actions::new(seed, random);
-        while walk.actions.len() < self.walks.steps {
-            self.model.actions(&state, actions.begin_step());
-            let Some(next) = self.step(&state, &mut actions, walk) else {
-                break;
+        self.states.add(fingerprint(&state));
+        let mut branches = Branches {
+            random,
+            preferences: seed,
+            visited: HashSet::from([fingerprint(&state)]),
+            steps: Vec::new(),
+            forks: Vec::new(),
+        };
+        let mut current = Some(self.fork(state, None));
+        let (mut longest, mut limit) = (0, None);
+        while branches.steps.len() < self.walks.steps
+            && limit.is_none()
+            && let Some(mut fork) = current
+        {
+            let Some(next) = self.step(&mut fork, &mut branches, walk) else {
+                // The walk that ends the simulation needs no further branch.
+                current = branches.branch_off(walk).filter(|_| !walk.is_last);
+                continue;
             };
-            state = next;
-            self.states.add(&state);
+            branches.forks.push(fork);
+            current = Some(self.fork(next, Some(branches.steps.len() - 1)));
+            longest = longest.max(walk.actions.len());
+            if branches.steps.len().is_multiple_of(LIMITS_EVERY) {
+                limit = self.limit();
+            }
         }
-        self.steps.fetch_add(walk.actions.len(), Ordering::Relaxed);
-        self.longest
-            .fetch_max(walk.actions.len(), Ordering::Relaxed);
+        self.steps
+            .fetch_add(branches.steps.len(), Ordering::Relaxed);
+        self.longest.fetch_max(longest, Ordering::Relaxed);
+        limit
     }
 
-    /// Takes one of these actions that leads to another state. Returns that state, if there is one.
+    fn fork(&self, state: M::State, step: Option<usize>) -> Fork<M> {
+        let mut untried = Vec::new();
+        self.model.actions(&state, &mut untried);
+        Fork {
+            state,
+            untried,
+            step,
+        }
+    }
+
+    /// Takes an action that leads to a state in which the walk has not been. Returns that state, if there is one.
     fn step(
         &self,
-        state: &M::State,
-        actions: &mut Actions<M::Action>,
+        Fork {
+            state,
+            untried,
+            step,
+        }: &mut Fork<M>,
+        branches: &mut Branches<M>,
         walk: &mut Walk<M>,
     ) -> Option<M::State> {
-        for action in actions {
+        while !untried.is_empty() {
+            let chosen = choose(untried, branches.preferences, &mut branches.random);
+            let action = untried.swap_remove(chosen);
             walk.actions.push(action.clone());
             walk.is_trying = true;
             let next = self.model.next_state(state, action.clone());
             if let Some(next) = next.filter(|next| self.model.within_boundary(next)) {
+                let fingerprint = fingerprint(&next);
+                let is_new = branches.visited.insert(fingerprint);
                 self.judge(walk, |property| {
                     let condition = &property.condition;
                     condition.is_shown_by_step(self.model, state, &action, &next)
-                        || condition.is_shown_by(self.model, &next)
+                        || is_new && condition.is_shown_by(self.model, &next)
                 });
-                if next != *state {
+                if is_new {
+                    self.states.add(fingerprint);
+                    branches.steps.push((*step, action));
                     walk.is_trying = false;
                     return Some(next);
                 }
@@ -247,7 +325,7 @@ where
     }
 
     /// Keeps the walk for each property that its end shows, unless an earlier one has.
-    fn judge(&self, walk: &Walk<M>, is_shown: impl Fn(&Property<M>) -> bool) {
+    fn judge(&self, walk: &mut Walk<M>, is_shown: impl Fn(&Property<M>) -> bool) {
         for (property, shown) in self.properties.iter().zip(&self.shown) {
             let is_known = |shown: &Option<Walk<M>>| {
                 shown.as_ref().is_some_and(|shown| shown.seed <= walk.seed)
@@ -264,6 +342,7 @@ where
                 None => property.expected && !property.condition.witness_is_example(),
             };
             if is_last {
+                walk.is_last = true;
                 self.end.fetch_min(walk.seed + 1, Ordering::Relaxed);
             }
         }
@@ -422,61 +501,7 @@ where
     }
 }
 
-/// The actions of a step, in the order in which a walk tries them.
-struct Actions<A> {
-    seed: u64,
-    random: Rng,
-    enabled: Vec<A>,
-    /// Those that were chosen in this step, but are postponed. They come last.
-    passed: Vec<A>,
-    /// The postponed actions, each with the number of steps that it still waits.
-    postponed: Vec<(A, usize)>,
-}
-
-impl<A> Actions<A> {
-    fn new(seed: u64, random: Rng) -> Self {
-        Self {
-            seed,
-            random,
-            enabled: Vec::new(),
-            passed: Vec::new(),
-            postponed: Vec::new(),
-        }
-    }
-
-    /// Returns an empty list for the actions that are enabled.
-    fn begin_step(&mut self) -> &mut Vec<A> {
-        self.postponed.retain_mut(|(_, steps)| {
-            *steps -= 1;
-            *steps > 0
-        });
-        self.passed.clear();
-        self.enabled.clear();
-        &mut self.enabled
-    }
-}
-
-impl<A: Clone + PartialEq> Iterator for Actions<A> {
-    type Item = A;
-
-    fn next(&mut self) -> Option<A> {
-        while !self.enabled.is_empty() {
-            let chosen = choose(&self.enabled, self.seed, &mut self.random);
-            let action = self.enabled.swap_remove(chosen);
-            if self.postponed.iter().all(|(other, _)| *other != action) {
-                if self.seed.is_multiple_of(2) || self.random.u32(..POSTPONES_ONE_OF) > 0 {
-                    return Some(action);
-                }
-                let steps = self.random.usize(1..=POSTPONED_MAX);
-                self.postponed.push((action.clone(), steps));
-            }
-            self.passed.push(action);
-        }
-        (!self.passed.is_empty()).then(|| self.passed.remove(0))
-    }
-}
-
-/// Chooses an action: first its kind, as the walk prefers it, and then one of this kind.
+/// Chooses an action: first its kind, as the branch with this seed prefers it, and then one of this kind.
 fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
     let mut kinds: Vec<(Discriminant<A>, u64)> = Vec::new();
     for action in actions {
@@ -510,8 +535,7 @@ impl Sketch {
         Self((0..1 << Self::BITS).map(|_| AtomicU8::new(0)).collect())
     }
 
-    fn add(&self, state: &impl Hash) {
-        let hash = FixedState::default().hash_one(state);
+    fn add(&self, hash: u64) {
         let register = &self.0[(hash >> (u64::BITS - Self::BITS)) as usize];
         let rank = 1
             + (hash << Self::BITS)
@@ -609,6 +633,51 @@ mod tests {
     }
 
     #[test]
+    fn one_walk_with_enough_steps_comes_to_each_state_once_and_ends() {
+        let model = Numbers {
+            panics_from: u32::MAX,
+        };
+        let comes_to = |goal| {
+            let condition = Condition::sometimes(move |_: &Numbers, number| *number == goal);
+            Property::holds("reached", condition)
+        };
+        let properties: Vec<_> = (0..1009).step_by(10).map(comes_to).collect();
+        let walks = Walks {
+            count: 1,
+            steps: usize::MAX,
+        };
+        let walked = simulate(&model, &properties, walks, &Options::default());
+        assert_eq!(walked.progress.generated, 1008);
+        // The run to each was replayed, whichever branch it is on.
+        assert!(walked.verdicts.iter().all(Verdict::holds));
+    }
+
+    #[test]
+    fn no_walk_is_taken_for_a_mutant_that_breaks_a_claim_about_fair_runs() {
+        let ends = Condition::eventually(|_: &Numbers, _| false);
+        let claimed = crate::Claimed {
+            model: Numbers { panics_from: 0 },
+            properties: vec![Property::holds("ends", ends)],
+            fairness: Vec::new(),
+        };
+        let mutant = crate::listed::MutantSummary {
+            model: "numbers",
+            mutant: "endless",
+            summary: "",
+            breaks: "ends",
+            instance: "default",
+        };
+        let options = Options {
+            walks: Some(Walks { count: 1, steps: 1 }),
+            ..Options::default()
+        };
+        let report =
+            crate::check::check_mutant(&mutant, &claimed, &options, crate::report::RunReport::of);
+        assert!(!report.found && !report.complete && report.panic.is_none());
+        assert!(report.reason[0].contains("use `mutants`"));
+    }
+
+    #[test]
     fn a_panic_of_the_model_is_reported_with_the_walk_to_it() {
         let walked = walked(50, 2);
         let panic = walked.panic.expect("each walk comes so far");
@@ -624,28 +693,10 @@ mod tests {
     fn distinct_states_are_counted_to_a_hundredth() {
         for count in [0_u32, 10, 1000, 100_000, 2_000_000] {
             let sketch = Sketch::new();
-            (0..count).for_each(|state| sketch.add(&state));
-            (0..count / 2).for_each(|state| sketch.add(&state));
+            (0..count).for_each(|state| sketch.add(fingerprint(&state)));
+            (0..count / 2).for_each(|state| sketch.add(fingerprint(&state)));
             let error = (sketch.count() as f64 - f64::from(count)).abs();
             assert!(error <= 0.03 * f64::from(count), "{count}: {error}");
-        }
-    }
-
-    #[test]
-    fn some_walks_pass_over_an_action_for_long_and_none_loses_one() {
-        let passes_over = |seed: &u64| {
-            let mut actions = Actions::new(*seed, Rng::with_seed(*seed));
-            (1..=16).all(|other| {
-                actions.begin_step().extend([0, other, -other].map(Some));
-                actions.next() != Some(Some(0))
-            })
-        };
-        // By chance alone, 15 would.
-        assert!((0..10_000).filter(passes_over).count() > 100);
-        let mut actions = Actions::new(1, Rng::with_seed(1));
-        for _ in 0..100 {
-            actions.begin_step().extend([Some(1), Some(2), None]);
-            assert_eq!(actions.by_ref().count(), 3);
         }
     }
 

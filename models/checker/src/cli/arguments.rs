@@ -160,13 +160,13 @@ fn simulate(line: &CommandLine) -> Command {
             .value_name("COUNT")
             .help("How many walks, each with a seed of its own")
             .value_parser(value_parser!(NonZeroU64))
-            .default_value("10000"),
+            .default_value("1000"),
         Arg::new("steps")
             .long("steps")
             .value_name("COUNT")
-            .help("The most steps of a walk")
+            .help("The most steps of a walk, in all its branches")
             .value_parser(value_parser!(NonZeroU32))
-            .default_value("1000"),
+            .default_value("10000"),
     ];
     with_models(line, simulate, &arguments)
 }

@@ -227,7 +227,7 @@ pub fn exceptions(line: &CommandLine, reports: &[CheckReport]) {
 pub fn simulated(line: &CommandLine, report: &CheckReport) {
     let steps = report.states.generated;
     print(&format!(
-        "{} {}: {} steps, {} a second, about {} distinct states, walks of at most {} steps",
+        "{} {}: {} steps, {} a second, about {} distinct states, runs of at most {} steps",
         report.model,
         report.instance,
         count(steps),
