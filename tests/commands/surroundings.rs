@@ -187,7 +187,13 @@ async fn a_client_is_served_after_a_stranger_with_many_ids_has_ended_its_session
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn snapshots_under_load_can_be_measured() {
-    let rows = &measured(&["--snapshots", "--keys", "10000", "--seconds", "1"])[0];
+    let rows = Value::from(measured(&[
+        "--snapshots",
+        "--keys",
+        "10000",
+        "--seconds",
+        "1",
+    ]));
     assert_eq!(rows[0]["snapshots"], 0.0, "{rows}");
     assert!(rows[1]["snapshots"].as_f64() >= Some(10.0), "{rows}");
     assert!(rows[1]["memory_by_data"].as_f64() > Some(1.0), "{rows}");
