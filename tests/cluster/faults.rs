@@ -205,7 +205,7 @@ async fn befall_all(bug: Bug) -> Result<(), String> {
             bug,
             heartbeat: Duration::from_millis(30),
             election: Duration::from_millis(250),
-            snapshot_bytes: 2_000,
+            snapshot_bytes: 10_000,
         })
     };
     let mut processes = Processes::start(NODES, Box::new(nodes)).await;

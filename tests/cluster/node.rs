@@ -1,15 +1,18 @@
 //! A node of the key-value store, with a bug or without.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::{Effect, ProcessId};
 use quorate::raft::{
-    Chunk, Durable, Extensions, Limits, Published, Raft, Role, Rules, Sessions, Snapshot, State,
+    self, Chunk, Durable, Extensions, Limits, Published, Raft, Role, Rules, Sessions, Snapshot,
+    State,
 };
 use quorate_models::mutant::{Mutated, unforced};
-use quorate_node::key_value::{KeyValue, KeyValueSettings, Map, PROTOCOL};
-use quorate_node::runtime::{Node, Trace};
+use quorate_node::key_value::{KeyValue, KeyValueSettings, Map, Operation, PROTOCOL};
+use quorate_node::runtime::{Node, Service, Trace};
 use quorate_node::storage::Store;
+use quorate_node::transport::{self, Outbox};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
@@ -82,6 +85,57 @@ fn ends_at_the_snapshot(durable: &mut Durable<Map>) {
     }
 }
 
+/// A service whose prepared records have the same bug as the others that replace a log.
+pub struct MutatedService {
+    service: Box<dyn Service<Mutated<Server>, Request = transport::Request<Operation>>>,
+    replaced: Option<fn(&mut Durable<Map>)>,
+}
+
+#[deny(clippy::missing_trait_methods)]
+impl Service<Mutated<Server>> for MutatedService {
+    type Request = transport::Request<Operation>;
+
+    fn prepare(&mut self, state: &State<Map>) -> Option<(raft::Record<Map>, Durable<Map>)> {
+        let (record, mut durable) = self.service.prepare(state)?;
+        if let Some(rewrite) = self.replaced {
+            rewrite(&mut durable);
+        }
+        Some((record, durable))
+    }
+
+    fn prepared(&mut self) {
+        self.service.prepared();
+    }
+
+    fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
+        self.service.ask(state, client, request);
+    }
+
+    fn arrived(&mut self, state: &State<Map>, from: ProcessId, message: &raft::Message<Map>) {
+        self.service.arrived(state, from, message);
+    }
+
+    fn submit(&mut self, state: &State<Map>) -> Vec<raft::Request<Map>> {
+        self.service.submit(state)
+    }
+
+    fn tell(&mut self, output: raft::Output<Map>) {
+        self.service.tell(output);
+    }
+
+    fn turned(&mut self, state: &State<Map>) {
+        self.service.turned(state);
+    }
+
+    fn leave(&mut self, state: &State<Map>) -> bool {
+        self.service.leave(state)
+    }
+
+    fn duration(&mut self, timer: &raft::Timer) -> Duration {
+        self.service.duration(timer)
+    }
+}
+
 fn protocol(bug: Bug, servers: usize, extensions: Extensions) -> Mutated<Server> {
     let rules: &'static dyn Rules = match bug {
         Bug::ReadsWithoutQuorum => &NeedsNoQuorumToRead,
@@ -130,7 +184,7 @@ pub async fn assemble(
     arguments: Arguments,
     store: Store,
     trace: Option<Trace>,
-) -> Node<Mutated<Server>, KeyValue> {
+) -> Node<Mutated<Server>, MutatedService> {
     let place = arguments.place;
     let settings = KeyValueSettings {
         heartbeat: arguments.heartbeat,
@@ -144,13 +198,11 @@ pub async fn assemble(
         _ => settings.extensions(),
     };
     let protocol = protocol(arguments.bug, place.peers.len() + 1, extensions);
-    let service = KeyValue::new(ProcessId(place.node), settings);
+    let service = MutatedService {
+        service: Box::new(KeyValue::new(ProcessId(place.node), settings)),
+        replaced: protocol.replaced,
+    };
     let knows_disks = arguments.bug != Bug::AcceptsAnyDisk;
     let node = place.node(PROTOCOL, protocol, service, store, trace, knows_disks);
-    let mut node = node.await;
-    if arguments.bug == Bug::ReplacedLogsEndAtTheSnapshot {
-        // Logs are replaced whenever they have doubled.
-        node.settings.log_bytes_max = 1;
-    }
-    node
+    node.await
 }

@@ -77,7 +77,8 @@ impl Place {
             .await
             .expect("an address");
         let settings = NodeSettings {
-            log_bytes_max: 1 << 16,
+            // Faults hit checkpoints, too.
+            log_bytes_max: 1 << 12,
             ..NodeSettings::default()
         };
         let mut hello = Hello {

@@ -264,6 +264,29 @@ fn metrics_are_told_though_others_connect_there_and_ask_nothing() {
 }
 
 #[test]
+fn registers_and_outcomes_that_are_never_forgotten_are_counted() {
+    for (flags, command, metric) in [
+        (&["paxos"][..], "write", "registers"),
+        (
+            &["three-phase-commit", "--assume-synchronous"],
+            "deposit",
+            "transactions_remembered",
+        ),
+    ] {
+        let cluster = Cluster::new();
+        let _running = cluster.run_with(&[&["--room-bytes", "0", "--protocol"], flags].concat());
+        for name in ["a", "b", "c"] {
+            cluster.prints(0, [command, name, "1"]);
+        }
+        let line = format!("quorate_{metric} 3\n");
+        let deadline = Instant::now() + Duration::from_secs(60);
+        while !(0..3).any(|node| cluster.prometheus(node, "/metrics").contains(&line)) {
+            assert!(Instant::now() < deadline, "no node says {line}");
+        }
+    }
+}
+
+#[test]
 fn nodes_tell_prometheus_how_they_are() {
     let cluster = Cluster::new();
     let _running = cluster.run();

@@ -13,6 +13,8 @@ use redb::{Builder, Database, ReadableDatabase, ReadableTable, TableDefinition};
 use serde::ser::SerializeTuple;
 use serde::{Deserialize, Serialize, Serializer};
 
+use crate::storage_format::RECORDS;
+
 const ME: ProcessId = ProcessId(0);
 const BALLOT: Ballot = Ballot {
     round: 1,
@@ -35,7 +37,7 @@ fn accepted<V>(value: V) -> Record<V> {
     Record::Accepted { ballot, value }
 }
 
-type Done = Receiver<(BlobId, Result<(), Arc<Error>>)>;
+type Done = Receiver<(BlobId, Result<usize, Arc<Error>>)>;
 
 fn blobs<R: Data>(store: &Store) -> (Blobs<R>, Done) {
     let (done, is_done) = channel();
@@ -119,14 +121,20 @@ fn small(number: usize) -> [Record<String>; 2] {
     ["a", "b"].map(|letter| accepted(format!("{letter}{number}")))
 }
 
+/// The number of the blob that is a checkpoint.
+const CHECKPOINT: usize = 2;
+
 /// The logs that [`write_history`] writes, one after the other.
 fn history() -> Vec<Vec<Record<String>>> {
     let mut logs = vec![Vec::new()];
     for number in 1..=3 {
         let before = logs.last().into_iter().flatten().cloned();
         logs.push(before.chain(small(number)).collect());
-        let [_, behind] = small(number);
-        logs.push(vec![accepted(large(number)), behind]);
+        let [before, behind] = small(number);
+        logs.push(match number {
+            CHECKPOINT => vec![before, Record::Promised { ballot: BALLOT }, behind],
+            _ => vec![accepted(large(number)), behind],
+        });
     }
     logs
 }
@@ -148,12 +156,19 @@ fn write_history(disk: &ForgetfulDisk) -> usize {
         if store.write(batch).is_err() {
             return 2 * number - 2;
         }
-        let large = accepted(large(number));
-        let blob = blobs.write(&large, true);
-        let (_, written) = done.recv().expect("the thread runs");
         let mut batch = Batch::new();
-        let filled = batch.fill::<Paxos<String>>(ME, &[large], |_| Some(blob));
-        filled.expect("a reference has an encoding");
+        let blob = if number == CHECKPOINT {
+            let blob = blobs.checkpoint::<Durable<String>>(ME);
+            batch.fill_with_checkpoint(ME, blob);
+            blob
+        } else {
+            let large = accepted(large(number));
+            let blob = blobs.write(&large, true);
+            let filled = batch.fill::<Paxos<String>>(ME, &[large], |_| Some(blob));
+            filled.expect("a reference has an encoding");
+            blob
+        };
+        let (_, written) = done.recv().expect("the thread runs");
         if written.is_err() || store.write(batch).is_err() {
             return 2 * number - 1;
         }
@@ -264,4 +279,55 @@ fn a_blob_of_which_a_piece_is_gone_is_refused_with_its_place() {
         );
         assert!(is_refused, "{piece:?}: {error:?}");
     }
+}
+
+#[test]
+fn a_checkpoint_of_an_earlier_run_counts_as_log_and_is_deleted_once_it_is_replaced() {
+    let disk = ForgetfulDisk::new();
+    drop(Store::create_on(disk.clone(), &identity(), 0).unwrap());
+    for run in 0..3 {
+        let (mut store, _) = Store::open_on(disk.clone(), &identity()).unwrap();
+        let (mut blobs, done) = blobs(&store);
+        let mut batch = Batch::new();
+        // The place of a checkpoint that was never finished.
+        batch.reserve(ME, 1);
+        let record = accepted(large(run));
+        batch.append::<Paxos<String>>(ME, &record).unwrap();
+        batch.reserve(ME, 1);
+        store.write(batch).unwrap();
+        let blob = blobs.checkpoint::<Durable<String>>(ME);
+        let bytes = done.recv().unwrap().1.unwrap();
+        let mut batch = Batch::new();
+        batch.fill_with_checkpoint(ME, blob);
+        store.write(batch).unwrap();
+        assert_eq!(store.bytes(ME).unwrap(), bytes);
+        assert!(store.read::<Paxos<String>>(ME).unwrap()[0] == record);
+        let obsolete = blobs.keep(&[blob]);
+        blobs.delete(obsolete);
+        drop((blobs, store));
+        assert!(pieces(&disk).iter().all(|(blob, _)| *blob == run as u64));
+    }
+}
+
+#[test]
+fn a_checkpoint_and_its_reference_have_these_bytes() {
+    let disk = ForgetfulDisk::new();
+    let mut store = Store::create_on(disk.clone(), &identity(), 0).unwrap();
+    let (mut blobs, done) = blobs(&store);
+    let mut batch = Batch::new();
+    batch.append::<Paxos<u8>>(ME, &accepted(7)).unwrap();
+    batch.reserve(ME, 1);
+    store.write(batch).unwrap();
+    let mut batch = Batch::new();
+    batch.fill_with_checkpoint(ME, blobs.checkpoint::<Durable<u8>>(ME));
+    done.recv().unwrap().1.unwrap();
+    store.write(batch).unwrap();
+    drop((blobs, store));
+    let database = database(&disk);
+    let transaction = database.begin_read().unwrap();
+    let reference = transaction.open_table(RECORDS).unwrap().get((0, 1, 0));
+    assert_eq!(reference.unwrap().unwrap().value(), b"\xfe\0\0\0\0\0\0\0\0");
+    // The version, the number of records, and these: accepted, promised.
+    let blob = transaction.open_table(BLOBS).unwrap().get((0, 0));
+    assert_eq!(blob.unwrap().unwrap().value(), [3, 2, 2, 1, 0, 7, 1, 1, 0]);
 }

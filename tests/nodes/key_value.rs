@@ -110,7 +110,7 @@ fn entries_that_change_nothing_in_the_map_are_compacted_too() {
             served.settle();
         }
         let entries = served.state().log.entries().count();
-        assert!(entries < 100, "{entries} entries of {operation:?}");
+        assert!(entries < 20, "{entries} entries of {operation:?}");
     }
 }
 

@@ -1,18 +1,17 @@
 //! Records that nothing waits for: a node writes them together with others, or a little later, or when it stops.
 
-use std::collections::BTreeMap;
 use std::io::{self, LineWriter, Write};
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use quorate::protocol::{Effect, Effects, Input, ProcessId, Protocol, TimerKind};
-use quorate_node::runtime::{Host, Node, NodeSettings, Process, Service, Trace};
-use quorate_node::storage::{Batch, Disks, Identity, Store};
-use quorate_node::transport::{Hello, Outbox, Speaker, bind};
+use quorate_node::runtime::{Host, NodeSettings, Process, Service, Trace};
+use quorate_node::storage::Batch;
+use quorate_node::transport::Outbox;
 use tokio_util::sync::CancellationToken;
 
-const ME: ProcessId = ProcessId(0);
+use crate::alone::{ME, run_alone};
+
 /// Longer than any test takes.
 const LONG: Duration = Duration::from_secs(3600);
 
@@ -162,41 +161,17 @@ impl Write for StopsWhenDurable {
 /// The records on the disk of a node that has written one lazy record, after it has stopped: in the same turn, or once the record was
 /// durable.
 async fn left_behind(lazy_max: Duration, stops_at_once: bool) -> Vec<u8> {
-    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
-    let identity = Identity {
-        cluster: "test".to_owned(),
-        node: 0,
-        protocol: "diary".to_owned(),
-    };
     let stop = CancellationToken::new();
-    let listener = bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into(), false).await;
-    let node = Node {
-        protocol: Diary,
-        me: ME,
-        store: Store::create(directory.path(), &identity, 0).expect("a store"),
-        service: NoClients {
-            stops: stops_at_once.then(|| stop.clone()),
-        },
-        hello: Hello {
-            cluster: "test".to_owned(),
-            protocol: "diary".to_owned(),
-            speaker: Speaker::Node(ME),
-            disks: Disks::new(),
-        },
-        listener: listener.expect("a free port"),
-        peers: BTreeMap::new(),
-        settings: NodeSettings {
-            lazy_max,
-            ..NodeSettings::default()
-        },
-        trace: (!stops_at_once).then(|| {
-            let trace = StopsWhenDurable(stop.clone());
-            Trace::new(LineWriter::new(trace))
-        }),
+    let service = NoClients {
+        stops: stops_at_once.then(|| stop.clone()),
     };
-    node.run(stop).await.expect("nothing fails");
-    let (store, _) = Store::open(directory.path(), &identity).expect("the store");
-    store.read::<Diary>(ME).expect("its records")
+    let settings = NodeSettings {
+        lazy_max,
+        ..NodeSettings::default()
+    };
+    let trace = StopsWhenDurable(stop.clone());
+    let trace = (!stops_at_once).then(|| Trace::new(LineWriter::new(trace)));
+    run_alone(Diary, service, settings, trace, stop).await
 }
 
 #[tokio::test]

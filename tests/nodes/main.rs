@@ -1,7 +1,9 @@
 //! What stands around the protocols in a node: the queue that holds effects back, the map, storage, transport.
 
+mod alone;
 mod backup;
 mod blobs;
+mod checkpoints;
 mod client;
 mod hold_back;
 mod introductions;

@@ -23,7 +23,7 @@ use redb::{
 const IDENTITY: TableDefinition<&str, &[u8]> = TableDefinition::new("identity");
 /// How many bytes a piece of a record has.
 const PIECE: usize = (1 << 15) - (1 << 6);
-const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinition::new("records");
+pub const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinition::new("records");
 
 /// A state machine that keeps the last byte.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]

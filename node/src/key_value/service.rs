@@ -253,7 +253,7 @@ pub struct KeyValue {
     metrics: Metrics,
 }
 
-/// The committed entries that no snapshot covers. All count, for those that change nothing in the map take room as well.
+/// The committed entries that no snapshot covers. Each counts at least as its size in memory, however little it changes in the map.
 #[derive(Debug, Default)]
 struct Uncompacted {
     after: Index,
@@ -271,7 +271,7 @@ impl Uncompacted {
         }
         if self.through < state.commit {
             let size = |entry: &Entry<Command>| match entry {
-                Entry::Command { command, .. } => Map::size(command),
+                Entry::Command { command, .. } => Map::size(command).max(size_of_val(entry)),
                 Entry::NoOp | Entry::OpenSession { .. } => size_of_val(entry),
             };
             self.bytes += state.log.bytes(self.through, state.commit, size) as u64;

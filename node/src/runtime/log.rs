@@ -1,4 +1,5 @@
-//! The log of a node's process, on its way to the disk. Records that sum it up are blobs, and may be written in advance.
+//! The log of a node's process, on its way to the disk. Records that sum it up are blobs, and may be written in advance. A log
+//! that grows long without such a record is replaced by a checkpoint.
 
 use crate::storage::{self, Batch, BlobId, Blobs};
 use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
@@ -14,6 +15,18 @@ pub(super) struct DiskLog<P: Protocol> {
     pub(super) referred: Vec<BlobId>,
     /// The record that is written in advance, until the process writes it.
     pub(super) prepared: Option<Prepared<RecordOf<P>>>,
+    /// The checkpoint that is under way. There is none while a record is prepared: both reserve places.
+    pub(super) checkpoint: Option<Checkpoint>,
+}
+
+/// A checkpoint for which a place is reserved.
+pub(super) struct Checkpoint {
+    /// The number of the batch with the reservation.
+    pub(super) reserved_by: u64,
+    /// Its blob, once that batch is durable.
+    pub(super) blob: Option<BlobId>,
+    /// Bytes of the log before the reserved place.
+    pub(super) log_bytes: usize,
 }
 
 /// A record that is written before the process writes it.
@@ -40,6 +53,7 @@ impl<P: Protocol> DiskLog<P> {
     ) {
         let records = durable.records();
         if let Some(large) = records.iter().find(|record| P::Durable::sums_up(record)) {
+            self.cancel_checkpoint();
             let blob = self.blobs.write(large, true);
             self.batch.reserve(process.me(), records.len());
             self.prepared = Some(Prepared {
@@ -48,6 +62,16 @@ impl<P: Protocol> DiskLog<P> {
                 blob,
                 log_bytes,
             });
+        }
+    }
+
+    fn cancel_checkpoint(&mut self) {
+        if let Some(blob) = self
+            .checkpoint
+            .take()
+            .and_then(|checkpoint| checkpoint.blob)
+        {
+            self.blobs.cancel(blob);
         }
     }
 
@@ -83,6 +107,8 @@ impl<P: Protocol> Log<P> for DiskLog<P> {
     }
 
     fn replace(&mut self, process: ProcessId, durable: &P::Durable) -> Result<(), storage::Error> {
+        self.cancel_checkpoint();
+        self.prepared = None;
         self.referred.clear();
         self.batch.replace_by::<P>(process, durable, |record| {
             let blob = P::Durable::sums_up(record).then(|| self.blobs.write(record, false));

@@ -10,7 +10,7 @@ use tokio::sync::mpsc::{self, Receiver, UnboundedReceiver, UnboundedSender};
 use tokio::time::sleep_until;
 use tokio_util::sync::CancellationToken;
 
-use super::log::{DiskLog, Prepared};
+use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Service, Trace};
 use crate::cleaner::drop_in_background;
@@ -35,8 +35,8 @@ pub struct NodeSettings {
     pub inbox_max: usize,
     /// Messages, and requests, of one turn.
     pub turn_max: usize,
-    /// Bytes of records after which a log is replaced by the fewest that say the same, if no record has summed it up before;
-    /// or, if it has then grown to less than three times what these were, later.
+    /// Bytes of records after which a log is replaced by a [checkpoint](Blobs::checkpoint), if no record has summed it up before;
+    /// or, if it has then grown to less than three times the last one, later.
     pub log_bytes_max: usize,
     /// How long records for which nothing waits may wait themselves, to be written together with others: a sync less. A crash
     /// loses them, as it may lose any lazy record.
@@ -82,8 +82,8 @@ pub struct Node<P: Protocol, S> {
     pub trace: Option<Trace>,
 }
 
-/// A write that has ended, and whether it is durable.
-type Written = (Finished, Result<(), Arc<storage::Error>>);
+/// A write that is durable, or the reason why one has failed.
+type Written = Result<Finished, Arc<storage::Error>>;
 
 enum Finished {
     Batch {
@@ -96,7 +96,10 @@ enum Finished {
         /// When the writer took it.
         since: Instant,
     },
-    Blob(BlobId),
+    Blob {
+        blob: BlobId,
+        bytes: usize,
+    },
 }
 
 impl<P, S> Node<P, S>
@@ -141,7 +144,7 @@ where
         let to_blobs = to_written.clone();
         let blobs = Blobs::new(&self.store, blobs, move |blob, result| {
             // If the node has ended, nobody needs to know.
-            let _ = to_blobs.send((Finished::Blob(blob), result));
+            let _ = to_blobs.send(result.map(|bytes| Finished::Blob { blob, bytes }));
         });
         let turns = Turns {
             log: DiskLog {
@@ -149,6 +152,7 @@ where
                 batch: Batch::new(),
                 referred: Vec::new(),
                 prepared: None,
+                checkpoint: None,
             },
             obsolete: Vec::new(),
             replaced: None,
@@ -163,7 +167,6 @@ where
             lazy_since: None,
             log_bytes,
             log_bytes_max: self.settings.log_bytes_max.max(2 * fewest),
-            turn_max: self.settings.turn_max,
             settings: self.settings,
             metrics: Metrics::new(),
         };
@@ -245,7 +248,6 @@ struct Turns<P: Protocol, S> {
     /// Bytes written since the log was last replaced.
     log_bytes: usize,
     log_bytes_max: usize,
-    turn_max: usize,
     settings: NodeSettings,
     metrics: Metrics,
 }
@@ -276,8 +278,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 biased;
                 () = stop.cancelled(), if leaves_by.is_none() => {}
                 _ = written.recv_many(&mut done, usize::MAX) => {}
-                _ = messages.recv_many(&mut received, self.turn_max) => {}
-                _ = requests.recv_many(&mut asked, self.turn_max) => {}
+                _ = messages.recv_many(&mut received, self.settings.turn_max) => {}
+                _ = requests.recv_many(&mut asked, self.settings.turn_max) => {}
                 () = &mut alarm, if next_alarm.is_some() => {}
             }
             if next_alarm.is_some_and(|at| at.elapsed() > OVERDUE) {
@@ -285,9 +287,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 tokio::time::sleep(OVERDUE / 10).await;
             }
             done.extend(std::iter::from_fn(|| written.try_recv().ok()));
-            let room = self.turn_max.saturating_sub(received.len());
+            let room = self.settings.turn_max.saturating_sub(received.len());
             received.extend(std::iter::from_fn(|| messages.try_recv().ok()).take(room));
-            let room = self.turn_max.saturating_sub(asked.len());
+            let room = self.settings.turn_max.saturating_sub(asked.len());
             asked.extend(std::iter::from_fn(|| requests.try_recv().ok()).take(room));
 
             if stop.is_cancelled() {
@@ -320,15 +322,13 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         asked: &mut Vec<(ReplyTo, S::Request)>,
     ) -> Result<(), Error> {
         let now = Instant::now();
-        let host = &mut self.surroundings;
         self.metrics.turns.increment(1);
         self.metrics
             .messages_received
             .increment(received.len() as u64);
         self.metrics.requests.increment(asked.len() as u64);
-        for (finished, result) in done.drain(..) {
-            result.map_err(Error::Storage)?;
-            match finished {
+        for written in done.drain(..) {
+            match written.map_err(Error::Storage)? {
                 Finished::Batch {
                     number,
                     records,
@@ -337,23 +337,15 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 } => {
                     self.writer_bytes -= bytes;
                     self.metrics.sync_seconds.record(now - since);
-                    if self.replaced_by.take_if(|by| number >= *by).is_some() {
-                        let blobs = std::mem::take(&mut self.obsolete);
-                        self.log.blobs.delete(blobs);
-                        drop_in_background(self.replaced.take());
-                    }
-                    self.process.durable(records, now, host);
-                }
-                Finished::Blob(blob) => {
-                    let prepared = self.log.prepared.as_ref();
-                    let is_prepared = prepared.is_some_and(|prepared| prepared.blob == blob);
-                    if self.log.blobs.on_durable(blob) && is_prepared {
-                        self.replaced = Some(self.process.believed_durable());
-                        host.service.prepared();
+                    self.on_batch(number);
+                    if records > 0 {
+                        self.process.durable(records, now, &mut self.surroundings);
                     }
                 }
+                Finished::Blob { blob, bytes } => self.on_blob(blob, bytes),
             }
         }
+        let host = &mut self.surroundings;
         if self.writer_bytes + self.log.batch.bytes() > self.settings.backlog_max {
             self.metrics
                 .messages_ignored
@@ -428,7 +420,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
 
     /// Hands the batch to the writer, if there is anything in it, and if the blobs are durable to which it refers.
     fn write(&mut self) -> Result<(), Error> {
-        if self.batch_records > 0 && self.log.is_ready() {
+        if !self.log.batch.is_empty() && self.log.is_ready() {
             let (batch, records) = (std::mem::take(&mut self.log.batch), self.batch_records);
             let (bytes, to_written) = (batch.bytes(), self.to_written.clone());
             let finished = Finished::Batch {
@@ -437,9 +429,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 bytes,
                 since: Instant::now(),
             };
-            let done = move |result| {
+            let done = move |result: Result<(), _>| {
                 // If the node has ended, nobody needs to know.
-                let _ = to_written.send((finished, result));
+                let _ = to_written.send(result.map(|()| finished));
             };
             match self.writer.write(batch, done) {
                 Ok(()) => {
@@ -456,7 +448,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         Ok(())
     }
 
-    /// Puts into the batch what the disk was not given; or, if it is time, the fewest records that say all.
+    /// Puts into the batch what the disk was not given, and begins a checkpoint if the log is long.
     fn give(&mut self) -> Result<(), Error> {
         let before = self.log.batch.bytes();
         let given = self.process.give(&mut self.log)?;
@@ -466,22 +458,62 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         let is_written = |prepared: &mut Prepared<_>| referred.contains(&prepared.blob);
         if let Some(prepared) = self.log.prepared.take_if(is_written) {
             self.log_bytes -= prepared.log_bytes;
-        } else {
-            let is_long = self.log_bytes > self.log_bytes_max && self.log.prepared.is_none();
-            match given.replaced {
-                true => {}
-                false if is_long => drop(self.process.replace(&mut self.log)?),
-                false => return Ok(()),
-            }
-            self.log.prepared = None;
-            let bytes = self.log.batch.bytes();
+            self.on_replaced(0);
+        } else if given.replaced {
             self.log_bytes = 0;
-            self.log_bytes_max = self.settings.log_bytes_max.max(2 * bytes);
-            tracing::info!(bytes, "log replaced");
+            self.on_replaced(self.log.batch.bytes());
+        } else if self.log_bytes > self.log_bytes_max
+            && self.log.prepared.is_none()
+            && self.log.checkpoint.is_none()
+        {
+            self.log.batch.reserve(self.process.me(), 1);
+            self.log.checkpoint = Some(Checkpoint {
+                reserved_by: self.batches,
+                blob: None,
+                log_bytes: self.log_bytes,
+            });
         }
+        Ok(())
+    }
+
+    /// The batch with this number is durable.
+    fn on_batch(&mut self, number: u64) {
+        if self.replaced_by.take_if(|by| number >= *by).is_some() {
+            let blobs = std::mem::take(&mut self.obsolete);
+            self.log.blobs.delete(blobs);
+            drop_in_background(self.replaced.take());
+        }
+        if let Some(checkpoint) = &mut self.log.checkpoint
+            && checkpoint.reserved_by == number
+        {
+            checkpoint.blob = Some(self.log.blobs.checkpoint::<P::Durable>(self.process.me()));
+        }
+    }
+
+    /// A blob of so many bytes is durable.
+    fn on_blob(&mut self, blob: BlobId, bytes: usize) {
+        if !self.log.blobs.on_durable(blob) {
+            return;
+        }
+        if (self.log.prepared.as_ref()).is_some_and(|prepared| prepared.blob == blob) {
+            self.replaced = Some(self.process.believed_durable());
+            self.surroundings.service.prepared();
+        }
+        let is_finished = |checkpoint: &mut Checkpoint| checkpoint.blob == Some(blob);
+        if let Some(checkpoint) = self.log.checkpoint.take_if(is_finished) {
+            self.log.batch.fill_with_checkpoint(self.process.me(), blob);
+            self.log.referred = vec![blob];
+            self.log_bytes -= checkpoint.log_bytes;
+            self.on_replaced(bytes);
+            tracing::info!(bytes, "a checkpoint replaces the log");
+        }
+    }
+
+    /// The next batch replaces the log by records of so many bytes, without those that sum it up.
+    fn on_replaced(&mut self, bytes: usize) {
+        self.log_bytes_max = self.settings.log_bytes_max.max(2 * bytes);
         let obsolete = self.log.blobs.keep(&self.log.referred);
         self.obsolete.extend(obsolete);
         self.replaced_by = Some(self.batches);
-        Ok(())
     }
 }

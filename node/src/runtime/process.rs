@@ -169,8 +169,8 @@ impl<P: Protocol> Process<P> {
         self.driver.durable(&self.protocol, self.me, count, outside);
     }
 
-    /// Gives the log what it was not given; or, if a record among that sums the log up, replaces it
-    /// ([`Process::replace`]).
+    /// Gives the log what it was not given; or, if a record among that sums the log up, replaces it by the fewest
+    /// records whose fold is the same.
     ///
     /// # Errors
     ///
@@ -178,22 +178,13 @@ impl<P: Protocol> Process<P> {
     pub fn give<L: Log<P>>(&mut self, log: &mut L) -> Result<Given, L::Error> {
         let records = || self.driver.pending().skip(self.given);
         if records().any(|record| P::Durable::sums_up(record) && !log.is_prepared(record)) {
-            return self.replace(log);
+            log.replace(self.me, &self.believed_durable())?;
+            return Ok(self.all_given(true));
         }
         for record in records() {
             log.append(self.me, record)?;
         }
         Ok(self.all_given(false))
-    }
-
-    /// Replaces the log by the fewest records whose fold is the same, those that it was not given included.
-    ///
-    /// # Errors
-    ///
-    /// If the log does not take one.
-    pub fn replace<L: Log<P>>(&mut self, log: &mut L) -> Result<Given, L::Error> {
-        log.replace(self.me, &self.believed_durable())?;
-        Ok(self.all_given(true))
     }
 
     fn all_given(&mut self, replaced: bool) -> Given {

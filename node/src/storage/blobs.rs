@@ -15,13 +15,14 @@ use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
 use derive_where::derive_where;
-use quorate::protocol::Data;
+use quorate::protocol::{Data, DiskState, ProcessId};
 use redb::{
-    Database, Durability, Key, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction,
+    Database, Durability, Key, ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition,
+    WriteTransaction,
 };
 use serde::Serialize;
 
-use super::{BEGINS, Error, PIECE, RECORDS, Store, record};
+use super::{BEGINS, Error, PIECE, RECORDS, Reader, Store, record};
 use crate::cleaner::drop_in_background;
 
 /// By blob, and by the number of the piece.
@@ -58,16 +59,24 @@ impl BlobId {
     }
 }
 
-/// A record that is a blob, or becomes one.
+/// A record or a checkpoint that is a blob, or becomes one.
 #[derive(Clone, Debug)]
 pub struct Blob<R> {
     id: BlobId,
-    record: R,
+    /// `None` for a checkpoint.
+    record: Option<R>,
     is_durable: bool,
     /// Whether the disk is left to others half of the time.
     in_background: bool,
     /// Reset if the blob is not needed any more. Then it is written no further.
     is_wanted: Arc<AtomicBool>,
+}
+
+impl<R> Blob<R> {
+    fn check_wanted(&self) -> Result<(), Error> {
+        let is_wanted = self.is_wanted.load(Ordering::Relaxed);
+        is_wanted.then_some(()).ok_or(Error::Stopped)
+    }
 }
 
 /// The blobs of one process, and the thread that writes and deletes them.
@@ -80,14 +89,19 @@ pub struct Blobs<R> {
     writer: Worker<Job<R>>,
 }
 
+/// [`fold`], for the disk of some protocol.
+type Fold<R> = fn(&Database, ProcessId, &Blob<R>) -> Result<Vec<R>, Error>;
+
 enum Job<R> {
-    Write(Blob<R>),
+    Write(Blob<R>, R),
+    Checkpoint(Blob<R>, ProcessId, Fold<R>),
     /// Delete these blobs, and all records that were replaced durably.
     Delete(Vec<BlobId>),
 }
 
 impl<R: Data> Blobs<R> {
-    /// The blobs of a process in this store, as [`Store::read_log`] has returned them. `done` is called when a blob is durable, or cannot be written.
+    /// The blobs of a process in this store, as [`Store::read_log`] has returned them. `done` is called when a blob is durable, with its size in
+    /// bytes, or when it cannot be written.
     ///
     /// # Panics
     ///
@@ -95,16 +109,24 @@ impl<R: Data> Blobs<R> {
     pub fn new(
         store: &Store,
         known: Vec<(BlobId, R)>,
-        done: impl Fn(BlobId, Result<(), Arc<Error>>) + Send + 'static,
+        done: impl Fn(BlobId, Result<usize, Arc<Error>>) + Send + 'static,
     ) -> Self {
         let pace = Pace(Arc::new(AtomicBool::new(true)));
         let (database, paced) = (Arc::clone(&store.database), pace.clone());
+        let finish = move |blob: Blob<R>, written: Result<usize, Error>| {
+            if blob.check_wanted().is_ok() {
+                done(blob.id, written.map_err(Arc::new));
+            }
+        };
         let writer = Worker::start("blobs", move |job: Job<R>| match job {
-            Job::Write(blob) => {
-                let written = write(&database, &blob, &paced);
-                if blob.is_wanted.load(Ordering::Relaxed) {
-                    done(blob.id, written.map_err(Arc::new));
-                }
+            Job::Write(blob, record) => {
+                let written = write(&database, &blob, &record, &paced);
+                finish(blob, written);
+            }
+            Job::Checkpoint(blob, process, fold) => {
+                let records = fold(&database, process, &blob);
+                let written = records.and_then(|all| write(&database, &blob, &all, &paced));
+                finish(blob, written);
             }
             Job::Delete(blobs) => {
                 note(delete_replaced(&database, &paced));
@@ -114,7 +136,9 @@ impl<R: Data> Blobs<R> {
             }
         });
         writer.send(Job::Delete(store.obsolete.clone()));
-        let blobs = known.into_iter().map(|(id, record)| Blob {
+        let known = known.into_iter().map(|(id, record)| (id, Some(record)));
+        let checkpoints = store.checkpoints.iter().map(|id| (*id, None));
+        let blobs = known.chain(checkpoints).map(|(id, record)| Blob {
             id,
             record,
             is_durable: true,
@@ -131,20 +155,44 @@ impl<R: Data> Blobs<R> {
 
     /// The blob of a record. It is begun if there is none: in the background, or as fast as possible.
     pub fn write(&mut self, record: &R, in_background: bool) -> BlobId {
-        if let Some(blob) = self.blobs.iter().find(|blob| blob.record == *record) {
+        let is_same = |blob: &&Blob<R>| blob.record.as_ref() == Some(record);
+        if let Some(blob) = self.blobs.iter().find(is_same) {
             return blob.id;
         }
+        let blob = self.begin(Some(record.clone()), in_background);
+        let id = blob.id;
+        self.writer.send(Job::Write(blob, record.clone()));
+        id
+    }
+
+    /// Begins a checkpoint of a process's log, in the background: the fewest records whose fold is that of all before the place that was
+    /// [reserved](super::Batch::reserve) last. The reservation must be durable.
+    ///
+    /// The records are read back from the store, so that the process need not stand still while its state is copied.
+    pub fn checkpoint<D: DiskState<Record = R>>(&mut self, process: ProcessId) -> BlobId {
+        let blob = self.begin(None, true);
+        let id = blob.id;
+        self.writer.send(Job::Checkpoint(blob, process, fold::<D>));
+        id
+    }
+
+    fn begin(&mut self, record: Option<R>, in_background: bool) -> Blob<R> {
         let blob = Blob {
             id: BlobId(self.next),
-            record: record.clone(),
+            record,
             is_durable: false,
             in_background,
             is_wanted: Arc::new(AtomicBool::new(true)),
         };
         self.next += 1;
         self.blobs.push(blob.clone());
-        self.writer.send(Job::Write(blob));
-        BlobId(self.next - 1)
+        blob
+    }
+
+    /// Stops writing a blob to which no log will refer, and deletes it.
+    pub fn cancel(&mut self, id: BlobId) {
+        let removed = self.remove(|other| other == id);
+        self.delete(removed);
     }
 
     /// A blob is durable. Returns whether it is still needed.
@@ -162,7 +210,11 @@ impl<R: Data> Blobs<R> {
 
     /// Removes all blobs but these, to which the log will refer. They stay in the store until [`Blobs::delete`].
     pub fn keep(&mut self, ids: &[BlobId]) -> Vec<Blob<R>> {
-        let removed = self.blobs.extract_if(.., |blob| !ids.contains(&blob.id));
+        self.remove(|id| !ids.contains(&id))
+    }
+
+    fn remove(&mut self, is_removed: impl Fn(BlobId) -> bool) -> Vec<Blob<R>> {
+        let removed = self.blobs.extract_if(.., |blob| is_removed(blob.id));
         let removed = removed.inspect(|blob| blob.is_wanted.store(false, Ordering::Relaxed));
         removed.collect()
     }
@@ -243,7 +295,29 @@ impl Pace {
     }
 }
 
-fn write<R: Serialize>(database: &Database, blob: &Blob<R>, pace: &Pace) -> Result<(), Error> {
+/// The records of a checkpoint.
+fn fold<D: DiskState>(
+    database: &Database,
+    process: ProcessId,
+    blob: &Blob<D::Record>,
+) -> Result<Vec<D::Record>, Error> {
+    // Without the place, the log was replaced meanwhile, and the checkpoint is cancelled.
+    let log = Reader::new(database.begin_read()?, process)?.before_reserved()?;
+    let mut durable = D::default();
+    log.ok_or(Error::Stopped)?.visit(|record, _| {
+        durable.apply(&record);
+        blob.check_wanted()
+    })?;
+    Ok(durable.records())
+}
+
+/// Writes a blob. Returns its size, in bytes.
+fn write<R>(
+    database: &Database,
+    blob: &Blob<R>,
+    contents: &impl Serialize,
+    pace: &Pace,
+) -> Result<usize, Error> {
     let mut parts = Parts {
         database,
         blob,
@@ -253,13 +327,15 @@ fn write<R: Serialize>(database: &Database, blob: &Blob<R>, pace: &Pace) -> Resu
         unsynced: 0,
         failure: None,
     };
-    let encoded = record::write(&blob.record, &mut parts);
+    let encoded = record::write(contents, &mut parts);
     match parts.failure.take() {
         Some(failure) => return Err(failure),
         None => encoded?,
     }
     let rest = parts.bytes.len();
-    parts.commit(rest, Durability::Immediate)
+    let size = parts.next as usize * PIECE + rest;
+    parts.commit(rest, Durability::Immediate)?;
+    Ok(size)
 }
 
 /// The parts of a blob that are not written yet.
@@ -294,9 +370,7 @@ impl<R> Parts<'_, R> {
     }
 
     fn commit_part(&mut self) -> Result<(), Error> {
-        if !self.blob.is_wanted.load(Ordering::Relaxed) {
-            return Err(Error::Stopped);
-        }
+        self.blob.check_wanted()?;
         self.unsynced = (self.unsynced + 1) % UNSYNCED_MAX;
         let durability = match self.unsynced {
             0 => Durability::Immediate,
@@ -385,8 +459,10 @@ pub(super) fn begins(database: &Database) -> Result<BTreeMap<u16, u64>, Error> {
 }
 
 /// The bytes of a blob.
-pub(super) fn read(database: &Database, BlobId(id): BlobId) -> Result<Option<Vec<u8>>, Error> {
-    let transaction = database.begin_read()?;
+pub(super) fn read(
+    transaction: &ReadTransaction,
+    BlobId(id): BlobId,
+) -> Result<Option<Vec<u8>>, Error> {
     let table = transaction.open_table(BLOBS)?;
     let mut bytes = Vec::new();
     for (number, piece) in (0..).zip(table.range((id, 0)..=(id, u32::MAX))?) {

@@ -7,7 +7,7 @@
 //!
 //! What a process reads back is its records in the order in which it wrote them; their fold
 //! ([`DiskState::apply`]) is what it starts with. When its log has grown long, it is replaced by the fewest records of the
-//! same fold ([`DiskState::records`]).
+//! same fold ([`DiskState::records`]): a [checkpoint](Blobs::checkpoint).
 //!
 //! # What is refused
 //!
@@ -32,7 +32,6 @@
 //! [postcard]: https://docs.rs/postcard
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -41,11 +40,14 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
+use reader::Reader;
+use record::Reference;
 
 mod blobs;
 mod directory;
 mod error;
 mod forgetful;
+mod reader;
 mod record;
 mod space;
 mod writer;
@@ -233,6 +235,12 @@ impl Batch {
         Ok(())
     }
 
+    /// The same for a durable [checkpoint](Blobs::checkpoint), which takes one place.
+    pub fn fill_with_checkpoint(&mut self, process: ProcessId, checkpoint: BlobId) {
+        let reference = Reference::Checkpoint(checkpoint).encode();
+        self.0.push((process, Write::Fill(vec![reference])));
+    }
+
     /// Puts this write in the place of all others of the process.
     fn put_in_place(&mut self, process: ProcessId, write: Write) {
         // What the process has written in this batch goes with the rest.
@@ -269,7 +277,7 @@ fn encode_with_blobs<R: Serialize>(
     mut blob: impl FnMut(&R) -> Option<BlobId>,
 ) -> Result<Vec<Vec<u8>>, Error> {
     let encoded = records.iter().map(|record| match blob(record) {
-        Some(blob) => Ok(record::reference(blob)),
+        Some(blob) => Ok(Reference::Record(blob).encode()),
         None => record::encode(record),
     });
     encoded.collect()
@@ -279,8 +287,6 @@ fn encode_with_blobs<R: Serialize>(
 #[derive(Debug)]
 pub struct Store {
     database: Arc<Database>,
-    /// The number of the first record of each process's log; 0 if there is none.
-    begin: BTreeMap<u16, u64>,
     /// The number of each process's next record.
     next: BTreeMap<u16, u64>,
     /// The number of the first place that was reserved last, by process.
@@ -289,6 +295,8 @@ pub struct Store {
     next_blob: u64,
     /// The blobs to which no log refers: earlier runs have not deleted them. [`Blobs`] do.
     obsolete: Vec<BlobId>,
+    /// The checkpoints of earlier runs to which a log refers.
+    checkpoints: Vec<BlobId>,
     has_failed: bool,
     opened: u64,
 }
@@ -349,8 +357,8 @@ impl Store {
         Ok(Self {
             next_blob: 0,
             obsolete: Vec::new(),
+            checkpoints: Vec::new(),
             database: Arc::new(database),
-            begin: BTreeMap::new(),
             next: BTreeMap::new(),
             reserved: BTreeMap::new(),
             has_failed: false,
@@ -398,7 +406,7 @@ impl Store {
                 }
                 records += u64::from(bytes.value() != record::RESERVED);
                 pieces = 0;
-                referred.extend(record::referred(bytes.value()));
+                referred.extend(Reference::decode(bytes.value()));
             } else if next.get(&process) != Some(&(number + 1)) || piece != pieces {
                 return Err(missing(number));
             }
@@ -411,8 +419,9 @@ impl Store {
         }
         let blobs = blobs::all(&database)?;
         let next_blob = blobs.last().map_or(0, BlobId::next);
-        let obsolete = blobs.into_iter().filter(|blob| !referred.contains(blob));
-        let obsolete = obsolete.collect();
+        let is_obsolete = |blob: &BlobId| referred.iter().all(|other| other.blob() != *blob);
+        let obsolete = blobs.into_iter().filter(is_obsolete).collect();
+        referred.retain(|reference| matches!(reference, Reference::Checkpoint(_)));
         let (was_interrupted, opened) = open_for_writing(&database)?;
         let recovery = Recovery {
             was_interrupted,
@@ -421,8 +430,8 @@ impl Store {
         let store = Self {
             next_blob,
             obsolete,
+            checkpoints: referred.into_iter().map(Reference::blob).collect(),
             database: Arc::new(database),
-            begin,
             next,
             reserved: BTreeMap::new(),
             has_failed: false,
@@ -496,59 +505,21 @@ impl Store {
     ///
     /// If it cannot be read, or was not written by this version.
     pub fn read_log<P: Protocol>(&self, process: ProcessId) -> Result<Vec<ReadRecord<P>>, Error> {
-        let transaction = self.database.begin_read()?;
-        let table = transaction.open_table(RECORDS)?;
         let mut records = Vec::new();
-        // What was read of a record, and its number.
-        let mut begun: Option<(u64, Vec<u8>)> = None;
-        let decode = |(number, bytes): (u64, Vec<u8>)| {
-            if bytes == record::RESERVED {
-                return Ok(None);
-            }
-            let Some(blob) = record::referred(&bytes) else {
-                return Ok(Some((record::decode(process, number, &bytes)?, None)));
-            };
-            let bytes = blobs::read(&self.database, blob)?;
-            let bytes = bytes.ok_or(Error::Missing { process, number })?;
-            let record = record::decode(process, number, &bytes)?;
-            Ok::<_, Error>(Some((record, Some(blob))))
-        };
-        for entry in table.range(self.log_of(process))? {
-            let (key, piece) = entry?;
-            let (_, number, _) = key.value();
-            match &mut begun {
-                Some((begun, bytes)) if *begun == number => bytes.extend_from_slice(piece.value()),
-                _ => {
-                    let whole = begun.replace((number, piece.value().to_vec()));
-                    records.extend(whole.map(decode).transpose()?.flatten());
-                }
-            }
-        }
-        records.extend(begun.map(decode).transpose()?.flatten());
+        Reader::new(self.database.begin_read()?, process)?.visit(|record, blob| {
+            records.push((record, blob));
+            Ok(())
+        })?;
         Ok(records)
     }
 
-    /// The keys of a process's records.
-    fn log_of(&self, process: ProcessId) -> RangeInclusive<(u16, u64, u32)> {
-        let begin = self.begin.get(&process.0).copied().unwrap_or(0);
-        (process.0, begin, 0)..=(process.0, u64::MAX, u32::MAX)
-    }
-
-    /// The size of a process's records, in bytes.
+    /// The size of a process's records, in bytes, without those that are blobs.
     ///
     /// # Errors
     ///
     /// If it cannot be read.
     pub fn bytes(&self, process: ProcessId) -> Result<usize, Error> {
-        let transaction = self.database.begin_read()?;
-        let table = transaction.open_table(RECORDS)?;
-        let pieces = table.range(self.log_of(process))?;
-        let mut bytes = 0;
-        for entry in pieces {
-            let (_, piece) = entry?;
-            bytes += piece.value().len();
-        }
-        Ok(bytes)
+        Reader::new(self.database.begin_read()?, process)?.bytes()
     }
 
     /// Writes a batch: it is durable when this returns.
@@ -598,7 +569,6 @@ impl Store {
                     }
                     Write::Begin(records) => {
                         begins()?.insert(process, *next)?;
-                        self.begin.insert(process, *next);
                         records
                     }
                     Write::Reserve(records) => {
@@ -609,7 +579,6 @@ impl Store {
                         let first = self.reserved.remove(&process);
                         let first = first.expect("places were reserved");
                         begins()?.insert(process, first)?;
-                        self.begin.insert(process, first);
                         insert_records(&mut table, process, first, records)?;
                         continue;
                     }

@@ -19,17 +19,40 @@ const BLOB: u8 = 0;
 /// The bytes in the place of a record that is reserved ([`Batch::reserve`](super::Batch::reserve)): a version of its own.
 pub(super) const RESERVED: &[u8] = &[u8::MAX];
 
-/// The bytes that refer to a record that is a blob.
-pub(super) fn reference(blob: BlobId) -> Vec<u8> {
-    [&[BLOB][..], &blob.to_bytes()].concat()
+/// The version of a checkpoint: its bytes are the number of a blob that is a list of records.
+const CHECKPOINT: u8 = u8::MAX - 1;
+
+/// A reference to a blob, in the place of a record.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Reference {
+    /// The blob is one record.
+    Record(BlobId),
+    /// The blob is a list of records.
+    Checkpoint(BlobId),
 }
 
-/// The blob to which these bytes refer, if they are a reference.
-pub(super) fn referred(bytes: &[u8]) -> Option<BlobId> {
-    let (&BLOB, blob) = bytes.split_first()? else {
-        return None;
-    };
-    BlobId::from_bytes(blob)
+impl Reference {
+    pub(super) fn blob(self) -> BlobId {
+        let (Self::Record(blob) | Self::Checkpoint(blob)) = self;
+        blob
+    }
+
+    pub(super) fn encode(self) -> Vec<u8> {
+        let version = match self {
+            Self::Record(_) => BLOB,
+            Self::Checkpoint(_) => CHECKPOINT,
+        };
+        [&[version][..], &self.blob().to_bytes()].concat()
+    }
+
+    /// The reference in these bytes, if they are one.
+    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+        match bytes.split_first()? {
+            (&BLOB, blob) => BlobId::from_bytes(blob).map(Self::Record),
+            (&CHECKPOINT, blob) => BlobId::from_bytes(blob).map(Self::Checkpoint),
+            _ => None,
+        }
+    }
 }
 
 /// Writes the bytes of a record.

@@ -40,7 +40,9 @@ pub(crate) async fn serve(address: &Address, allows_remote: bool) -> Result<()> 
         let mut summary = interval(SUMMARY);
         loop {
             summary.tick().await;
-            measured.run_upkeep();
+            let measured = measured.clone();
+            // Under load this takes tens of milliseconds. A panic was reported already.
+            let _ = spawn_blocking(move || measured.run_upkeep()).await;
         }
     });
     Ok(())

@@ -67,6 +67,8 @@ impl Service for Keys {
         let limits = Limits {
             // A burst of writes alone must not make a leader ignore its followers.
             uncommitted_bytes_max: settings.backlog_max / 4,
+            // A follower that catches up may be sent all of this in one turn, and applies it in one.
+            in_flight_bytes_max: 4 << 20,
             ..Limits::default()
         };
         let extensions = timing.extensions();

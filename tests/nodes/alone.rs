@@ -1,0 +1,48 @@
+//! A node without peers, on a real disk.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use quorate::protocol::{ProcessId, Protocol, RecordOf};
+use quorate_node::runtime::{Node, NodeSettings, Service, Trace};
+use quorate_node::storage::{Disks, Identity, Store};
+use quorate_node::transport::{Hello, Speaker, bind};
+use tokio_util::sync::CancellationToken;
+
+pub const ME: ProcessId = ProcessId(0);
+
+/// Runs a new node until it is stopped. Returns the records on its disk.
+pub async fn run_alone<P: Protocol>(
+    protocol: P,
+    service: impl Service<P>,
+    settings: NodeSettings,
+    trace: Option<Trace>,
+    stop: CancellationToken,
+) -> Vec<RecordOf<P>> {
+    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
+    let identity = Identity {
+        cluster: "alone".to_owned(),
+        node: 0,
+        protocol: "any".to_owned(),
+    };
+    let listener = bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into(), false).await;
+    let node = Node {
+        protocol,
+        me: ME,
+        store: Store::create(directory.path(), &identity, 0).expect("a store"),
+        service,
+        hello: Hello {
+            cluster: identity.cluster.clone(),
+            protocol: identity.protocol.clone(),
+            speaker: Speaker::Node(ME),
+            disks: Disks::new(),
+        },
+        listener: listener.expect("a free port"),
+        peers: BTreeMap::new(),
+        settings,
+        trace,
+    };
+    node.run(stop).await.expect("nothing fails");
+    let (store, _) = Store::open(directory.path(), &identity).expect("the store");
+    store.read::<P>(ME).expect("its records")
+}
