@@ -331,3 +331,21 @@ fn a_checkpoint_and_its_reference_have_these_bytes() {
     let blob = transaction.open_table(BLOBS).unwrap().get((0, 0));
     assert_eq!(blob.unwrap().unwrap().value(), [3, 2, 2, 1, 0, 7, 1, 1, 0]);
 }
+
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Deserialize)]
+struct Panics;
+
+impl Serialize for Panics {
+    fn serialize<S: Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
+        panic!("a bug of a protocol");
+    }
+}
+
+#[test]
+fn a_panic_while_a_blob_is_written_is_reported() {
+    let store = Store::create_on(ForgetfulDisk::new(), &identity(), 0).unwrap();
+    let (mut blobs, done) = blobs(&store);
+    blobs.write(&Panics, true);
+    let error = done.recv().unwrap().1.unwrap_err();
+    assert!(matches!(*error, Error::Panicked), "{error}");
+}

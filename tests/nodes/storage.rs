@@ -603,5 +603,5 @@ fn a_log_that_is_replaced_has_the_fewest_records_of_the_same_fold() {
     assert!(50 * short < long, "{short} bytes of {long}");
     let mut left = Durable::default();
     read(&store)[0].iter().for_each(|record| left.apply(record));
-    assert_eq!(size(&left).expect("it can be encoded"), short);
+    assert_eq!(size(&left, |_| false).expect("it can be encoded"), short);
 }

@@ -120,7 +120,9 @@ where
             blobs.extend(blob.map(|blob| (blob, record)));
         }
         // What earlier runs have written counts: otherwise a node that restarts often would never replace its log.
-        let fewest = storage::size(&durable)?;
+        let fewest = storage::size(&durable, |record| {
+            blobs.iter().any(|(_, blob)| blob == record)
+        })?;
         let log_bytes = self.store.bytes(self.me)?.saturating_sub(fewest);
         let (to_messages, messages) = mpsc::channel(self.settings.inbox_max);
         let (to_requests, requests) = mpsc::channel(self.settings.inbox_max);
@@ -229,7 +231,7 @@ struct Turns<P: Protocol, S> {
     surroundings: Surroundings<S>,
     /// Before the writer: they share the store.
     log: DiskLog<P>,
-    /// The blobs to which it referred before it was last replaced.
+    /// The blobs to which the log referred before it was last replaced.
     obsolete: Vec<Blob<RecordOf<P>>>,
     /// A share of what the prepared record replaces, so that the step which writes it frees little. Another thread frees the rest.
     replaced: Option<P::Durable>,
@@ -509,7 +511,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         }
     }
 
-    /// The next batch replaces the log by records of so many bytes, without those that sum it up.
+    /// The next batch replaces the log by records of so many bytes, as [`Store::bytes`] counts.
     fn on_replaced(&mut self, bytes: usize) {
         self.log_bytes_max = self.settings.log_bytes_max.max(2 * bytes);
         let obsolete = self.log.blobs.keep(&self.log.referred);

@@ -1,4 +1,4 @@
-//! Blobs: large records, each written once, beside the log that refers to it.
+//! Blobs: large records and checkpoints, each written once, beside the log that refers to it.
 //!
 //! A snapshot takes seconds to write. Other records must not wait so long, and nor must the process. So a thread encodes the blob and writes it in
 //! parts, each within about a millisecond, and the log's records are written in between. A blob without a reference has no effect: after a crash it is
@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::io;
 use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
@@ -32,8 +33,10 @@ const PART: usize = 8 * PIECE;
 /// Parts between two syncs. Without these, the last sync, or the next of the log, would take as long as all parts.
 const UNSYNCED_MAX: usize = 4;
 
-/// Entries that are deleted in one transaction.
-const DELETED_MAX: usize = 1 << 6;
+/// Entries that are deleted in one transaction. Deletion must keep up with a log that is given many short records at once.
+const DELETED_MAX: usize = 1 << 11;
+/// Bytes of such entries.
+const DELETED_BYTES_MAX: usize = 64 * PIECE;
 /// Pieces of a blob that are written without pauses: a short one ends soon.
 const UNPACED: u32 = 1 << 7;
 /// The pause after a part that is written in the background, by the time that this took. The log grows in memory until the blob is written.
@@ -113,21 +116,18 @@ impl<R: Data> Blobs<R> {
     ) -> Self {
         let pace = Pace(Arc::new(AtomicBool::new(true)));
         let (database, paced) = (Arc::clone(&store.database), pace.clone());
-        let finish = move |blob: Blob<R>, written: Result<usize, Error>| {
+        let report = move |blob: &Blob<R>, write: &dyn Fn() -> Result<usize, Error>| {
+            // After a panic, the node would wait for the blob for ever, while its log grows.
+            let written = catch_unwind(AssertUnwindSafe(write)).unwrap_or(Err(Error::Panicked));
             if blob.check_wanted().is_ok() {
                 done(blob.id, written.map_err(Arc::new));
             }
         };
         let writer = Worker::start("blobs", move |job: Job<R>| match job {
-            Job::Write(blob, record) => {
-                let written = write(&database, &blob, &record, &paced);
-                finish(blob, written);
-            }
-            Job::Checkpoint(blob, process, fold) => {
-                let records = fold(&database, process, &blob);
-                let written = records.and_then(|all| write(&database, &blob, &all, &paced));
-                finish(blob, written);
-            }
+            Job::Write(blob, record) => report(&blob, &|| write(&database, &blob, &record, &paced)),
+            Job::Checkpoint(blob, process, fold) => report(&blob, &|| {
+                write(&database, &blob, &fold(&database, process, &blob)?, &paced)
+            }),
             Job::Delete(blobs) => {
                 note(delete_replaced(&database, &paced));
                 for blob in blobs {
@@ -423,9 +423,15 @@ fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
         is_set.expect("there are no savepoints, and no other processes");
         let keys = {
             let mut table = transaction.open_table(table)?;
-            let entries = table.range(range.clone())?.take(DELETED_MAX);
-            let keys = entries.map(|entry| entry.map(|(key, _)| key.value()));
-            let keys = keys.collect::<Result<Vec<_>, _>>()?;
+            let (mut keys, mut bytes) = (Vec::new(), 0);
+            for entry in table.range(range.clone())?.take(DELETED_MAX) {
+                let (key, value) = entry?;
+                keys.push(key.value());
+                bytes += value.value().len();
+                if bytes >= DELETED_BYTES_MAX {
+                    break;
+                }
+            }
             for key in &keys {
                 table.remove(key)?;
             }

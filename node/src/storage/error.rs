@@ -117,6 +117,9 @@ pub enum Error {
     /// Something could not be written before.
     #[error("something could not be written before, and nothing more is: start the node again")]
     Stopped,
+    /// The code of a protocol has panicked while its records were folded or encoded.
+    #[error("the thread that writes snapshots and checkpoints has panicked: this is a bug")]
+    Panicked,
     /// A record has no encoding.
     #[error("a record cannot be encoded: {0}")]
     NotEncoded(postcard::Error),

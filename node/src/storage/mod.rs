@@ -23,7 +23,8 @@
 //!
 //! One file, of [redb]: a table with the identity, and one with the records, by process, number, and number of the piece. A
 //! record is a byte with its version and then its [postcard] encoding. A long one is in pieces, for redb gives each a page of
-//! the next power of two. A very long one, such as a snapshot, is a [blob](Blobs) in a table of its own, to which the log refers. When a log is
+//! the next power of two. A very long one, such as a snapshot, is a [blob](Blobs) in a table of its own, to which the log refers. So is
+//! a checkpoint: a version, and a list of records. When a log is
 //! replaced, the table `begins` has the number of its new first record, and earlier ones are deleted in the background.
 //!
 //! A new store can set room aside: the file system then has no blocks to find, and none to note, while records are written,
@@ -127,18 +128,21 @@ pub struct Recovery {
     /// Whether it had not been closed ([`Store::close`]): of what was being written then nothing is left, or all. It
     /// was reported durable to nobody.
     pub was_interrupted: bool,
-    /// How many records there are, of all processes.
+    /// How many records there are, of all processes. A checkpoint counts as one.
     pub records: u64,
 }
 
-/// The size of the fewest records that hold this, in bytes, without those that sum up the log: they are blobs.
+/// The size of the fewest records that hold this, in bytes, without those that are blobs of their own.
 ///
 /// # Errors
 ///
 /// If one has no encoding.
-pub fn size<D: DiskState>(durable: &D) -> Result<usize, Error> {
+pub fn size<D: DiskState>(
+    durable: &D,
+    is_blob: impl Fn(&D::Record) -> bool,
+) -> Result<usize, Error> {
     let records = durable.records();
-    let in_log = records.iter().filter(|record| !D::sums_up(record));
+    let in_log = records.iter().filter(|record| !is_blob(record));
     in_log.map(record::size).sum()
 }
 
@@ -513,7 +517,7 @@ impl Store {
         Ok(records)
     }
 
-    /// The size of a process's records, in bytes, without those that are blobs.
+    /// The size of a process's records, in bytes: with those in a checkpoint, and without those that are blobs of their own.
     ///
     /// # Errors
     ///
