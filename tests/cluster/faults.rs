@@ -15,6 +15,7 @@ use crate::clients::Clients;
 use crate::node::{Arguments, Bug};
 use crate::place::CLUSTER;
 use crate::processes::Processes;
+use crate::steadiness::once;
 
 /// How many nodes there are.
 pub const NODES: u16 = 3;
@@ -81,8 +82,8 @@ fn faults(bug: Bug) -> &'static [Fault] {
 }
 
 impl Fault {
-    /// Lets it happen, and come to an end.
-    async fn befall(self, processes: &mut Processes) {
+    /// Lets it happen, and come to an end. Fails if committed entries were lost.
+    async fn befall(self, processes: &mut Processes) -> Result<(), String> {
         let leader = processes.leader().await;
         let next = (leader + 1) % NODES;
         match self {
@@ -98,8 +99,7 @@ impl Fault {
             }
             Self::AllKilled => {
                 for _ in 0..3 {
-                    processes.kill_all();
-                    (0..NODES).for_each(|node| processes.restart(node));
+                    restart_all(processes).await?;
                     processes.serves().await;
                     sleep(CALM).await;
                 }
@@ -168,6 +168,26 @@ impl Fault {
                 processes.restart(leader);
             }
         }
+        Ok(())
+    }
+}
+
+/// Kills all nodes at once, and restarts them. The logs of a majority must reach as far as was committed: clients do not miss a lost write
+/// that they have overwritten since.
+async fn restart_all(processes: &mut Processes) -> Result<(), String> {
+    let leader = processes.leader().await;
+    let commit = once(processes, leader, |_| true).await?.commit;
+    processes.kill_all();
+    (0..NODES).for_each(|node| processes.restart(node));
+    let mut ends = Vec::new();
+    for node in 0..NODES {
+        ends.push(once(processes, node, |_| true).await?.last);
+    }
+    match ends.iter().filter(|end| **end >= commit).count() > ends.len() / 2 {
+        true => Ok(()),
+        false => Err(format!(
+            "index {commit} was committed, and the logs end at {ends:?}"
+        )),
     }
 }
 
@@ -226,7 +246,7 @@ async fn befall_all(bug: Bug) -> Result<(), String> {
         in_flight
             .await
             .map_err(|_| format!("nothing is under way when {fault:?} comes"))?;
-        fault.befall(&mut processes).await;
+        fault.befall(&mut processes).await?;
         let answered = counts.answered.load(Ordering::Relaxed);
         let again = async {
             while counts.answered.load(Ordering::Relaxed) < answered + 50 {

@@ -96,6 +96,12 @@ impl Service<Mutated<Server>> for MutatedService {
     type Request = transport::Request<Operation>;
 
     fn prepare(&mut self, state: &State<Map>) -> Option<(raft::Record<Map>, Durable<Map>)> {
+        // The bug shows only if there are entries behind the snapshot.
+        if self.replaced.is_some()
+            && (state.taken.as_ref()).is_some_and(|taken| state.commit < taken.last.index + 16)
+        {
+            return None;
+        }
         let (record, mut durable) = self.service.prepare(state)?;
         if let Some(rewrite) = self.replaced {
             rewrite(&mut durable);

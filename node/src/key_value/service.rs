@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::backup::BackupSource;
 use super::{Chunk, Command, KEY_MAX, Map, Query, Reply, Summary, VALUE_MAX};
+use crate::cleaner::drop_in_background;
 use crate::runtime::Service;
 use crate::storage::DiskSpace;
 use crate::transport::{self, Caller, Outbox};
@@ -239,6 +240,8 @@ pub struct KeyValue {
     /// The size of those entries, in bytes, at which the next snapshot is requested.
     compact_after: u64,
     compaction: Compaction,
+    /// A share of the log that is compacted in this turn, with its tail, so that the step frees little. Another thread frees the rest.
+    compacted: Option<raft::Log<Command>>,
     /// The targets of requested leadership transfers that were not submitted yet.
     transfers: Vec<Option<ProcessId>>,
     /// The clients that wait for the end of a leadership transfer.
@@ -334,6 +337,7 @@ impl KeyValue {
             uncompacted: Uncompacted::default(),
             rejections: BTreeMap::new(),
             compaction: Compaction::None,
+            compacted: None,
             transfers: Vec::new(),
             by_transfer: Vec::new(),
             departure: Departure::None,
@@ -605,6 +609,7 @@ where
             }
             Compaction::Ends => {
                 self.compaction = Compaction::None;
+                self.compacted = Some(state.log.clone());
                 // A later snapshot of the leader may have replaced it.
                 state.taken.as_ref().map(|_| Request::Compact)
             }
@@ -686,6 +691,9 @@ where
         if state.taken.is_none() && self.compaction != Compaction::Begins {
             // There was nothing to take, or a later snapshot of the leader has replaced it.
             self.compaction = Compaction::None;
+        }
+        if let Some(log) = self.compacted.take() {
+            drop_in_background(log);
         }
         self.uncompacted.update(state);
         let is_due = self.uncompacted.bytes >= self.compact_after;

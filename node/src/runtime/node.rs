@@ -13,7 +13,6 @@ use tokio_util::sync::CancellationToken;
 use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Service, Trace};
-use crate::cleaner::drop_in_background;
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
 use crate::transport::{Address, Hello, Inboxes, ReplyTo, Transport, TransportSettings};
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
@@ -157,7 +156,6 @@ where
                 checkpoint: None,
             },
             obsolete: Vec::new(),
-            replaced: None,
             replaced_by: None,
             process,
             surroundings,
@@ -233,8 +231,6 @@ struct Turns<P: Protocol, S> {
     log: DiskLog<P>,
     /// The blobs to which the log referred before it was last replaced.
     obsolete: Vec<Blob<RecordOf<P>>>,
-    /// A share of what the prepared record replaces, so that the step which writes it frees little. Another thread frees the rest.
-    replaced: Option<P::Durable>,
     /// The number of the batch that replaces the log, until it is durable.
     replaced_by: Option<u64>,
     writer: Writer,
@@ -483,7 +479,6 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         if self.replaced_by.take_if(|by| number >= *by).is_some() {
             let blobs = std::mem::take(&mut self.obsolete);
             self.log.blobs.delete(blobs);
-            drop_in_background(self.replaced.take());
         }
         if let Some(checkpoint) = &mut self.log.checkpoint
             && checkpoint.reserved_by == number
@@ -498,7 +493,6 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             return;
         }
         if (self.log.prepared.as_ref()).is_some_and(|prepared| prepared.blob == blob) {
-            self.replaced = Some(self.process.believed_durable());
             self.surroundings.service.prepared();
         }
         let is_finished = |checkpoint: &mut Checkpoint| checkpoint.blob == Some(blob);

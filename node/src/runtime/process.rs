@@ -178,7 +178,7 @@ impl<P: Protocol> Process<P> {
     pub fn give<L: Log<P>>(&mut self, log: &mut L) -> Result<Given, L::Error> {
         let records = || self.driver.pending().skip(self.given);
         if records().any(|record| P::Durable::sums_up(record) && !log.is_prepared(record)) {
-            log.replace(self.me, &self.believed_durable())?;
+            log.replace(self.me, &self.protocol.durable(&self.driver.state))?;
             return Ok(self.all_given(true));
         }
         for record in records() {
@@ -202,11 +202,6 @@ impl<P: Protocol> Process<P> {
     pub fn is_log_awaited(&self) -> bool {
         let mut records = self.driver.hold_back.pending().skip(self.given);
         records.any(|pending| pending.forced || !pending.releases.is_empty())
-    }
-
-    /// The contents that the disk has once all records that the process has written are durable.
-    pub fn believed_durable(&self) -> P::Durable {
-        self.protocol.durable(&self.driver.state)
     }
 
     /// When the next timer expires.
