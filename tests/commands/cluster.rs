@@ -3,13 +3,15 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
+use std::os::fd::OwnedFd;
 use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::programs::{Running, fails, in_shell, quorate, serve};
+use crate::programs::{PATIENCE, Running, fails, in_shell, quorate, serve};
 use quorate::consistency::{Budget, Consistency};
 use quorate_command::load::free_ports;
 use quorate_histories::files::FileError;
@@ -158,6 +160,50 @@ fn a_cluster_starts_with_one_command_serves_and_keeps_what_it_has_over_a_stop() 
     let mut running = cluster.run();
     assert_eq!(cluster.prints(0, ["range"]), "greeting\tgood day\n");
     running.stop();
+}
+
+/// Otherwise one's line may be cut by another's. Each write to this standard error is a datagram.
+#[test]
+fn a_cluster_and_its_nodes_write_whole_lines() {
+    let cluster = Cluster::new();
+    let (ours, its) = UnixDatagram::pair().unwrap();
+    ours.set_read_timeout(Some(PATIENCE)).unwrap();
+    let mut command = cluster.command();
+    let mut child = command.stderr(OwnedFd::from(its)).spawn().unwrap();
+    let mut bytes = [0; 4096];
+    let mut writes = std::iter::from_fn(|| {
+        let length = ours.recv(&mut bytes).ok()?;
+        Some(String::from_utf8_lossy(&bytes[..length]).into_owned())
+    });
+    let last = writes.find(|write| !write.ends_with('\n') || write.contains("nodes serve,"));
+    child.kill().unwrap();
+    child.wait().unwrap();
+    let last = last.expect("it serves in time");
+    assert!(last.starts_with("3 nodes serve"), "{last:?}");
+}
+
+/// A cluster starts its nodes so, and restarts only one that has ended.
+#[test]
+fn a_node_that_stops_or_fails_does_not_wait_for_the_end_of_its_input() {
+    let cluster = Cluster::new();
+    cluster.run_with(&["--room-bytes", "0"]).stop();
+    let serve = |node| {
+        let mut command = cluster.serve(node);
+        command.arg("--stop-at-end-of-input");
+        command
+    };
+    let mut others = [1, 2].map(|node| Running::start(serve(node)));
+    // Its file cannot grow beyond 4 MiB, in blocks of 512 bytes.
+    let mut failing = Running::start(in_shell("trap '' XFSZ; ulimit -f 8192", &serve(0)));
+    failing.says("connected");
+    let value = "x".repeat(100_000);
+    for key in 0..100 {
+        cluster.prints(0, ["put", &key.to_string(), &value]);
+    }
+    let (status, told) = failing.ends();
+    assert_eq!(status.code(), Some(1), "{told}");
+    assert!(told.contains("File too large"), "{told}");
+    others[0].stop();
 }
 
 #[test]

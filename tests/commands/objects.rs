@@ -8,11 +8,8 @@ use quorate_command::load::free_ports;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::programs::{Running, fails, quorate};
+use crate::programs::{PATIENCE, Running, fails, quorate};
 use crate::promises;
-
-/// How long what must come about may take.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Cluster {
     directory: TempDir,

@@ -1,12 +1,17 @@
 //! `quorate` as a program that tests run.
 
-use std::collections::VecDeque;
 use std::ffi::OsStr;
 use std::io::{BufRead, BufReader};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
+
+/// The longest wait for something that must happen. Then the test fails, and does not hang.
+pub const PATIENCE: Duration = Duration::from_secs(120);
 
 /// A command of `quorate`.
 pub fn quorate<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Command {
@@ -18,7 +23,8 @@ pub fn quorate<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Comma
 /// A program that goes on, and what it tells.
 pub struct Running {
     pub child: Child,
-    errors: BufReader<std::process::ChildStderr>,
+    /// A socket, because a read from a pipe has no timeout.
+    errors: BufReader<UnixStream>,
 }
 
 impl Drop for Running {
@@ -30,28 +36,45 @@ impl Drop for Running {
 }
 
 impl Running {
+    /// Starts it. Its standard input stays open.
     pub fn start(mut command: Command) -> Self {
-        let mut child = command
-            .stdin(Stdio::null())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let errors = BufReader::new(child.stderr.take().unwrap());
-        Self { child, errors }
+        let (ours, its) = UnixStream::pair().unwrap();
+        ours.set_read_timeout(Some(PATIENCE)).unwrap();
+        command.stdin(Stdio::piped()).stderr(OwnedFd::from(its));
+        Self {
+            child: command.spawn().unwrap(),
+            errors: BufReader::new(ours),
+        }
+    }
+
+    /// Reads standard error up to a line with this text, or to its end.
+    fn read_until(&mut self, text: Option<&str>) -> Vec<String> {
+        let (mut lines, deadline) = (Vec::new(), Instant::now() + PATIENCE);
+        for line in (&mut self.errors).lines() {
+            let Some(line) = line.ok().filter(|_| Instant::now() < deadline) else {
+                let awaited = text.unwrap_or("its end");
+                panic!("waited for {awaited:?} in vain:\n{}", lines.join("\n"));
+            };
+            let is_found = text.is_some_and(|text| line.contains(text));
+            lines.push(line);
+            if is_found {
+                break;
+            }
+        }
+        lines
     }
 
     /// Waits for a line with this text on standard error. Returns the line.
     pub fn says(&mut self, what: &str) -> String {
-        let mut last = VecDeque::new();
-        let mut line = String::new();
-        while self.errors.read_line(&mut line).unwrap() > 0 {
-            if line.contains(what) {
-                return line;
-            }
-            last.push_back(std::mem::take(&mut line));
-            last.truncate(50);
-        }
-        panic!("it has ended, and has not said {what:?}: {last:?}");
+        let mut lines = self.read_until(Some(what));
+        let found = lines.pop_if(|line| line.contains(what));
+        found.unwrap_or_else(|| panic!("it has ended, and has not said {what:?}: {lines:?}"))
+    }
+
+    /// Waits for its end. Returns its exit status, and the rest of its standard error.
+    pub fn ends(&mut self) -> (ExitStatus, String) {
+        let rest = self.read_until(None).join("\n");
+        (self.child.wait().unwrap(), rest)
     }
 
     pub fn signal(&self, signal: Signal) {
@@ -61,8 +84,8 @@ impl Running {
     /// Tells it to stop, which it should. Returns the rest of its standard error.
     pub fn stop(&mut self) -> String {
         self.signal(Signal::INT);
-        let rest = std::io::read_to_string(&mut self.errors).unwrap();
-        assert!(self.child.wait().unwrap().success(), "{rest}");
+        let (status, rest) = self.ends();
+        assert!(status.success(), "{rest}");
         rest
     }
 }

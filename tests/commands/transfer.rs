@@ -100,7 +100,7 @@ async fn a_leader_that_is_told_to_stop_hands_over_first_and_every_write_is_answe
     let before = client.status(ProcessId(0)).await.unwrap();
     assert_eq!(before.leader, Some(ProcessId(0)));
     nodes[0].signal(Signal::TERM);
-    assert!(nodes[0].child.wait().unwrap().success());
+    assert!(nodes[0].ends().0.success());
     // Another node led before the old leader's process ended.
     let after = client.status(ProcessId(1)).await.unwrap();
     assert_eq!(after.term, before.term + 1);

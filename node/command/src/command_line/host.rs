@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::LineWriter;
+use std::io::{self, LineWriter};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
+use std::thread;
 
 use anyhow::{Context, Result};
 use quorate::protocol::{ProcessId, Protocol};
@@ -12,7 +13,6 @@ use quorate_node::runtime::{self, Node, NodeSettings, Service, Trace};
 use quorate_node::storage::{self, DiskSpace, Disks, Identity, Store};
 use quorate_node::transport::{Address, Hello, Speaker, TransportSettings};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tokio::io::AsyncReadExt;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
@@ -88,7 +88,15 @@ impl Host<'_> {
             trace: trace.transpose()?,
         };
         let stop = CancellationToken::new();
-        tokio::spawn(stop_when_told(stop.clone(), self.stops_at_end_of_input));
+        tokio::spawn(stop_at_signal(stop.clone()));
+        if self.stops_at_end_of_input {
+            let (thread, stop) = (
+                thread::Builder::new().name("input".to_owned()),
+                stop.clone(),
+            );
+            let started = thread.spawn(|| stop_at_end_of_input(stop));
+            started.context("no thread can be started that reads standard input")?;
+        }
         tracing::info!(node = me.0, address = %cluster.nodes[me.index()], "serving");
         node.run(stop).await?;
         tracing::info!(node = me.0, "stopped");
@@ -184,8 +192,8 @@ fn identity(cluster: &Cluster, handshake: &str, node: ProcessId) -> Identity {
     }
 }
 
-/// Waits for a signal, or for the end of the input.
-async fn stop_when_told(stop: CancellationToken, at_end_of_input: bool) {
+/// Waits for a signal.
+async fn stop_at_signal(stop: CancellationToken) {
     let told = async {
         let (mut interrupt, mut terminate) = (
             signal(SignalKind::interrupt())?,
@@ -194,9 +202,8 @@ async fn stop_when_told(stop: CancellationToken, at_end_of_input: bool) {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
-            () = end_of_input(), if at_end_of_input => {}
         }
-        Ok::<_, std::io::Error>(())
+        Ok::<_, io::Error>(())
     };
     if let Err(error) = told.await {
         tracing::error!(%error, "cannot wait to be told to stop");
@@ -204,8 +211,10 @@ async fn stop_when_told(stop: CancellationToken, at_end_of_input: bool) {
     stop.cancel();
 }
 
-async fn end_of_input() {
-    let mut input = tokio::io::stdin();
-    let mut bytes = [0; 64];
-    while matches!(input.read(&mut bytes).await, Ok(1..)) {}
+/// Waits for the end of standard input. No thread of the runtime reads it: the runtime would wait for that thread, and a node that has failed
+/// would never exit.
+fn stop_at_end_of_input(stop: CancellationToken) {
+    // An input that cannot be read has ended, too.
+    let _ = io::copy(&mut io::stdin(), &mut io::sink());
+    stop.cancel();
 }

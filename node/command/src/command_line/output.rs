@@ -126,7 +126,8 @@ impl Rows {
 
 /// Writes a line to standard error. A command goes on if that fails.
 pub(crate) fn note(line: impl Display) {
-    let _ = writeln!(io::stderr(), "{line}");
+    // In one write: standard error has no buffer, and the nodes of a cluster share it.
+    let _ = io::stderr().write_all(format!("{line}\n").as_bytes());
 }
 
 /// The exit status of a command. 2 is that of wrong usage.
