@@ -435,21 +435,24 @@ Lowest(told) ==
      other.index = o.index /\ other.term = o.term => o.by <= other.by}
 
 (***************************************************************************)
-(* What server i says is heard: sent, or told.                             *)
+(* What server i says is heard: sent, or told.  The quantifier makes TLC   *)
+(* evaluate `said` once: under ENABLED it evaluates each use of an         *)
+(* argument anew.                                                          *)
 (***************************************************************************)
 Hear(i, remaining, said, asked) ==
-  LET outputs == {s \in Range(said) : IsOutput(s)}
-      are(type) == {o \in outputs : o.type = type}
-  IN  /\ Send(remaining, SelectSeq(said, LAMBDA s : ~IsOutput(s)))
-      /\ elected' = [t \in Terms |->
-           IF \E o \in are("Leads") : o.term = t
-             THEN elected[t] \union {i} ELSE elected[t]]
-      /\ committed' = Lowest(committed \union
-           {[index |-> o.index, term |-> o.term, by |-> o.by] :
-              o \in are("Committed")})
-      /\ proposed' = [c \in Commands |->
-           IF \E o \in are("Refused") : o.val = c
-             THEN asked[c] - 1 ELSE asked[c]]
+  \E heard \in {said} :
+    LET outputs == {s \in Range(heard) : IsOutput(s)}
+        are(type) == {o \in outputs : o.type = type}
+    IN  /\ Send(remaining, SelectSeq(heard, LAMBDA s : ~IsOutput(s)))
+        /\ elected' = [t \in Terms |->
+             IF \E o \in are("Leads") : o.term = t
+               THEN elected[t] \union {i} ELSE elected[t]]
+        /\ committed' = Lowest(committed \union
+             {[index |-> o.index, term |-> o.term, by |-> o.by] :
+                o \in are("Committed")})
+        /\ proposed' = [c \in Commands |->
+             IF \E o \in are("Refused") : o.val = c
+               THEN asked[c] - 1 ELSE asked[c]]
 
 (***************************************************************************)
 (* Durable before told: while a forced record is pending, whatever its     *)

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process_group};
 
+use super::LARGE;
 use super::instance::specs;
 
 /// TLC's exit status if an invariant is violated.
@@ -223,11 +224,13 @@ fn check(configuration: &Path) -> Command {
     let mut command = script();
     command.arg(configuration).args(["-workers", "1"]);
     if std::env::var_os("TLC_JAVA_OPTIONS").is_none() {
-        // Runs are short: to compile well takes longer than it saves, and there is little to collect.
-        command.env(
-            "TLC_JAVA_OPTIONS",
-            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
-        );
+        let file = configuration.file_name().unwrap_or_default();
+        let options = match file.to_string_lossy().contains(&format!(".{LARGE}")) {
+            true => "-XX:+UseSerialGC",
+            // In a short run, Java's optimising compiler takes longer than it saves.
+            false => "-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+        };
+        command.env("TLC_JAVA_OPTIONS", options);
     }
     command
 }
