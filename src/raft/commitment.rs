@@ -96,6 +96,8 @@ impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
 
 impl<M: StateMachine> Applied<M> {
     /// Applies one committed entry. Returns the response to its client.
+    // A call for each entry costs a fifth of all instructions in large batches of small commands.
+    #[inline]
     fn apply(
         &mut self,
         rules: &impl Rules,
