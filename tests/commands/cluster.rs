@@ -512,6 +512,9 @@ fn a_file_that_is_none_of_a_cluster_is_refused() {
     }
     fs::write(&file, [0xff, 0xfe]).unwrap();
     fails(get(), "give --config FILE");
+    // The limit on memory ends a program that reads on.
+    let endless = quorate(["get", "key", "--config", "/dev/zero"]);
+    fails(in_shell("ulimit -v 2000000", &endless), "it is longer than");
 }
 
 #[test]

@@ -45,24 +45,24 @@ impl ValueArguments {
 /// A file, unless it is longer than a value may be.
 fn read(file: &Path) -> Result<Bytes> {
     let what = || format!("{} cannot be read", file.display());
-    let mut reader: Box<dyn Read> = match file == Path::new(STANDARD) {
-        true => Box::new(io::stdin().lock()),
-        false => Box::new(File::open(file).with_context(what)?),
+    let bytes = match file == Path::new(STANDARD) {
+        true => read_at_most(io::stdin().lock(), VALUE_MAX),
+        false => File::open(file).and_then(|file| read_at_most(file, VALUE_MAX)),
     };
-    let mut bytes = Vec::new();
-    let limit = VALUE_MAX as u64 + 1;
-    reader
-        .by_ref()
-        .take(limit)
-        .read_to_end(&mut bytes)
-        .with_context(what)?;
-    if bytes.len() > VALUE_MAX {
+    let Some(bytes) = bytes.with_context(what)? else {
         bail!(
             "{} is too long: a value has at most {VALUE_MAX} bytes",
             file.display()
         );
-    }
+    };
     Ok(bytes.into())
+}
+
+/// All bytes of an input, or `None` if it has more than `bytes_max`. It may have no end.
+pub(crate) fn read_at_most(input: impl Read, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
+    let mut bytes = Vec::new();
+    input.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;
+    Ok((bytes.len() <= bytes_max).then_some(bytes))
 }
 
 /// Writes a value to a file, as it is.

@@ -1,7 +1,7 @@
 //! The services that nodes offer, one for each protocol that they run: all that the command line knows of them.
 
 use std::collections::BTreeSet;
-use std::fs;
+use std::fs::File;
 use std::path::Path;
 use std::time::Duration;
 
@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use super::ClientArguments;
 use super::config::{Cluster, ObjectKind, Protocol, RaftSettings};
+use super::data::read_at_most;
 use super::host::Host;
 use super::measurement::Bench;
 use super::setting::{WrongSetting, expect, expect_positive};
@@ -139,7 +140,7 @@ impl Cluster {
                 file.display()
             )
         };
-        let text = fs::read_to_string(file).with_context(what)?;
+        let text = read_text(file).with_context(what)?;
         let cluster: Self = toml::from_str(&text).with_context(what)?;
         if let Err(wrong) = cluster.check() {
             let file = file.display();
@@ -228,4 +229,13 @@ async fn all_answer(cluster: &Cluster, answers: impl AsyncFn(ProcessId) -> bool)
         }
     }
     true
+}
+
+/// The text of a cluster's file.
+fn read_text(file: &Path) -> Result<String> {
+    // Far more than the settings of any cluster take.
+    const BYTES_MAX: usize = 1 << 20;
+    let bytes = read_at_most(File::open(file)?, BYTES_MAX)?;
+    let bytes = bytes.with_context(|| format!("it is longer than {BYTES_MAX} bytes"))?;
+    Ok(String::from_utf8(bytes)?)
 }
