@@ -11,6 +11,7 @@ use super::{Effects, Input, Protocol};
 /// the difference would be that of all transactions, or registers, at each step.
 ///
 /// A rule that *restarts* a timer which stays set does so itself, by [`Effects::set_timer`].
+#[inline]
 pub fn with_timers<P: Protocol + ?Sized, S, T: AsRef<[P::Timer]>>(
     state: &mut S,
     timers: impl Fn(&S) -> T,
@@ -29,6 +30,10 @@ pub fn with_timers<P: Protocol + ?Sized, S, T: AsRef<[P::Timer]>>(
     let is_running = |timer: &P::Timer| before.contains(timer) && expired.as_ref() != Some(timer);
     let after = timers(state);
     let after = after.as_ref();
+    // Most steps change no timer.
+    if expired.is_none() && before == after {
+        return;
+    }
     for timer in before {
         if is_running(timer) && !after.contains(timer) {
             effects.cancel_timer(timer.clone());

@@ -46,12 +46,16 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         reached: impl Fn(ProcessId) -> u64,
     ) -> Option<u64> {
         let servers = self.configuration().voters;
-        let numbers = servers.iter().map(&reached);
-        let by_quorum = numbers.filter(|number| {
-            let has_reached = |server: &ProcessId| reached(*server) >= *number;
-            *number > above && self.is_quorum(purpose, servers.iter().filter(has_reached).collect())
-        });
-        by_quorum.max()
+        let mut highest = None;
+        for number in servers.iter().map(&reached) {
+            let has_reached = |server: &ProcessId| reached(*server) >= number;
+            if number > highest.unwrap_or(above)
+                && self.is_quorum(purpose, servers.iter().filter(has_reached).collect())
+            {
+                highest = Some(number);
+            }
+        }
+        highest
     }
 }
 
