@@ -205,6 +205,8 @@ impl<V: Data> Cluster<V> {
 impl<V: Data> Decree<V> {
     /// Takes steps until all who wait for the decision know it, and checks what they know. Gives itself back, so that
     /// its memory is freed where nothing is measured.
+    // `tools/instructions` finds it by its name.
+    #[inline(never)]
     fn decide(mut self) -> Self {
         for (process, input) in self.begins.drain(..) {
             self.cluster.step(process, input);

@@ -154,6 +154,8 @@ impl<R> Rounds<R> {
     }
 
     /// So many commands, which all have applied then.
+    // `tools/instructions` finds it by its name.
+    #[inline(never)]
     pub fn pass<C: Command>(&mut self, commands: u64)
     where
         R: Replicas<C>,
