@@ -5,8 +5,9 @@ use std::hash::Hash;
 
 use stateright::Model;
 
+use crate::address::{DEFAULT_ADDRESS, address_of_run};
 use crate::erased::check_erased;
-use crate::explorer::{DEFAULT_ADDRESS, Exhibit, address_of_run};
+use crate::explorer::exhibit::Exhibit;
 use crate::instances::Named;
 use crate::listed::MutantSummary;
 use crate::report::{CheckReport, Engine, MutantReport, PanicReport, RunReport, check_report};

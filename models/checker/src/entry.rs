@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::Options;
 use crate::check::AnyModel;
-use crate::explorer::{About, Opened};
+use crate::explorer::opened::{About, Opened};
 use crate::instances::{DEFAULT, Instance, instance, named, with_flags};
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::tours::{Tour, read_tours};

@@ -89,6 +89,7 @@ use std::time::Duration;
 use serde::Serialize;
 use stateright::Model;
 
+mod address;
 mod as_stateright;
 pub mod check;
 pub mod cli;

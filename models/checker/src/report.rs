@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::Value;
 use stateright::Model;
 
-use crate::explorer::{DEFAULT_ADDRESS, address_of_run};
+use crate::address::{DEFAULT_ADDRESS, address_of_run};
 use crate::instances::Named;
 use crate::words::words;
 use crate::{Answer, Claimed, Exploration, Panic, Run, Strength, Verdict};

@@ -6,9 +6,6 @@ use std::fmt::Write;
 
 use serde::Serialize;
 
-use crate::entry::{Entry, Subject, UsageError, no_flags};
-use crate::explorer::RunNumbers;
-
 /// A tour: runs, one after the other.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Tour {
@@ -42,7 +39,7 @@ pub struct GuidedRun {
 pub struct Stop {
     /// The part of an address that names the model.
     pub subject: String,
-    /// The run, as text of [`RunNumbers`].
+    /// The run, as text of [`RunNumbers`](crate::explorer::RunNumbers).
     pub run: String,
     /// The number of steps of the run before the text.
     pub at: usize,
@@ -107,47 +104,6 @@ pub fn read_tours(text: &'static str) -> Vec<Tour> {
         }
     }
     tours
-}
-
-impl Tour {
-    /// The places of the tour through this model, in their order.
-    ///
-    /// # Errors
-    ///
-    /// If the model has no such run.
-    pub fn stops(&self, entry: &dyn Entry) -> Result<Vec<Stop>, UsageError> {
-        let mut stops = Vec::new();
-        for run in &self.runs {
-            let subject = Subject::named(run.instance, run.mutant);
-            let opened = entry.open(subject, &no_flags(entry))?;
-            let followed = opened.exhibit.numbers_of(run.initial, &run.actions);
-            let numbers = followed.map_err(|error| {
-                UsageError(format!("tour {} of {}: {error}", self.name, entry.name()))
-            })?;
-            let numbers = RunNumbers {
-                cycle: run.cycle,
-                ..numbers
-            };
-            let named = [("instance", run.instance), ("mutant", run.mutant)];
-            let named = named
-                .iter()
-                .filter_map(|(kind, name)| Some((kind, (*name)?)));
-            let named = named.map(|(kind, name)| format!("&{kind}={name}"));
-            let subject = format!(
-                "model={}{}&tour={}",
-                entry.name(),
-                named.collect::<String>(),
-                self.name
-            );
-            stops.extend(run.texts.iter().map(|(at, text)| Stop {
-                subject: subject.clone(),
-                run: numbers.to_string(),
-                at: *at,
-                text: text.clone(),
-            }));
-        }
-        Ok(stops)
-    }
 }
 
 #[cfg(test)]

@@ -24,9 +24,10 @@ use serde::Serialize;
 use serde_json::json;
 use tiny_http::{Header, Method, Request, Response, ResponseBox};
 
-use super::Opened;
-use super::exhibit::{Found, FoundVerdict, RunNumbers};
+use super::exhibit::{Found, FoundVerdict};
+use super::opened::Opened;
 use super::stateright_page::StaterightPage;
+use crate::address::RunNumbers;
 use crate::entry::{Entry, Subject, find, no_flags};
 use crate::report::json_line;
 use crate::shown::Colours;

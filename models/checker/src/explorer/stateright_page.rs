@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use stateright::Model;
 
-use super::ServeError;
+use super::error::ServeError;
 use crate::erased::ErasedModel;
 use crate::{AsStateright, Claimed};
 

@@ -1,12 +1,14 @@
 use std::borrow::Cow;
+use std::net::{SocketAddr, TcpListener};
 
-use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Id, Out, model_timeout};
+use stateright::{Expectation, Model};
 
+use super::site::host_and_port;
 use super::*;
 use crate::as_stateright::AsStateright;
 use crate::check::any_model;
-use crate::{Claimed, Condition, Fairness, Options, Property, explore};
+use crate::{Claimed, Condition, Fairness, Options, Property, Run, explore};
 
 /// Counts to 3 by ones; half of its actions change nothing.
 struct Counter;

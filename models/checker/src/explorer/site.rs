@@ -1,0 +1,79 @@
+//! The socket on which the Explorer listens.
+
+use std::fmt::{self, Debug};
+use std::io::{self, Write};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs};
+
+use super::error::ServeError;
+use super::opened::Opened;
+use super::server::Server;
+use crate::entry::Entry;
+
+/// An address at which an Explorer serves. It is taken from the moment that the value exists.
+pub struct Site {
+    http: tiny_http::Server,
+    address: SocketAddr,
+}
+
+impl Debug for Site {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Site").field(&self.address).finish()
+    }
+}
+
+impl Site {
+    /// Takes `address`, a host and a port. Port 0 becomes a free one.
+    ///
+    /// # Errors
+    ///
+    /// If it cannot be had.
+    pub fn claim(address: &str) -> Result<Self, ServeError> {
+        let no_address = |cause| ServeError::Address(address.to_owned(), cause);
+        let mut resolved = address.to_socket_addrs().map_err(no_address)?;
+        let no_host = || no_address(io::ErrorKind::NotFound.into());
+        let refused = |cause| ServeError::refused(address, cause);
+        let listener = TcpListener::bind(resolved.next().ok_or_else(no_host)?).map_err(refused)?;
+        let taken = listener.local_addr().map_err(refused)?;
+        let http = tiny_http::Server::from_listener(listener, None);
+        let http = http.map_err(|cause| refused(io::Error::other(cause)))?;
+        Ok(Self {
+            http,
+            address: taken,
+        })
+    }
+
+    /// The address for a browser on this machine.
+    pub fn url(&self) -> String {
+        format!("http://{}/", self.host_and_port())
+    }
+
+    /// The host and port for a browser on this machine.
+    pub fn host_and_port(&self) -> String {
+        host_and_port(self.address)
+    }
+
+    /// Prints the address on standard output.
+    ///
+    /// # Errors
+    ///
+    /// If it cannot be printed.
+    pub fn announce(&self) -> Result<(), ServeError> {
+        let mut output = io::stdout();
+        let printed = writeln!(output, "{}", self.url()).and_then(|()| output.flush());
+        printed.map_err(ServeError::Output)
+    }
+
+    /// Serves a model here for ever. Others can be opened beside it: those of `models`.
+    pub fn serve(self, first: Opened, models: &'static [&'static dyn Entry]) -> ! {
+        Server::new(models, first).run(self.http)
+    }
+}
+
+pub(super) fn host_and_port(address: SocketAddr) -> String {
+    let host = match address.ip() {
+        IpAddr::V4(all) if all.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
+        IpAddr::V6(all) if all.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
+        host => host,
+    };
+    SocketAddr::new(host, address.port()).to_string()
+}
