@@ -1,6 +1,6 @@
 //! Named instances of a model: parameters, and the flags that set them.
 
-use clap::{ArgMatches, Args, Command};
+use clap::{ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
 use serde::Serialize;
 
@@ -45,6 +45,61 @@ impl<P: Serialize> Instance<P> {
             by_default: self.by_default,
             parameters: json(&self.parameters),
         }
+    }
+}
+
+/// A model's released parameters `P`, extended by the parameters `X`.
+///
+/// A released struct with only public fields cannot gain a field. Declare new parameters in a
+/// `#[non_exhaustive]` struct `X`, which can, and use `Extended<P, X>` as the family's
+/// [`Parameters`](crate::entry::Family::Parameters). The flags of both parts form one list, and
+/// their fields form one JSON object. `X::default()` should select the released behaviour.
+///
+/// The two structs must not share a flag or a field name. Their own names must differ too, because
+/// clap derives an argument group from each name.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Extended<P, X> {
+    /// The parameters whose struct cannot change.
+    #[serde(flatten)]
+    pub released: P,
+    /// The parameters that were added later.
+    #[serde(flatten)]
+    pub added: X,
+}
+
+impl<P, X> Extended<P, X> {
+    /// Combines both parts. `From<P>` gives the added parameters their defaults.
+    pub fn new(released: P, added: X) -> Self {
+        Self { released, added }
+    }
+}
+
+impl<P, X: Default> From<P> for Extended<P, X> {
+    fn from(released: P) -> Self {
+        Self::new(released, X::default())
+    }
+}
+
+impl<P: FromArgMatches, X: FromArgMatches> FromArgMatches for Extended<P, X> {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let released = P::from_arg_matches(matches)?;
+        Ok(Self::new(released, X::from_arg_matches(matches)?))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        self.released.update_from_arg_matches(matches)?;
+        self.added.update_from_arg_matches(matches)
+    }
+}
+
+impl<P: Args, X: Args> Args for Extended<P, X> {
+    fn augment_args(command: Command) -> Command {
+        X::augment_args(P::augment_args(command))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        X::augment_args_for_update(P::augment_args_for_update(command))
     }
 }
 
@@ -150,4 +205,103 @@ pub fn named<P: Serialize>(model: &'static str, instance: &Instance<P>, paramete
         name_with_changes(instance, parameters),
         json(parameters),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::ArgAction;
+    use serde_json::json;
+
+    use super::*;
+
+    #[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
+    struct Released {
+        /// Servers
+        #[arg(long, value_name = "COUNT")]
+        servers: u8,
+        /// Whether messages are lost
+        #[arg(long, action = ArgAction::Set)]
+        lossy: bool,
+    }
+
+    #[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
+    #[non_exhaustive]
+    struct Added {
+        /// Learners
+        #[arg(long)]
+        learners: u8,
+    }
+
+    type Both = Extended<Released, Added>;
+
+    fn parser<P: Args>() -> Command {
+        P::augment_args_for_update(Command::new("model").no_binary_name(true))
+    }
+
+    #[test]
+    fn extended_parameters_keep_the_released_flags_and_append_the_added_ones() {
+        let flags = |command: Command| {
+            let flags = command.get_arguments();
+            flags.map(|flag| format!("{flag:?}")).collect_vec()
+        };
+        let mut both = flags(parser::<Both>());
+        let added = both.pop().expect("there are flags");
+        assert_eq!(both, flags(parser::<Released>()));
+        assert!(added.contains("learners"), "{added}");
+    }
+
+    #[test]
+    fn extended_parameters_keep_the_released_json_fields_in_one_flat_object() {
+        let released = Released {
+            servers: 3,
+            lossy: true,
+        };
+        let mut expected = json(&released);
+        expected["learners"] = json!(0);
+        assert_eq!(json(&Both::from(released)), expected);
+    }
+
+    #[test]
+    fn a_released_instance_has_the_same_values_and_the_added_defaults() {
+        let text = "small: few servers\n    --servers 2 --lossy true";
+        let released = read_instances::<Released>(text).remove(0).parameters;
+        assert_eq!(read_instances::<Both>(text)[0].parameters, released.into());
+    }
+
+    #[test]
+    fn a_flag_of_either_part_changes_only_its_parameter_and_appears_in_the_name() {
+        let text = "small: few servers\n    --servers 2 --lossy true --learners 1";
+        let instance = read_instances::<Both>(text).remove(0);
+        let changed = |flags: [&str; 2]| {
+            let flags = parser::<Both>().get_matches_from(flags);
+            let parameters = with_flags(instance.parameters.clone(), &flags).expect("valid flags");
+            let (_, name, json) = named("model", &instance, &parameters);
+            (name, json)
+        };
+        let added = json!({ "servers": 2, "lossy": true, "learners": 4 });
+        assert_eq!(
+            changed(["--learners", "4"]),
+            ("small learners=4".into(), added)
+        );
+        let released = json!({ "servers": 5, "lossy": true, "learners": 1 });
+        assert_eq!(
+            changed(["--servers", "5"]),
+            ("small servers=5".into(), released)
+        );
+    }
+
+    #[test]
+    fn extended_parameters_are_parsed_from_a_complete_command_line() {
+        let parser = Both::augment_args(Command::new("model").no_binary_name(true));
+        let flags = parser.get_matches_from("--learners 1 --servers 3 --lossy true".split(' '));
+        let released = Released {
+            servers: 3,
+            lossy: true,
+        };
+        let expected = Both::new(released, Added { learners: 1 });
+        assert_eq!(
+            Both::from_arg_matches(&flags).expect("valid flags"),
+            expected
+        );
+    }
 }
