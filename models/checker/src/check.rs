@@ -14,7 +14,8 @@ use crate::report::{CheckReport, Engine, MutantReport, PanicReport, RunReport, c
 use crate::shown::{AsTree, Shows};
 use crate::simulate::simulate;
 use crate::{
-    Answer, Claimed, End, Exploration, Fairness, Options, Property, Run, StaterightSearch, explore,
+    Answer, Claimed, End, Exploration, Fairness, Options, Property, Run, Settings,
+    StaterightSearch, explore,
 };
 
 /// A model with its claims, of whatever type: all that a command line does with it.
@@ -24,6 +25,17 @@ pub trait AnyModel {
 
     /// Looks for the claim that a mutant breaks. This is the mutant's model.
     fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport;
+
+    /// Like [`check`](Self::check), with all settings. By default it uses only their options.
+    fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
+        self.check(named, engine, &settings.options)
+    }
+
+    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only their
+    /// options.
+    fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
+        self.check_mutant(mutant, &settings.options)
+    }
 
     /// The model as the Explorer shows it. If it is a mutant's, the claim that this breaks is among those that are shown.
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit;

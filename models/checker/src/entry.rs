@@ -5,12 +5,12 @@ use std::fmt;
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
 
-use crate::Options;
 use crate::check::AnyModel;
 use crate::explorer::opened::{About, Opened};
 use crate::instances::{DEFAULT, Instance, instance, named, with_flags};
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::tours::{Tour, read_tours};
+use crate::{Options, Settings};
 
 pub use crate::listed::{InstanceSummary, MutantSummary, UsageError};
 
@@ -104,6 +104,21 @@ pub trait Entry: Sync {
         options: &Options<'_>,
     ) -> Result<CheckReport, UsageError>;
 
+    /// Like [`check`](Self::check), with all settings. By default it uses only their options.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such instance, or the parameters are invalid.
+    fn check_with(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<CheckReport, UsageError> {
+        self.check(instance, flags, engine, &settings.options)
+    }
+
     /// Tables beside the checks: see [`Family::tables`].
     fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable>;
 
@@ -117,6 +132,20 @@ pub trait Entry: Sync {
     /// If there is no such mutant.
     fn check_mutant(&self, mutant: &str, options: &Options<'_>)
     -> Result<MutantReport, UsageError>;
+
+    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only their
+    /// options.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such mutant.
+    fn check_mutant_with(
+        &self,
+        mutant: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        self.check_mutant(mutant, &settings.options)
+    }
 
     /// Opens an instance, or a mutant's, in the Explorer.
     ///
@@ -185,9 +214,19 @@ impl<F: Family> Entry for F {
         engine: Engine,
         options: &Options<'_>,
     ) -> Result<CheckReport, UsageError> {
+        self.check_with(instance, flags, engine, &options.clone().into())
+    }
+
+    fn check_with(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<CheckReport, UsageError> {
         let (instance, parameters) = parameters::<F>(instance, flags)?;
         let named = named(F::NAME, &instance, &parameters);
-        Ok(F::model(&parameters).check(named, engine, options))
+        Ok(F::model(&parameters).check_with(named, engine, settings))
     }
 
     fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
@@ -199,10 +238,18 @@ impl<F: Family> Entry for F {
     }
 
     fn check_mutant(&self, name: &str, options: &Options<'_>) -> Result<MutantReport, UsageError> {
+        self.check_mutant_with(name, &options.clone().into())
+    }
+
+    fn check_mutant_with(
+        &self,
+        name: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
         let mutant = mutant::<F>(name)?;
         let instance = instance(F::NAME, mutant.instance, F::instances())?;
         let model = F::mutant(&instance.parameters, name)?;
-        Ok(model.check_mutant(&mutant, options))
+        Ok(model.check_mutant_with(&mutant, settings))
     }
 
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {

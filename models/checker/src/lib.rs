@@ -106,6 +106,7 @@ mod property;
 pub mod quotient;
 pub mod report;
 mod segmented;
+mod settings;
 pub mod shown;
 mod simulate;
 mod stateright_engine;
@@ -122,6 +123,7 @@ pub use explore::{explore, panic_message};
 pub use property::{
     Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Property, Strength,
 };
+pub use settings::Settings;
 pub use simulate::Walks;
 pub use stateright_engine::{StaterightSearch, check_with_stateright};
 pub use validate::validate;

@@ -80,6 +80,13 @@ pub fn command(line: &CommandLine) -> Command {
                 .default_value("64"),
         )
         .arg(
+            Arg::new("no-property-cache")
+                .long("no-property-cache")
+                .help("Evaluate every property on every state, without caching results")
+                .global(true)
+                .action(ArgAction::SetTrue),
+        )
+        .arg(
             Arg::new("verbose")
                 .long("verbose")
                 .short('v')
@@ -274,9 +281,16 @@ fn engine_argument() -> Arg {
 
 /// Refuses flags of searches, of a command that searches no state space.
 pub fn refuse_search_flags(matches: &ArgMatches, command: &str) -> Result<(), UsageError> {
-    let mut flags = ["threads", "memory", "time", "fingerprint", "verbose"].into_iter();
+    let flags = [
+        "threads",
+        "memory",
+        "time",
+        "fingerprint",
+        "no-property-cache",
+        "verbose",
+    ];
     let is_given = |flag: &&str| matches.value_source(flag) == Some(ValueSource::CommandLine);
-    match flags.find(is_given) {
+    match flags.into_iter().find(is_given) {
         None => Ok(()),
         Some(flag) => Err(UsageError(format!(
             "--{flag} is about searches, and '{command}' searches no state space: leave it out"

@@ -15,12 +15,14 @@ use crate::entry::{Entry, InstanceSummary, Subject, UsageError, find, no_flags};
 use crate::explorer::{ServeError, Site};
 use crate::instances::DEFAULT;
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
-use crate::{FingerprintBits, Options, Progress};
+use crate::{FingerprintBits, Options, Progress, Settings};
 
 mod arguments;
 mod output;
 mod progress;
 mod summary;
+#[cfg(test)]
+mod tests;
 
 pub use arguments::Format;
 pub use output::{json, print, tables};
@@ -89,6 +91,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
         memory_max: arguments::memory_max(matches),
         time_max: arguments::time_max(matches),
         fingerprint_bits: arguments::fingerprint_bits(matches),
+        caches_properties: !matches.get_flag("no-property-cache"),
         is_verbose: matches.get_flag("verbose"),
     };
     match matches.subcommand() {
@@ -187,6 +190,7 @@ struct Session<'a> {
     memory_max: usize,
     time_max: Option<Duration>,
     fingerprint_bits: FingerprintBits,
+    caches_properties: bool,
     /// Whether every instance, claim and run is told.
     is_verbose: bool,
 }
@@ -306,7 +310,12 @@ impl Session<'_> {
         engine: Engine,
     ) -> Result<CheckReport, UsageError> {
         let watch = Watch::start(format!("{place}{} {instance}", entry.name()));
-        let report = entry.check(instance, flags, engine, &self.options(&|p| watch.report(p)));
+        let report = entry.check_with(
+            instance,
+            flags,
+            engine,
+            &self.settings(&|p| watch.report(p)),
+        );
         let is_told = self.is_verbose || !stderr().is_terminal();
         let told = report.as_ref().ok().filter(|_| is_told);
         watch.finish(told.map(output::check_line));
@@ -334,7 +343,7 @@ impl Session<'_> {
         let mut reports = Vec::new();
         for (entry, name) in chosen {
             let watch = Watch::start(format!("{} mutant {name}", entry.name()));
-            let report = entry.check_mutant(name, &self.options(&|p| watch.report(p)));
+            let report = entry.check_mutant_with(name, &self.settings(&|p| watch.report(p)));
             watch.finish(None);
             let report = report?;
             self.tell_mutant(&report);
@@ -351,13 +360,11 @@ impl Session<'_> {
         let (entry, subject, flags) = opened(self.line, matches)?;
         let watch = Watch::start(format!("{}, {subject}", entry.name()));
         let progress = |progress: &Progress| watch.report(progress);
-        let options = Options {
-            walks: Some(arguments::walks(flags)),
-            ..self.options(&progress)
-        };
+        let mut settings = self.settings(&progress);
+        settings.options.walks = Some(arguments::walks(flags));
         match subject {
             Subject::Instance(instance) => {
-                let report = entry.check(instance, flags, Engine::default(), &options);
+                let report = entry.check_with(instance, flags, Engine::default(), &settings);
                 watch.finish(None);
                 let report = report?;
                 match self.format {
@@ -375,7 +382,7 @@ impl Session<'_> {
                     let why = "a mutant is simulated in the instance that shows it: leave --instance and parameters out";
                     return Err(UsageError(why.to_owned()));
                 }
-                let report = entry.check_mutant(name, &options);
+                let report = entry.check_mutant_with(name, &settings);
                 watch.finish(None);
                 let report = report?;
                 self.tell_mutant(&report);
@@ -388,6 +395,13 @@ impl Session<'_> {
         match self.format {
             Format::Json => output::json(report),
             Format::Table => output::mutant(self.line, report),
+        }
+    }
+
+    fn settings<'a>(&self, progress: &'a (dyn Fn(&Progress) + Sync)) -> Settings<'a> {
+        Settings {
+            options: self.options(progress),
+            caches_properties: self.caches_properties,
         }
     }
 
