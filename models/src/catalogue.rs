@@ -6,13 +6,14 @@ use crate::ledger::entry::LedgerEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
 use crate::registers::entry::RegistersEntry;
-use crate::replication::log_based::entry::LOG_BASED;
-use crate::replication::operation_based::entry::OPERATION_BASED;
-use crate::replication::primary_backup::entry::PRIMARY_BACKUP;
-use crate::replication::quorum::entry::QUORUM_REGISTERS;
-use crate::replication::state_based::entry::STATE_BASED;
-use crate::replication::t_connected::entry::T_CONNECTED;
-use crate::replication::write_once::entry::WRITE_ONCE;
+use crate::replication::entry::ReplicationEntry;
+use crate::replication::log_based::entry::LogBased;
+use crate::replication::operation_based::entry::OperationBased;
+use crate::replication::primary_backup::entry::PrimaryBackup;
+use crate::replication::quorum::entry::QuorumRegisters;
+use crate::replication::state_based::entry::StateBased;
+use crate::replication::t_connected::entry::TConnected;
+use crate::replication::write_once::entry::WriteOnce;
 use crate::sketches::entry::SketchesEntry;
 use crate::three_phase_commit::entry::ThreePhaseCommitEntry;
 use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
@@ -24,13 +25,13 @@ pub static MODELS: &[&dyn Entry] = &[
     &PaxosEntry,
     &RaftEntry,
     &RegistersEntry,
-    &PRIMARY_BACKUP,
-    &T_CONNECTED,
-    &QUORUM_REGISTERS,
-    &LOG_BASED,
-    &WRITE_ONCE,
-    &OPERATION_BASED,
-    &STATE_BASED,
+    &ReplicationEntry(PrimaryBackup),
+    &ReplicationEntry(TConnected),
+    &ReplicationEntry(QuorumRegisters),
+    &ReplicationEntry(LogBased),
+    &ReplicationEntry(WriteOnce),
+    &ReplicationEntry(OperationBased),
+    &ReplicationEntry(StateBased),
     &LedgerEntry,
     &SketchesEntry,
 ];

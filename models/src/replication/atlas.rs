@@ -12,22 +12,23 @@ use itertools::Itertools;
 use quorate_checker::Options;
 use quorate_checker::cli::{AddedCommand, Format, print, tables};
 use quorate_checker::entry::UsageError;
-use quorate_checker::report::{
-    AddedTable, Cell, CheckReport, Engine, Outcome, PropertyReport, json_line,
-};
+use quorate_checker::report::{AddedTable, CheckReport, Engine, Outcome};
 use quorate_checker::svg::{Attribute, Svg};
-use serde::Serialize;
 
+use super::atlas_table::{
+    self, ASYNCHRONOUS, CUT, Checked, ENVIRONMENTS, LOCAL_READS, OBJECTS, Surroundings, Technique,
+    is_kept, property, steps,
+};
 use super::delays::Delays;
-use super::entry::AnyReplication;
-use super::log_based::entry::LOG_BASED;
-use super::operation_based::entry::OPERATION_BASED;
-use super::primary_backup::entry::PRIMARY_BACKUP;
+use super::entry::{AnyReplication, ReplicationEntry};
+use super::log_based::entry::LogBased;
+use super::operation_based::entry::OperationBased;
+use super::primary_backup::entry::PrimaryBackup;
 use super::promise::Promise;
-use super::quorum::entry::QUORUM_REGISTERS;
-use super::state_based::entry::STATE_BASED;
-use super::t_connected::entry::T_CONNECTED;
-use super::write_once::entry::WRITE_ONCE;
+use super::quorum::entry::QuorumRegisters;
+use super::state_based::entry::StateBased;
+use super::t_connected::entry::TConnected;
+use super::write_once::entry::WriteOnce;
 
 /// A row: a replicated object.
 pub struct Row {
@@ -45,18 +46,6 @@ impl Debug for Row {
     }
 }
 
-const fn row(
-    name: &'static str,
-    model: &'static dyn AnyReplication,
-    instance: &'static str,
-) -> Row {
-    Row {
-        name,
-        model,
-        instance,
-    }
-}
-
 /// The ways to replicate objects. A static like [`MODELS`](crate::catalogue::MODELS), and for the same reason.
 pub static WAYS: [&dyn AnyReplication; 7] = [
     PRIMARY,
@@ -68,199 +57,50 @@ pub static WAYS: [&dyn AnyReplication; 7] = [
     BY_STATE,
 ];
 
-const PRIMARY: &dyn AnyReplication = &PRIMARY_BACKUP;
-const CENTRE: &dyn AnyReplication = &T_CONNECTED;
-const QUORUMS: &dyn AnyReplication = &QUORUM_REGISTERS;
-const LOG: &dyn AnyReplication = &LOG_BASED;
-const DECREES: &dyn AnyReplication = &WRITE_ONCE;
-const BY_OPERATION: &dyn AnyReplication = &OPERATION_BASED;
-const BY_STATE: &dyn AnyReplication = &STATE_BASED;
-
-const LOCAL_READS: &str = "local-reads";
+const PRIMARY: &dyn AnyReplication = &ReplicationEntry(PrimaryBackup);
+const CENTRE: &dyn AnyReplication = &ReplicationEntry(TConnected);
+const QUORUMS: &dyn AnyReplication = &ReplicationEntry(QuorumRegisters);
+const LOG: &dyn AnyReplication = &ReplicationEntry(LogBased);
+const DECREES: &dyn AnyReplication = &ReplicationEntry(WriteOnce);
+const BY_OPERATION: &dyn AnyReplication = &ReplicationEntry(OperationBased);
+const BY_STATE: &dyn AnyReplication = &ReplicationEntry(StateBased);
 
 /// The rows.
-pub static ROWS: [Row; 22] = [
-    row("one copy", PRIMARY, "one-copy"),
-    row("primary and backup, synchronous", PRIMARY, "default"),
-    row("… synchronous, reads anywhere", PRIMARY, "reads-anywhere"),
-    row("… asynchronous", PRIMARY, "asynchronous"),
-    row(
-        "… asynchronous, reads anywhere",
-        PRIMARY,
-        "asynchronous-reads-anywhere",
-    ),
-    row("a centre, or a time-out (t-connected)", CENTRE, "default"),
-    row("a log by consensus (Raft)", LOG, "default"),
-    row("… reads of the process's own replica", LOG, LOCAL_READS),
-    row("written once, a decree each (Paxos)", DECREES, "default"),
-    row("quorums, two phases (ABD)", QUORUMS, "default"),
-    row("… one writer, without query phase", QUORUMS, "one-writer"),
-    row("… reads without write-back", QUORUMS, "no-write-back"),
-    row("quorums, last writer wins", QUORUMS, "last-writer-wins"),
-    row("… one writer", QUORUMS, "last-writer-wins-one-writer"),
-    row(
-        "one replica of several, last writer wins",
-        QUORUMS,
-        "any-replica",
-    ),
-    row(
-        "… each client at a replica of its own",
-        QUORUMS,
-        "own-replica",
-    ),
-    row("causal memory", BY_OPERATION, "memory"),
-    row("… last writer wins", BY_OPERATION, "register"),
-    row("set by operation (OR-set)", BY_OPERATION, "default"),
-    row("register by state, last writer wins", BY_STATE, "register"),
-    row("counter by state (PN-counter)", BY_STATE, "counter"),
-    row("set by state (OR-set)", BY_STATE, "default"),
-];
-
-/// An environment, in which all objects are checked.
-struct Surroundings {
-    /// Its name.
-    name: &'static str,
-    /// Its assumptions.
-    summary: &'static str,
-    /// The flags that make it.
-    flags: &'static str,
-    /// Further flags for objects on a log, whose state spaces are larger: bounds.
-    of_logs: &'static str,
-    /// More clients for a log that is read locally. Its sequential consistency is not local, so it needs two registers.
-    of_local_reads: &'static str,
-    /// Bounds for registers that are a decree each.
-    of_decrees: &'static str,
-}
-
-const ENVIRONMENTS: [Surroundings; 4] = [
-    Surroundings {
-        name: "timely",
-        summary: "no timer fires before all messages have arrived",
-        flags: "--timers accurate",
-        of_logs: "",
-        of_local_reads: "",
-        of_decrees: "",
-    },
-    Surroundings {
-        name: "asynchronous",
-        summary: "messages are late, repeated and overtaken, and each arrives in the end",
-        flags: "",
-        of_logs: "",
-        of_local_reads: "",
-        of_decrees: "",
-    },
-    Surroundings {
-        name: "cut for good",
-        summary: "at some moment the network parts into two groups, any two, for ever",
-        flags: "--timers accurate --partitions 1 --heals false",
-        of_logs: "--terms 2",
-        of_local_reads: "",
-        of_decrees: "",
-    },
-    Surroundings {
-        name: "cut and healed",
-        summary: "the network parts and heals, and what was sent across the cut arrives then",
-        flags: "--timers accurate --partitions 1",
-        of_logs: "--terms 2 --terms-left 2 --link-max 1 --clients 0:wx/1:rx,rx",
-        of_local_reads: "--clients 0:wx,ry/1:wy,rx",
-        of_decrees: "--terms 4 --link-max 2 --clients 0:wx/1:wx --clients 0:wx/1:rx,rx",
-    },
-];
-
-/// The places of two of them.
-const ASYNCHRONOUS: usize = 1;
-const CUT: usize = 2;
-
-impl Surroundings {
-    fn heading(&self) -> String {
-        format!("{}: {}", self.name, self.summary)
+pub static ROWS: [Row; 22] = {
+    let mut rows = [const { row(0) }; OBJECTS.len()];
+    let mut index = 1;
+    while index < rows.len() {
+        rows[index] = row(index);
+        index += 1;
     }
-}
+    rows
+};
 
-/// The line of each object whose instance is among these checks, which were made in an asynchronous network.
-pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
-    let objects = ROWS.iter().filter(|object| object.model.name() == model);
-    let lines = objects.filter_map(|object| {
-        let mut checked = checked.iter();
-        let report = checked.find(|report| report.instance == object.instance)?;
-        Some((object, report))
-    });
-    vec![table(ENVIRONMENTS[ASYNCHRONOUS].heading(), lines)]
-}
-
-/// The consistency models that hold, or those that do not, without those whose verdict follows from that on another.
-fn extremes(
-    report: &CheckReport,
-    holds: bool,
-    follows: fn(of: Promise, from: Promise) -> bool,
-) -> Vec<&PropertyReport> {
-    let judged = report.properties.iter().filter_map(|property| {
-        let promise: Promise = property.name.parse().ok()?;
-        let is_model = matches!(promise, Promise::Consistency(_));
-        (is_model && property.holds == Some(holds)).then_some((promise, property))
-    });
-    let judged: Vec<(Promise, &PropertyReport)> = judged.collect();
-    let is_needless = |promise: Promise| {
-        let mut others = judged.iter().filter(|(other, _)| *other != promise);
-        others.any(|(other, _)| follows(promise, *other))
+/// Pairs the object at this index of [`OBJECTS`] with its model.
+const fn row(index: usize) -> Row {
+    let (name, technique, instance) = OBJECTS[index];
+    let model = match technique {
+        Technique::Primary => PRIMARY,
+        Technique::Centre => CENTRE,
+        Technique::Quorums => QUORUMS,
+        Technique::Log => LOG,
+        Technique::Decrees => DECREES,
+        Technique::ByOperation => BY_OPERATION,
+        Technique::ByState => BY_STATE,
     };
-    let needed = judged.iter().filter(|(promise, _)| !is_needless(*promise));
-    needed.map(|(_, property)| *property).collect()
-}
-
-/// The strongest consistency models that hold.
-fn kept(report: &CheckReport) -> String {
-    let kept = extremes(report, true, |of, from| from.implies(of));
-    match &kept[..] {
-        [] => "–".to_owned(),
-        kept => kept.iter().map(|property| property.name).join(", "),
+    Row {
+        name,
+        model,
+        instance,
     }
 }
 
-/// The weakest that do not, each with the steps of a shortest run against it.
-fn broken(report: &CheckReport) -> String {
-    let broken = extremes(report, false, |of, from| of.implies(from));
-    let broken = broken
-        .iter()
-        .map(|property| format!("{} ({})", property.name, steps(property)));
-    let broken = broken.collect_vec();
-    match broken.is_empty() {
-        true => "–".to_owned(),
-        false => broken.join(", "),
-    }
-}
-
-fn steps(property: &PropertyReport) -> usize {
-    let run = property.counterexample.as_ref();
-    run.map_or(0, |run| run.steps.len())
-}
-
-/// The claim of a promise; `None` if it is not about such objects, or follows from another one that is claimed.
-fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyReport> {
-    let mut properties = report.properties.iter();
-    properties.find(|property| property.name == promise.name())
-}
-
-/// Whether the search has shown that a promise is kept. A stronger consistency model does not count: the weaker one may not be defined for these
-/// objects.
-fn is_kept(report: &CheckReport, promise: Promise) -> bool {
-    let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
-    holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
-}
-
-/// The verdict on a promise, in a word or two.
-fn verdict(report: &CheckReport, promise: Promise) -> String {
-    match property(report, promise) {
-        _ if promise == Promise::Available && is_kept(report, Promise::AtOnce) => {
-            "at once".to_owned()
-        }
-        None => "–".to_owned(),
-        Some(property) => match property.holds {
-            Some(true) => "yes".to_owned(),
-            Some(false) => format!("no ({})", steps(property)),
-            None => "undecided".to_owned(),
-        },
-    }
+/// Tabulates the objects of one model whose instances were checked, in an asynchronous network.
+pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
+    atlas_table::of_model(model, checked, &|instance| {
+        let way = WAYS.iter().find(|way| way.name() == model);
+        way.expect("each row has a model").delays(instance)
+    })
 }
 
 /// The results of checks of replicated objects, a line each.
@@ -268,83 +108,12 @@ pub fn table<'a>(
     heading: String,
     checked: impl IntoIterator<Item = (&'static Row, &'a CheckReport)>,
 ) -> AddedTable {
-    let checked: Vec<(&Row, &CheckReport)> = checked.into_iter().collect();
-    let row = |(object, report): &(&Row, &CheckReport)| {
-        let Delays { write, read } = object.delays();
-        let words = [
-            object.name.to_owned(),
-            kept(report),
-            broken(report),
-            verdict(report, Promise::Available),
-            verdict(report, Promise::Convergent),
-            verdict(report, Promise::SameAtEveryMoment),
-            format!("{write}, {read}"),
-        ];
-        let words = words.into_iter().map(Cell::Words);
-        words.chain([Cell::Number(report.states.unique)]).collect()
-    };
-    let object = |(object, report): &(&Row, &CheckReport)| {
-        let Delays { write, read } = object.delays();
-        let (keeps, others): (Vec<Promise>, Vec<Promise>) =
-            Promise::all().partition(|promise| is_kept(report, *promise));
-        let (breaks, not_defined): (Vec<Promise>, Vec<Promise>) = others
-            .into_iter()
-            .partition(|promise| property(report, *promise).is_some());
-        let names = |promises: Vec<Promise>| promises.into_iter().map(Promise::name).collect();
-        json_line(&Line {
-            object: object.name,
-            write_delays: write,
-            read_delays: read,
-            environment: &heading,
-            exhausted: report.exhausted,
-            states: report.states.unique,
-            keeps: names(keeps),
-            breaks: breaks
-                .into_iter()
-                .filter_map(|promise| property(report, promise))
-                .map(|property| (property.name, steps(property)))
-                .collect(),
-            reasons: not_defined
-                .iter()
-                .map(|promise| (promise.name(), why_not_defined(*promise)))
-                .collect(),
-            not_defined: names(not_defined),
-            explore: report.arguments(),
-            runs: report
-                .properties
-                .iter()
-                .filter(|property| property.name.parse::<Promise>().is_ok())
-                .filter_map(|property| Some((property.name, property.address.as_deref()?)))
-                .collect(),
-        })
-    };
-    AddedTable {
-        columns: vec![
-            "replicated objects",
-            "clients can rely on",
-            "and not on (steps)",
-            "available",
-            "copies converge",
-            "equal at every moment",
-            "message delays of a write, a read",
-            "states",
-        ],
-        rows: checked.iter().map(row).collect(),
-        footing: None,
-        objects: checked.iter().map(object).collect(),
-        is_complete: checked.iter().all(|(_, report)| report.exhausted),
-        heading,
-    }
-}
-
-/// Why a row has no verdict on a promise.
-fn why_not_defined(promise: Promise) -> &'static str {
-    match promise {
-        Promise::Consistency(_) => "it is defined only for registers that take every write",
-        _ => {
-            "with asynchronous timers campaigns may fail for ever, and the bound on terms would hide that"
-        }
-    }
+    let checked = checked.into_iter().map(|(row, report)| Checked {
+        name: row.name,
+        delays: row.delays(),
+        report,
+    });
+    atlas_table::table(heading, &checked.collect_vec())
 }
 
 /// The failed claims of a check that are no promises: those of reductions, for example. If there is one, the verdicts on promises prove nothing.
@@ -353,30 +122,6 @@ pub fn failed_premises(report: &CheckReport) -> Vec<&'static str> {
     let premises = claims.filter(|claim| claim.name.parse::<Promise>().is_err());
     let failed = premises.filter(|claim| claim.holds == Some(!claim.expected));
     failed.map(|claim| claim.name).collect()
-}
-
-/// A line of the atlas, for programs.
-#[derive(Serialize)]
-struct Line<'a> {
-    object: &'a str,
-    environment: &'a str,
-    /// The message delays of a write, and of a read, when nothing fails.
-    write_delays: usize,
-    read_delays: usize,
-    exhausted: bool,
-    states: usize,
-    /// The promises that are kept.
-    keeps: Vec<&'static str>,
-    /// The others, each with the steps of a shortest run against it; of one that is undecided, 0.
-    breaks: BTreeMap<&'static str, usize>,
-    /// The promises without a verdict.
-    not_defined: Vec<&'static str>,
-    /// The reason for each of them.
-    reasons: BTreeMap<&'static str, &'static str>,
-    /// The arguments of `cargo models explore`, which shows the runs.
-    explore: Vec<String>,
-    /// The addresses of shortest runs there, by the promise that they break.
-    runs: BTreeMap<&'static str, &'a str>,
 }
 
 /// The command `atlas`.

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::atlas::{ROWS, WAYS};
 use super::cut::ToAttack;
-use super::entry::Visitor;
+use super::interface::Visitor;
 use super::object::WriteOnceRegisters;
 use super::write_once::parameters as write_once;
 use crate::adversary::{Attack, GivenUp};

@@ -3,7 +3,7 @@
 use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Response};
 
-use super::entry::Visitor;
+use super::interface::Visitor;
 use super::object::Object;
 
 use super::{Key, Replicated};

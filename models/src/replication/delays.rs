@@ -8,7 +8,7 @@ use quorate::protocol::ProcessId;
 
 use super::Replicated;
 use super::clients::Clients;
-use super::entry::Visitor;
+use super::interface::Visitor;
 use super::object::Object;
 use super::workload::{Action, Client, Workload};
 use crate::cost::{Counted, cost_when};

@@ -1,84 +1,20 @@
 //! What the models of all replicated objects have in common on the command line.
 
-use clap::Args;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError};
 use quorate_checker::instances::{Instance, instance};
 use quorate_checker::report::{AddedTable, CheckReport};
-use serde::Serialize;
 
 use super::cut::ToAttack;
 use super::delays::{Delays, ToCount};
 use super::object::Object;
 use super::scenario::Scenario;
-use super::{Replicated, atlas, claims};
+use super::{Replicated, atlas_table, claims};
 use crate::adversary::Attack;
 use crate::entry::in_system;
 
-/// The parameters of models of replicated objects.
-pub trait ModelParameters: Args + Clone + Serialize + Send + Sync + 'static {
-    /// The named instances.
-    fn instances() -> Vec<Instance<Self>>;
-
-    /// Refuses parameters that make no sense.
-    ///
-    /// # Errors
-    ///
-    /// A sentence that names the parameter and says what to do.
-    fn validate(&self) -> Result<(), String>;
-
-    /// The clients and the environment.
-    fn scenario(&self) -> &Scenario;
-}
-
-/// A way to replicate objects.
-pub trait Replication: Copy + Sync + 'static {
-    /// The parameters.
-    type Parameters: ModelParameters;
-
-    /// The name on the command line.
-    const NAME: &'static str;
-
-    /// The objects, in a line.
-    const SUMMARY: &'static str;
-
-    /// Guided tours: see [`Family::TOURS`].
-    const TOURS: &'static str = "";
-
-    /// Whether processes campaign: then the clients' model bounds the terms in which they do.
-    const CAMPAIGNS: bool = false;
-
-    /// The mutants.
-    fn mutants() -> Vec<MutantSummary>;
-
-    /// Shows a visitor the protocol with these parameters, or the mutant of this name.
-    ///
-    /// # Errors
-    ///
-    /// If the mutant cannot be had with these parameters.
-    fn show<V: Visitor>(
-        parameters: &Self::Parameters,
-        mutant: Option<&str>,
-        visitor: V,
-    ) -> Result<V::Output, UsageError>;
-}
-
-/// Takes a protocol of replicated objects, whichever it is.
-pub trait Visitor {
-    /// What it makes of the protocol.
-    type Output;
-
-    /// Takes a protocol of these objects, of which it may make as many as it needs.
-    fn visit<O, P>(
-        self,
-        objects: O,
-        protocol: impl Fn() -> P + Send + Sync + 'static,
-    ) -> Self::Output
-    where
-        O: Object,
-        P: Replicated<O>;
-}
+pub use super::interface::{ModelParameters, Replication, Visitor};
 
 /// The models of objects that are replicated in one way.
 #[derive(Clone, Copy, Debug)]
@@ -127,9 +63,13 @@ impl<R: Replication> AnyReplication for ReplicationEntry<R> {
     }
 
     fn delays(&self, name: &str) -> Result<Delays, UsageError> {
-        let instance = instance(R::NAME, name, R::Parameters::instances())?;
-        R::show(&instance.parameters, None, ToCount)
+        delays_of::<R>(name)
     }
+}
+
+fn delays_of<R: Replication>(name: &str) -> Result<Delays, UsageError> {
+    let instance = instance(R::NAME, name, R::Parameters::instances())?;
+    R::show(&instance.parameters, None, ToCount)
 }
 
 impl<R: Replication> Family for ReplicationEntry<R> {
@@ -156,7 +96,7 @@ impl<R: Replication> Family for ReplicationEntry<R> {
     const TABULATES_REFUTED: bool = true;
 
     fn tables(checked: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
-        atlas::lines(R::NAME, checked)
+        atlas_table::of_model(R::NAME, checked, &delays_of::<R>)
     }
 
     fn mutants() -> Vec<MutantSummary> {

@@ -20,9 +20,15 @@ use crate::raft::shown;
 use crate::raft::spent::is_late;
 use crate::system::{Application, Envelope, Knowledge, Process, System, SystemState};
 
-pub mod entry;
 pub mod mutants;
 pub mod parameters;
+
+/// The type that selects this protocol on the command line.
+pub mod entry {
+    /// Registers on a replicated log.
+    #[derive(Clone, Copy, Debug)]
+    pub struct LogBased;
+}
 
 /// Registers on a log, by any rules.
 pub type Registers = LogBased<Key, Value, &'static dyn Rules>;

@@ -7,7 +7,7 @@ use quorate::replication::log_based::{Configuration, LogBased, Reads, Rules};
 use quorate_checker::instances::{Instance, read_instances};
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;

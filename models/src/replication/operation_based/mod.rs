@@ -14,10 +14,16 @@ use super::{BY_COPIES, Key, Replicated};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
-pub mod entry;
 pub mod mutants;
 pub mod parameters;
 mod shown;
+
+/// The type that selects this protocol on the command line.
+pub mod entry {
+    /// Objects whose operations reach all copies in causal order.
+    #[derive(Clone, Copy, Debug)]
+    pub struct OperationBased;
+}
 
 /// Objects by operation, by any rules.
 pub type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;

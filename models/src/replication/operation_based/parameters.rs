@@ -9,7 +9,7 @@ use quorate_checker::instances::{Instance, read_instances};
 use serde::Serialize;
 
 use super::super::Value;
-use super::super::entry::ModelParameters;
+use super::super::interface::ModelParameters;
 use super::super::object::{Registers, Sets};
 use super::super::scenario::Scenario;
 use super::Objects;

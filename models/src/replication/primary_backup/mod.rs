@@ -14,10 +14,16 @@ use super::{BY_COPIES, Key, Replicated, Value};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
-pub mod entry;
 pub mod mutants;
 pub mod parameters;
 mod shown;
+
+/// The type that selects this protocol on the command line.
+pub mod entry {
+    /// Registers at a primary and its backups.
+    #[derive(Clone, Copy, Debug)]
+    pub struct PrimaryBackup;
+}
 
 /// A primary and its backups, by any rules.
 pub type Registers = PrimaryBackup<Key, Value, &'static dyn Rules>;

@@ -12,10 +12,16 @@ use super::{Key, Replicated, Value};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
-pub mod entry;
 pub mod mutants;
 pub mod parameters;
 mod shown;
+
+/// The type that selects this protocol on the command line.
+pub mod entry {
+    /// Registers at quorums of replicas.
+    #[derive(Clone, Copy, Debug)]
+    pub struct QuorumRegisters;
+}
 
 /// Quorum registers by any rules.
 pub type Registers = QuorumRegisters<Key, Value, &'static dyn Rules>;

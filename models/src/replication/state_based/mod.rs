@@ -14,10 +14,16 @@ use super::{BY_COPIES, Key, Replicated};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
-pub mod entry;
 pub mod mutants;
 pub mod parameters;
 pub(super) mod shown;
+
+/// The type that selects this protocol on the command line.
+pub mod entry {
+    /// Objects whose copies are merged.
+    #[derive(Clone, Copy, Debug)]
+    pub struct StateBased;
+}
 
 /// Merged objects by any rules.
 pub type Objects<T> = StateBased<Key, T, &'static dyn Rules>;

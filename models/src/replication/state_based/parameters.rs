@@ -8,7 +8,7 @@ use quorate::replication::state_based::{Counter, DataType, Published, Rules, Sta
 use quorate_checker::instances::{Instance, read_instances};
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::interface::ModelParameters;
 use super::super::object::{Counters, Registers, Sets};
 use super::super::scenario::Scenario;
 use super::Objects;

@@ -12,10 +12,16 @@ use super::{BY_COPIES, Key, Replicated, Value};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
-pub mod entry;
 pub mod mutants;
 pub mod parameters;
 mod shown;
+
+/// The type that selects this protocol on the command line.
+pub mod entry {
+    /// T-connected registers.
+    #[derive(Clone, Copy, Debug)]
+    pub struct TConnected;
+}
 
 /// T-connected registers by any rules.
 pub type Registers = TConnected<Key, Value, &'static dyn Rules>;

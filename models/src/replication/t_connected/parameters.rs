@@ -8,7 +8,7 @@ use quorate::replication::t_connected::{Rules, TConnected};
 use quorate_checker::instances::{Instance, read_instances};
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;

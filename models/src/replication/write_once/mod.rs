@@ -16,9 +16,15 @@ use crate::mutant::Mutated;
 use crate::registers::{next_round, shown, spent};
 use crate::system::{Envelope, Knowledge};
 
-pub mod entry;
 pub mod mutants;
 pub mod parameters;
+
+/// The type that selects this protocol on the command line.
+pub mod entry {
+    /// Registers that are written once.
+    #[derive(Clone, Copy, Debug)]
+    pub struct WriteOnce;
+}
 
 /// Registers that are written once, by any rules of Paxos.
 pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;

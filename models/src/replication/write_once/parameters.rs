@@ -7,7 +7,7 @@ use quorate::paxos::Rules;
 use quorate_checker::instances::{Instance, read_instances};
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::interface::ModelParameters;
 use super::super::object::WriteOnceRegisters;
 use super::super::scenario::Scenario;
 use super::super::{Key, Value};

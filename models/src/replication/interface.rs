@@ -1,0 +1,74 @@
+//! The traits through which generic code reaches a replication protocol and its parameters.
+
+use clap::Args;
+use quorate_checker::entry::{MutantSummary, UsageError};
+use quorate_checker::instances::Instance;
+use serde::Serialize;
+
+use super::Replicated;
+use super::object::Object;
+use super::scenario::Scenario;
+
+/// The parameters of models of replicated objects.
+pub trait ModelParameters: Args + Clone + Serialize + Send + Sync + 'static {
+    /// The named instances.
+    fn instances() -> Vec<Instance<Self>>;
+
+    /// Refuses parameters that make no sense.
+    ///
+    /// # Errors
+    ///
+    /// A sentence that names the parameter and says what to do.
+    fn validate(&self) -> Result<(), String>;
+
+    /// The clients and the environment.
+    fn scenario(&self) -> &Scenario;
+}
+
+/// A way to replicate objects.
+pub trait Replication: Copy + Sync + 'static {
+    /// The parameters.
+    type Parameters: ModelParameters;
+
+    /// The name on the command line.
+    const NAME: &'static str;
+
+    /// The objects, in a line.
+    const SUMMARY: &'static str;
+
+    /// Guided tours: see [`Family::TOURS`](quorate_checker::entry::Family::TOURS).
+    const TOURS: &'static str = "";
+
+    /// Whether processes campaign: then the clients' model bounds the terms in which they do.
+    const CAMPAIGNS: bool = false;
+
+    /// The mutants.
+    fn mutants() -> Vec<MutantSummary>;
+
+    /// Shows a visitor the protocol with these parameters, or the mutant of this name.
+    ///
+    /// # Errors
+    ///
+    /// If the mutant cannot be had with these parameters.
+    fn show<V: Visitor>(
+        parameters: &Self::Parameters,
+        mutant: Option<&str>,
+        visitor: V,
+    ) -> Result<V::Output, UsageError>;
+}
+
+/// Takes a protocol of replicated objects, whichever it is.
+pub trait Visitor {
+    /// What it makes of the protocol.
+    type Output;
+
+    /// Takes a protocol of these objects, of which it may make as many as it needs.
+    fn visit<O, P>(
+        self,
+        objects: O,
+        protocol: impl Fn() -> P + Send + Sync + 'static,
+    ) -> Self::Output
+    where
+        O: Object,
+        P: Replicated<O>;
+}

@@ -1,0 +1,182 @@
+//! The seven replication protocols on the command line: their names, mutants and constructors.
+
+use quorate::paxos;
+use quorate::protocol::Protocol;
+use quorate::replication as cores;
+use quorate_checker::entry::{MutantSummary, UsageError};
+
+use super::interface::{Replication, Visitor};
+use super::object::{Counters, Registers, Sets, WriteOnceRegisters};
+use super::{
+    log_based, operation_based, primary_backup, quorum, state_based, t_connected, write_once,
+};
+use crate::entry::{mutant, right_or_wrong, summaries};
+use crate::framework::Framework;
+use crate::mutant::{Bug, Mutant, Mutated};
+
+/// Implements [`Replication`] from a module's `parameters` and `mutants`, and the given constants.
+///
+/// A protocol with one kind of object names that kind and its published rules. A protocol whose
+/// parameters choose the kind names a function with the signature of [`Replication::show`].
+macro_rules! replication {
+    ($type:ident in $module:ident, objects: $objects:expr, published: $published:expr;
+     $($constant:item)*) => {
+        replication! {
+            $type in $module, show: |parameters: &Self::Parameters, name, visitor: V| {
+                let parameters = parameters.clone();
+                let protocol = right_or_wrong(name, $module::mutants::MUTANTS, move |wrong| {
+                    parameters.protocol(wrong.unwrap_or(&$published))
+                });
+                Ok(visitor.visit($objects, protocol))
+            };
+            $($constant)*
+        }
+    };
+    ($type:ident in $module:ident, show: $show:expr; $($constant:item)*) => {
+        impl Replication for $module::entry::$type {
+            type Parameters = $module::parameters::Parameters;
+            $($constant)*
+
+            fn mutants() -> Vec<MutantSummary> {
+                summaries(Self::NAME, $module::mutants::MUTANTS)
+            }
+
+            fn show<V: Visitor>(
+                parameters: &Self::Parameters,
+                mutant: Option<&str>,
+                visitor: V,
+            ) -> Result<V::Output, UsageError> {
+                $show(parameters, mutant, visitor)
+            }
+        }
+    };
+}
+
+replication! {
+    PrimaryBackup in primary_backup, objects: Registers, published: cores::primary_backup::Published;
+    const NAME: &'static str = "primary-backup";
+    const SUMMARY: &'static str =
+        "registers at a primary, with copies at backups; without backups, one copy";
+}
+
+replication! {
+    TConnected in t_connected, objects: Registers, published: cores::t_connected::Published;
+    const NAME: &'static str = "t-connected";
+    const SUMMARY: &'static str =
+        "registers that are linearizable while messages arrive in time, and always available";
+}
+
+replication! {
+    QuorumRegisters in quorum, objects: Registers, published: cores::quorum::Published;
+    const NAME: &'static str = "quorum-registers";
+    const SUMMARY: &'static str =
+        "registers at quorums of replicas: linearizable ones, and those where the last writer wins";
+    const TOURS: &'static str = include_str!("quorum/tours.txt");
+}
+
+replication! {
+    LogBased in log_based, objects: Registers, published: cores::log_based::Published;
+    const NAME: &'static str = "log-based";
+    const SUMMARY: &'static str = "registers on a log that all replicas share (Raft)";
+    const CAMPAIGNS: bool = true;
+}
+
+replication! {
+    WriteOnce in write_once, objects: WriteOnceRegisters, published: paxos::Published;
+    const NAME: &'static str = "write-once";
+    const SUMMARY: &'static str =
+        "what clients of registers that are written once can rely on (Paxos)";
+    const CAMPAIGNS: bool = true;
+}
+
+replication! {
+    OperationBased in operation_based, show: show_operation_based;
+    const NAME: &'static str = "operation-based";
+    const SUMMARY: &'static str =
+        "causal memory, and sets and registers whose copies become equal (CRDTs by operation)";
+}
+
+replication! {
+    StateBased in state_based, show: show_state_based;
+    const NAME: &'static str = "state-based";
+    const SUMMARY: &'static str =
+        "counters, registers and sets whose copies are merged, and become equal (CRDTs by state)";
+}
+
+fn show_operation_based<V: Visitor>(
+    parameters: &operation_based::parameters::Parameters,
+    mutant: Option<&str>,
+    visitor: V,
+) -> Result<V::Output, UsageError> {
+    use cores::operation_based::{LastWriterWins, Published, Register};
+    use operation_based::mutants::MUTANTS;
+    use operation_based::parameters::Kind;
+
+    let parameters = parameters.clone();
+    match parameters.objects {
+        Kind::Memory => {
+            let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
+            let protocol = move || Mutated::of(parameters.protocol::<Register<_>>(rules));
+            Ok(visitor.visit(Registers, protocol))
+        }
+        Kind::Register => {
+            let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
+            let protocol = move || Mutated::of(parameters.protocol::<LastWriterWins<_>>(rules));
+            Ok(visitor.visit(Registers, protocol))
+        }
+        Kind::Set => {
+            let protocol = right_or_wrong(mutant, MUTANTS, move |wrong| {
+                parameters.protocol(wrong.unwrap_or(&Published))
+            });
+            Ok(visitor.visit(Sets, protocol))
+        }
+    }
+}
+
+fn show_state_based<V: Visitor>(
+    parameters: &state_based::parameters::Parameters,
+    mutant: Option<&str>,
+    visitor: V,
+) -> Result<V::Output, UsageError> {
+    use cores::state_based::{Counter, LastWriterWins, Published};
+    use state_based::mutants::MUTANTS;
+    use state_based::parameters::Kind;
+
+    let parameters = parameters.clone();
+    match parameters.objects {
+        Kind::Counter => {
+            let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
+            let protocol = move || Mutated::of(parameters.protocol::<Counter>(rules));
+            Ok(visitor.visit(Counters, protocol))
+        }
+        Kind::Register => {
+            let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
+            let protocol = move || Mutated::of(parameters.protocol::<LastWriterWins<_>>(rules));
+            Ok(visitor.visit(Registers, protocol))
+        }
+        Kind::Set => {
+            let protocol = right_or_wrong(mutant, MUTANTS, move |wrong| {
+                parameters.protocol(wrong.unwrap_or(&Published))
+            });
+            Ok(visitor.visit(Sets, protocol))
+        }
+    }
+}
+
+/// The rules of the named mutant, for a CRDT other than a set.
+///
+/// The mutants are declared for sets, and only those that replace a rule apply to other objects.
+fn wrong_rules<R: Copy, P: Protocol>(
+    name: Option<&str>,
+    mutants: &'static [Mutant<R, P>],
+) -> Result<Option<R>, UsageError> {
+    let Some(name) = name else {
+        return Ok(None);
+    };
+    match mutant(name, mutants, Framework::System)?.bug {
+        Bug::Rule(_, wrong) => Ok(Some(wrong)),
+        _ => Err(UsageError(format!(
+            "{name} is a mutant of sets: choose --objects set"
+        ))),
+    }
+}
