@@ -33,6 +33,7 @@ pub struct ProcessId(pub u16);
 
 impl ProcessId {
     /// The process as an index into a list of all processes.
+    #[inline]
     pub fn index(self) -> usize {
         usize::from(self.0)
     }

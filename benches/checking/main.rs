@@ -1,6 +1,7 @@
 //! How fast states are checked: distinct states a second.
 //!
-//! The same model under Quorate's explorer and under Stateright's two searches. All properties over states
+//! The same model under Quorate's search, Stateright's two searches and, for one instance, TLC.
+//! A `System` is built again for each search, so filling its tables is timed too. All properties over states
 //! are evaluated in each; Quorate's explorer is also timed with properties of steps, and with claims about
 //! fair runs, which Stateright's do not have. The largest two are two-phase commit with 4 participants, two
 //! crashes and a buffered disk, and Gray and Lamport's abstract two-phase commit with 8 resource
@@ -11,6 +12,7 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::hint::black_box;
+use std::process::Command;
 use std::time::Duration;
 
 use criterion::measurement::WallTime;
@@ -20,10 +22,12 @@ use criterion::{
 };
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
 use quorate_checker::{
-    Claimed, Condition, Options, Property, StaterightSearch, check_with_stateright, explore,
+    Claimed, Condition, Exploration, Fairness, Options, Property, StaterightSearch,
+    check_with_stateright, explore,
 };
 use quorate_models::atomic_commit::actor_model::{Actors, actor_model};
 use quorate_models::framework::{Framework, RequestOrder};
+use quorate_models::system;
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self as model_of, Model};
 use stateright::Model as StaterightModel;
@@ -56,11 +60,15 @@ fn over_states<M: StaterightModel>(property: &Property<M>) -> bool {
     matches!(condition, Condition::Always(_) | Condition::Sometimes(_))
 }
 
+/// Quorate's search for a type of model.
+type Explore<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Exploration<M>;
+
 /// Times each search of one model with these numbers of threads.
 fn searches<M>(
     group: &mut BenchmarkGroup<'_, WallTime>,
     name: &str,
     threads: &[usize],
+    explore: Explore<M>,
     build: impl Fn() -> Claimed<M>,
 ) where
     M: StaterightModel + Send + Sync + 'static,
@@ -96,8 +104,8 @@ fn searches<M>(
             let id = BenchmarkId::new(format!("{name}, {which}"), threads);
             group.bench_function(id, |bencher| {
                 bencher.iter(|| {
-                    let model = black_box(&model);
-                    let exploration = explore(model, properties, &fairness, &options);
+                    let model = black_box(build().model);
+                    let exploration = explore(&model, properties, &fairness, &options);
                     assert_eq!(exploration.progress.unique, unique);
                 });
             });
@@ -125,6 +133,25 @@ fn searches<M>(
     }
 }
 
+/// Times TLC on the instance `two-crashes`, start-up included, if TLC is installed.
+fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/specs/tlc");
+    let run = |configuration: &str| {
+        let output = Command::new(script).arg(configuration).output().ok()?;
+        let text = String::from_utf8_lossy(&output.stdout).into_owned();
+        output.status.success().then_some(text)
+    };
+    if run("--find").is_none() {
+        return println!("two-crashes, TLC: not run, because TLC is missing: see tools/install");
+    }
+    group.bench_function(BenchmarkId::new("two-crashes, TLC", 2), |bencher| {
+        bencher.iter(|| {
+            let output = run("TwoPhaseCommit.large-two-crashes.cfg").expect("TLC succeeds");
+            assert!(output.contains("78311 distinct states"), "{output}");
+        });
+    });
+}
+
 fn instance(name: &str) -> Parameters {
     let mut instances = instances().into_iter();
     let found = instances.find(|listed| listed.name == name);
@@ -142,19 +169,26 @@ fn group<'a>(criterion: &'a mut Criterion, name: &str) -> BenchmarkGroup<'a, Wal
 fn small(criterion: &mut Criterion) {
     let mut group = group(criterion, "two-phase-commit");
     let two_crashes = instance("two-crashes");
-    searches(&mut group, "two-crashes", &[1, 2], || system(&two_crashes));
+    searches(&mut group, "two-crashes", &[1, 2], system::explore, || {
+        system(&two_crashes)
+    });
+    tlc(&mut group);
     let any_order = Parameters {
         requests: RequestOrder::Any,
         ..Parameters::default()
     };
-    searches(&mut group, "any order in System", &[2], || {
-        system(&any_order)
-    });
+    searches(
+        &mut group,
+        "any order in System",
+        &[2],
+        system::explore,
+        || system(&any_order),
+    );
     let in_actor_model = Parameters {
         framework: Framework::ActorModel,
         ..any_order
     };
-    searches(&mut group, "any order in ActorModel", &[2], || {
+    searches(&mut group, "any order in ActorModel", &[2], explore, || {
         actors(&in_actor_model)
     });
     group.finish();
@@ -163,10 +197,16 @@ fn small(criterion: &mut Criterion) {
 fn large(criterion: &mut Criterion) {
     let mut group = group(criterion, "large");
     let large = instance("large");
-    searches(&mut group, "two-phase-commit large", &[2], || {
-        system(&large)
+    searches(
+        &mut group,
+        "two-phase-commit large",
+        &[2],
+        system::explore,
+        || system(&large),
+    );
+    searches(&mut group, "Gray and Lamport, 8", &[2], explore, || {
+        gray_lamport(8)
     });
-    searches(&mut group, "Gray and Lamport, 8", &[2], || gray_lamport(8));
     group.finish();
 }
 

@@ -19,12 +19,14 @@ impl ProcessSet {
     /// # Panics
     ///
     /// If its id is not below [`PROCESSES_MAX`](Self::PROCESSES_MAX).
+    #[inline]
     pub fn insert(&mut self, process: ProcessId) {
         assert!(process.index() < Self::PROCESSES_MAX, "process {process:?}");
         self.0 |= 1 << process.0;
     }
 
     /// Removes a process.
+    #[inline]
     pub fn remove(&mut self, process: ProcessId) {
         if process.index() < Self::PROCESSES_MAX {
             self.0 &= !(1 << process.0);
@@ -32,27 +34,32 @@ impl ProcessSet {
     }
 
     /// Whether the set has this process.
+    #[inline]
     pub fn contains(self, process: ProcessId) -> bool {
         process.index() < Self::PROCESSES_MAX && self.0 >> process.0 & 1 == 1
     }
 
     /// The number of processes.
+    #[inline]
     pub fn len(self) -> usize {
         self.0.count_ones() as usize
     }
 
     /// Whether the set is empty.
+    #[inline]
     pub fn is_empty(self) -> bool {
         self.0 == 0
     }
 
     /// The intersection of two sets.
     #[must_use]
+    #[inline]
     pub fn both(self, other: Self) -> Self {
         Self(self.0 & other.0)
     }
 
     /// The processes, in the order of their ids.
+    #[inline]
     pub fn iter(self) -> impl Iterator<Item = ProcessId> {
         let mut rest = self.0;
         core::iter::from_fn(move || {

@@ -12,12 +12,12 @@ use quorate::protocol::Protocol;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
 use quorate_checker::explorer::{About, Exhibit, Opened, Site, address_of_run};
-use quorate_checker::{Claimed, Condition, Options, Property, Run, explore};
+use quorate_checker::{Claimed, Condition, Options, Property, Run};
 use quorate_models::atomic_commit::agreement;
 use quorate_models::atomic_commit::application::Clients;
 use quorate_models::catalogue;
 use quorate_models::system::{
-    Action, Application, Disk, NetworkKind, Processes, System, SystemState,
+    Action, Application, Disk, NetworkKind, Processes, System, SystemState, explore,
 };
 use quorate_models::three_phase_commit;
 use quorate_models::two_phase_commit::liveness::{self, IN_DOUBT_DECIDES};

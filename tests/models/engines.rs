@@ -14,13 +14,13 @@ fn check(model: &str, instance: &str, engine: Engine) -> CheckReport {
 
 /// A row of the table of docs/results.md: the counts of Quorate's own search. `tools/checks` compares the table with a run.
 #[derive(Debug)]
-struct Row {
-    states: usize,
+pub struct Row {
+    pub states: usize,
     generated: usize,
     claims: usize,
 }
 
-fn row(model: &str, instance: &str) -> Row {
+pub fn row(model: &str, instance: &str) -> Row {
     // Read when the test runs: a new count is no reason to compile anew.
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/results.md");
     let results = std::fs::read_to_string(file).expect("the results");

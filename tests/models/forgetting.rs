@@ -1,10 +1,10 @@
 //! That the check of what is forgotten fails in each of its parts: a small protocol, wrong in one way or another.
 
 use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
-use quorate_checker::{Options, explore};
+use quorate_checker::Options;
 use quorate_models::reduction::{self, Finding, Forgetful, SPENT};
 use quorate_models::system::{
-    Application, Asked, Disk, Envelope, Environment, Fault, Knowledge, System,
+    Application, Asked, Disk, Envelope, Environment, Fault, Knowledge, System, explore,
 };
 use serde::{Deserialize, Serialize};
 

@@ -10,6 +10,7 @@ mod environment;
 mod explorer_counts;
 mod flags;
 mod forgetting;
+mod id_engine;
 mod interned;
 mod liveness;
 mod mutants;

@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Command;
 use quorate::protocol::Protocol;
 use quorate_checker::Claimed;
+use quorate_checker::Options;
 use quorate_checker::instances::instance;
 use quorate_checker::report::{Engine, Outcome};
-use quorate_checker::{Options, explore};
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::mutant;
 use quorate_models::framework::Framework;
 use quorate_models::museum::EXHIBITS;
 use quorate_models::mutant::{Bug, Mutant};
+use quorate_models::system::explore;
 use quorate_models::{paxos, raft, replication, three_phase_commit, two_phase_commit};
 
 /// The names of the methods that a trait declares in a source file.

@@ -2,9 +2,9 @@
 //! instances that have names.
 
 use itertools::iproduct;
-use quorate_checker::{Claimed, Options, explore};
+use quorate_checker::{Claimed, Options};
 use quorate_models::framework::RequestOrder;
-use quorate_models::system::{Disk, Environment, NetworkKind, Timers};
+use quorate_models::system::{Disk, Environment, NetworkKind, Timers, explore};
 use quorate_models::two_phase_commit::model;
 use quorate_models::two_phase_commit::mutants::unmutated;
 use quorate_models::two_phase_commit::parameters::Parameters;

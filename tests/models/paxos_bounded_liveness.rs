@@ -3,12 +3,12 @@
 
 use itertools::iproduct;
 use quorate_checker::Claimed;
-use quorate_checker::{Answer, Options, Property, explore};
+use quorate_checker::{Answer, Options, Property};
 use quorate_models::paxos::bounded_liveness::{ALL_LEARN, BALLOT_DECIDES, claims, fairness};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::Parameters;
 use quorate_models::paxos::{Model, model};
-use quorate_models::system::{Disk, Environment, NetworkKind};
+use quorate_models::system::{Disk, Environment, NetworkKind, explore};
 
 type Protocol = MutatedPaxos;
 

@@ -6,14 +6,14 @@ use std::collections::{HashSet, VecDeque};
 use quorate::paxos::State;
 use quorate_checker::Claimed;
 use quorate_checker::quotient::Quotient;
-use quorate_checker::{Answer, Options, explore};
+use quorate_checker::{Answer, Options};
 use quorate_models::paxos::application::{Clients, Value};
 use quorate_models::paxos::ballots::canonical_with_gaps;
 use quorate_models::paxos::liveness::{LIVELOCK, PROGRESS, PROGRESS_OF_LEADER, Unbounded};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::{Parameters, instances};
 use quorate_models::paxos::unbounded_model;
-use quorate_models::system::{Event, SystemState};
+use quorate_models::system::{Event, SystemState, explore};
 use stateright::Model;
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};

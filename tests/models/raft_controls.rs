@@ -4,11 +4,12 @@
 use quorate::protocol::{Effect, ProcessSet};
 use quorate::raft::{Configuration, Purpose, Raft, Record, Register, Rules, State};
 use quorate_checker::Claimed;
-use quorate_checker::{Options, explore};
+use quorate_checker::Options;
 use quorate_models::raft::mutants::{MUTANTS, unmutated};
 use quorate_models::raft::parameters::{Parameters, instances};
 use quorate_models::raft::properties::{ANSWERS_ARE_DURABLE, AnyRaft};
 use quorate_models::raft::{model, protocol};
+use quorate_models::system::explore;
 
 fn parameters(instance: &str) -> Parameters {
     let mut instances = instances().into_iter();

@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use itertools::iproduct;
 use quorate_checker::Claimed;
 use quorate_checker::quotient::Quotient;
-use quorate_checker::{Answer, Options, explore};
+use quorate_checker::{Answer, Options};
 use quorate_models::raft::application::{Clients, somebody_has_led};
 use quorate_models::raft::bounded_liveness::{APPLIES, CATCHES_UP, LEADS_FOR_GOOD};
 use quorate_models::raft::liveness::{ELECTED, SPLIT_VOTES, Unbounded};
@@ -14,7 +14,7 @@ use quorate_models::raft::mutants::{MutatedRaft, unmutated};
 use quorate_models::raft::parameters::{Parameters, instances};
 use quorate_models::raft::terms::canonical_with_gaps;
 use quorate_models::raft::{model, unbounded_model};
-use quorate_models::system::{Disk, SystemState, Timers};
+use quorate_models::system::{Disk, SystemState, Timers, explore};
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
 

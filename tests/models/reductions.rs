@@ -7,11 +7,11 @@ use quorate::protocol::{Effect, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
     self, Configuration, Entries, Output, Position, Purpose, Raft, Record, Register, State, Term,
 };
-use quorate_checker::{Claimed, End, Options, explore};
+use quorate_checker::{Claimed, End, Options};
 use quorate_models::mutant::instead;
 use quorate_models::reduction::{self, Forgetful, SPENT};
 use quorate_models::system::{
-    Action, Application, Environment, FullLinks, NetworkKind, System, SystemState,
+    Action, Application, Environment, FullLinks, NetworkKind, System, SystemState, explore,
 };
 use quorate_models::{paxos as paxos_models, raft as raft_models};
 use stateright::Model;

@@ -10,14 +10,14 @@ use quorate_checker::entry::{Entry, Family, find};
 use quorate_checker::instances::instance;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{CheckReport, Engine, Outcome};
-use quorate_checker::{Condition, Options, Property, explore};
+use quorate_checker::{Condition, Options, Property};
 use quorate_models::catalogue::MODELS;
 use quorate_models::mutant::Mutated;
 use quorate_models::paxos::entry::PaxosEntry;
 use quorate_models::raft::entry::RaftEntry;
 use quorate_models::raft::mutants::MutatedRaft;
 use quorate_models::reduction::{INTERCHANGEABLE, SPENT};
-use quorate_models::system::{SystemState, orbits};
+use quorate_models::system::{SystemState, explore, orbits};
 use quorate_models::two_phase_commit::entry::TwoPhaseCommitEntry;
 use quorate_models::{paxos, raft, two_phase_commit};
 

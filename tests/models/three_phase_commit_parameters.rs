@@ -3,10 +3,10 @@
 
 use itertools::iproduct;
 use quorate::three_phase_commit::{Published, Rules};
-use quorate_checker::{Options, explore};
+use quorate_checker::Options;
 use quorate_models::framework::RequestOrder;
 use quorate_models::mutant::Mutated;
-use quorate_models::system::{Disk, Environment, NetworkKind, Timers};
+use quorate_models::system::{Disk, Environment, NetworkKind, Timers, explore};
 use quorate_models::three_phase_commit::mutants::TimeoutsAlone;
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
 use quorate_models::three_phase_commit::{model, protocol};

@@ -1,7 +1,8 @@
 //! What a person sees when the network parts under three-phase commit: the run, who suspects whom, and the picture.
 
 use quorate::three_phase_commit::Published;
-use quorate_checker::{Options, explore};
+use quorate_checker::Options;
+use quorate_models::system::explore;
 use quorate_models::three_phase_commit::parameters::instances;
 use quorate_models::three_phase_commit::properties::AGREEMENT_PARTED;
 use quorate_models::three_phase_commit::{Model, model, protocol};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use crate::subsets::{AnyRules, Model, ModelState, Subsets, violation};
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
-use quorate_checker::{Condition, Options, Property, explore};
-use quorate_models::system::{Disk, Environment, System};
+use quorate_checker::{Condition, Options, Property};
+use quorate_models::system::{Disk, Environment, System, explore};
 
 /// The participants of the first transaction, and those of the second.
 fn model(plans: [&[u16]; 2], is_cooperative: bool, environment: Environment) -> Model {

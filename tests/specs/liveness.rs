@@ -2,7 +2,8 @@
 //! same fairness; and each assumption of fairness is needed, in both.
 
 use libtest_mimic::Failed;
-use quorate_checker::{Answer, Fairness, Options, Property, explore};
+use quorate_checker::{Answer, Fairness, Options, Property};
+use quorate_models::system::explore;
 
 use super::instance::{Instance, instances};
 use super::spec::Spec;

@@ -16,7 +16,8 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libtest_mimic::{Arguments, Failed, Trial};
-use quorate_checker::{Options, explore};
+use quorate_checker::Options;
+use quorate_models::system::explore;
 
 mod atomic_commit;
 mod graph;

@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use quorate_checker::{Fairness, Property};
+use quorate_models::system::Searchable;
 use stateright::Model;
 
 use super::instance::Instance;
@@ -51,7 +52,8 @@ pub trait Spec: 'static {
     const CHANGED: &'static [Changed] = &[];
 
     /// The model.
-    type Model: Model<State: Clone + Eq + Hash + Send + Sync, Action: Clone + Debug + Send> + Sync;
+    type Model: Searchable<State: Clone + Eq + Hash + Send + Sync, Action: Clone + Debug + Send>
+        + Sync;
 
     /// The model of an instance.
     fn model(instance: &Instance) -> Self::Model;

@@ -160,6 +160,28 @@ where
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Debug + PartialEq + Send,
 {
+    check_mutant_by(mutant, claimed, options, describe, |options| {
+        explore_or_walk(
+            &claimed.model,
+            &claimed.properties,
+            &claimed.fairness,
+            &options,
+        )
+    })
+}
+
+/// [`check_mutant`] with another search of the same model.
+#[doc(hidden)]
+pub fn check_mutant_by<'a, M>(
+    mutant: &MutantSummary,
+    claimed: &Claimed<M>,
+    options: &Options<'a>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+    search: impl FnOnce(Options<'a>) -> Exploration<M>,
+) -> MutantReport
+where
+    M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
+{
     let mut options = Options {
         stop_at: Some(mutant.breaks),
         ..options.clone()
@@ -176,11 +198,9 @@ where
         walks.count = 0;
         reason.push("No walk can refute this kind of claim: use `mutants`.".to_owned());
     }
-    let model = &claimed.model;
-    let exploration = explore_or_walk(model, &claimed.properties, &claimed.fairness, &options);
     MutantReport {
         reason,
-        ..mutant_report(mutant, model, &exploration, describe)
+        ..mutant_report(mutant, &claimed.model, &search(options), describe)
     }
 }
 

@@ -59,7 +59,12 @@ pub fn fair_states(
             Fair::No => {}
         }
     };
-    search.run(inside, inside.iter(), |component| {
+    // A component with a state in `must` is reached from that state.
+    let roots = must
+        .unwrap_or(inside)
+        .iter()
+        .filter(|state| inside.contains(*state));
+    search.run(inside, roots, |component| {
         settle(component, &mut parts);
     });
     if !parts.is_empty() {
@@ -149,11 +154,17 @@ impl<'a> Search<'a> {
         self.indices.bytes() + self.way.bytes() + self.stack.bytes()
     }
 
-    fn enter(&mut self, state: Number, index: &mut u32) {
+    fn enter(&mut self, state: Number, inside: &BitSet, index: &mut u32) {
         self.indices.set(state as usize, *index);
         *index += 1;
         let step = self.graph.first_step(state).unwrap_or(DONE);
         self.way.push([state, step]);
+        for step in self.graph.steps_of(state) {
+            if step.target != OUTSIDE && inside.contains(step.target) {
+                self.indices.prefetch(step.target as usize);
+                self.graph.prefetch_state(step.target);
+            }
+        }
     }
 
     /// Finds all components that can be reached from `roots`, without leaving `inside`.
@@ -169,7 +180,7 @@ impl<'a> Search<'a> {
             if self.indices.get(root as usize) != 0 {
                 continue;
             }
-            self.enter(root, &mut index);
+            self.enter(root, inside, &mut index);
             while let Some([tagged, at]) = self.way.last() {
                 let state = tagged & !IS_NOT_ROOT;
                 let top = self.way.len() - 1;
@@ -181,7 +192,7 @@ impl<'a> Search<'a> {
                         continue;
                     }
                     if self.indices.get(target as usize) == 0 {
-                        self.enter(target, &mut index);
+                        self.enter(target, inside, &mut index);
                     } else {
                         self.reach(top, target);
                     }

@@ -1,7 +1,7 @@
 //! Breadth-first search, level by level, in parallel.
 //!
-//! [`Search`] knows states by their fingerprints and numbers only, so its threads, tables and decisions are compiled once. Only the
-//! [`Expander`], which steps the model, is compiled for each type of model.
+//! [`Search`] knows states by their fingerprints and numbers only, so its threads, tables and
+//! decisions are compiled once. [`Expander`] and [`Replay`] are compiled for each type of model.
 
 use std::any::Any;
 use std::hash::Hash;
@@ -14,8 +14,10 @@ use std::time::{Duration, Instant};
 use stateright::Model;
 
 use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
+use super::memory_limit::MemoryLimit;
 use super::segmented::{BitSet, Segmented};
-use super::visited::{Fingerprint, Level, NUMBERS_MAX, Number, Visited};
+use super::stepper::{Fingerprint, ModelStepper, Plane, Stepper};
+use super::visited::{Level, NUMBERS_MAX, Number, Visited};
 use super::{Condition, End, Exploration, Fairness, Options, Progress, Property, Strength};
 
 mod decisions;
@@ -24,6 +26,7 @@ mod verdicts;
 
 use decisions::Searched;
 use expander::Expander;
+use verdicts::Replay;
 
 /// How many states a worker takes from the frontier at a time.
 const CHUNK: usize = 512;
@@ -51,16 +54,34 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Send,
 {
+    let stepper = || ModelStepper::new(model, properties, fairness);
+    explore_with(model, properties, fairness, options, &stepper)
+}
+
+/// [`explore`], with steppers that `stepper` makes. They must have the steps, the fingerprints and
+/// the witnesses of `model`, on which each witness is replayed.
+#[doc(hidden)]
+pub fn explore_with<M, S: Stepper<M>>(
+    model: &M,
+    properties: &[Property<M>],
+    fairness: &[Fairness<M>],
+    options: &Options<'_>,
+    stepper: &dyn Fn() -> S,
+) -> Exploration<M>
+where
+    M: Model<State: Clone + Hash + PartialEq, Action: Clone> + Sync,
+{
     let claims = properties.iter().map(ClaimOutline::of).collect();
     let strengths = fairness.iter().map(|assumed| assumed.strength).collect();
     let search = Search::new(claims, strengths, options);
-    let expander = Expander::new(&search, model, properties, fairness);
-    expander.exploration(search.run(&expander))
-}
-
-/// Whether this process has more memory resident than that, in bytes.
-pub(super) fn is_beyond(memory_max: usize) -> bool {
-    memory_stats::memory_stats().is_some_and(|memory| memory.physical_mem > memory_max)
+    let searched = search.run(&Expander::new(&search, model, stepper));
+    let replay = Replay {
+        search: &search,
+        model,
+        properties,
+        fairness,
+    };
+    replay.exploration(searched)
 }
 
 /// Ends the reporting of progress, also when the search panics.
@@ -81,14 +102,6 @@ impl Drop for Over<'_> {
 enum Witness {
     State(Fingerprint),
     Step(Number, Fingerprint),
-}
-
-/// A set of states that claims about fair runs are decided by.
-#[derive(Clone, Copy, Eq, PartialEq)]
-enum Plane {
-    Goal(usize, usize),
-    Trigger(usize, usize),
-    Bound(usize),
 }
 
 /// A property without its predicates.
@@ -205,6 +218,7 @@ struct Search<'a> {
     caught: Mutex<Option<Caught>>,
     /// That number.
     caught_at: AtomicU32,
+    memory: MemoryLimit,
     start: Instant,
 }
 
@@ -220,7 +234,7 @@ struct Part {
     /// The steps of the states that it has expanded.
     expansion: Expansion,
     /// In which planes these states are.
-    marks: Vec<(usize, Number)>,
+    marks: Vec<(u32, Number)>,
 }
 
 /// The space as far as it has been explored.
@@ -256,6 +270,7 @@ impl<'a> Search<'a> {
             stopped: OnceLock::new(),
             caught: Mutex::default(),
             caught_at: AtomicU32::new(Number::MAX),
+            memory: MemoryLimit::starting_now(options.memory_max),
             start: Instant::now(),
             claims,
             strengths,
@@ -304,12 +319,12 @@ impl<'a> Search<'a> {
                 });
                 Other { task, reports }
             });
-            self.explore_with(explored, model, others.collect())
+            self.explore_levels(explored, model, others.collect())
         })
     }
 
     /// Explores with other workers, which wait.
-    fn explore_with(
+    fn explore_levels(
         &self,
         explored: &mut Explored,
         model: &dyn Expands,
@@ -366,7 +381,7 @@ impl<'a> Search<'a> {
             for part in parts {
                 explored.graph.extend(part.expansion, &level);
                 for (plane, state) in part.marks {
-                    explored.planes[plane].insert(state);
+                    explored.planes[plane as usize].insert(state);
                 }
             }
             if explored.graph.steps() > STEPS_MAX / 2 {
@@ -390,19 +405,27 @@ impl<'a> Search<'a> {
         is_over
     }
 
+    /// The indexes of the properties of states and steps that have no witness on an earlier level.
+    fn open_properties(&self) -> Vec<usize> {
+        let is_open = |index: &usize| {
+            self.claims[*index].temporal.is_none() && !self.found[*index].load(Ordering::Relaxed)
+        };
+        (0..self.claims.len()).filter(is_open).collect()
+    }
+
     fn caught(&self) -> MutexGuard<'_, Option<Caught>> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
-    /// Notes a panic of the model's code, unless one of a lower state is known.
+    /// Notes a panic of the model's code, unless one of a lower state or an earlier action is known.
     fn caught_in(&self, place: Place, message: String) {
-        let number = match place {
-            Place::Initial(_) => 0,
-            Place::Expanding(number, _) => number,
+        let rank = |place| match place {
+            Place::Initial(_) => (0, 0),
+            Place::Expanding(number, begun) => (number, begun),
         };
         let mut caught = self.caught();
-        if number < self.caught_at.load(Ordering::Relaxed) {
-            self.caught_at.store(number, Ordering::Relaxed);
+        if (caught.as_ref()).is_none_or(|first| rank(place) < rank(first.place)) {
+            self.caught_at.store(rank(place).0, Ordering::Relaxed);
             *caught = Some(Caught { place, message });
         }
     }
@@ -434,7 +457,7 @@ impl<'a> Search<'a> {
             .is_some_and(|time| self.start.elapsed() >= time)
         {
             self.stop(End::Time);
-        } else if is_beyond(options.memory_max)
+        } else if self.memory.is_exceeded(self.visited.bytes_peak())
             || self.unique.load(Ordering::Relaxed) > NUMBERS_MAX / 2
         {
             self.stop(End::Memory);

@@ -51,6 +51,7 @@ impl Expansion {
     }
 
     /// Adds a step of the state that was begun last.
+    #[inline]
     pub fn step(&mut self, step: Step) {
         if let Some((_, steps)) = self.states.last_mut() {
             *steps += 1;
@@ -63,14 +64,14 @@ impl Expansion {
 #[derive(Debug, Default)]
 pub struct Graph {
     first_steps: Segmented<u32>,
-    targets: Segmented<Number>,
-    classes: Segmented<Class>,
+    /// The target and the class of each step.
+    steps: Segmented<(Number, Class)>,
 }
 
 impl Graph {
     /// How many steps it holds.
     pub fn steps(&self) -> usize {
-        self.targets.len()
+        self.steps.len()
     }
 
     /// Takes steps in, when the level to which they lead has been settled.
@@ -80,7 +81,7 @@ impl Graph {
             self.first_steps.resize(state as usize + 1, UNEXPANDED);
             let first = match count {
                 0 => WITHOUT_STEPS,
-                _ => self.targets.len() as u32,
+                _ => self.steps.len() as u32,
             };
             self.first_steps.set(state as usize, first);
             for left in (0..count).rev() {
@@ -89,9 +90,8 @@ impl Graph {
                     OUTSIDE => OUTSIDE,
                     target => level.number(target),
                 };
-                self.targets.push(target);
                 let is_last = if left == 0 { IS_LAST } else { 0 };
-                self.classes.push(step.class | is_last);
+                self.steps.push((target, step.class | is_last));
             }
         }
     }
@@ -113,12 +113,24 @@ impl Graph {
 
     /// The step at an index, and the index of the next of the same state.
     pub fn step(&self, at: u32) -> (Step, Option<u32>) {
-        let class = self.classes.get(at as usize);
+        let (target, class) = self.steps.get(at as usize);
         let step = Step {
-            target: self.targets.get(at as usize),
+            target,
             class: class & !IS_LAST,
         };
         (step, (class & IS_LAST == 0).then_some(at + 1))
+    }
+
+    /// Starts to load the steps of a state into the cache.
+    pub fn prefetch_steps(&self, state: Number) {
+        if let Some(first) = self.first_step(state) {
+            self.steps.prefetch(first as usize);
+        }
+    }
+
+    /// Starts to load the index of a state's first step into the cache.
+    pub fn prefetch_state(&self, state: Number) {
+        self.first_steps.prefetch(state as usize);
     }
 
     /// The index of a state's first step.
@@ -139,8 +151,7 @@ impl Graph {
 
     /// How many bytes it takes, for the states and for the steps.
     pub fn bytes(&self) -> (usize, usize) {
-        let steps = self.targets.bytes() + self.classes.bytes();
-        (self.first_steps.bytes(), steps)
+        (self.first_steps.bytes(), self.steps.bytes())
     }
 }
 
@@ -153,6 +164,7 @@ pub type KnownClasses = foldhash::HashMap<(usize, u64), Class>;
 
 impl Classes {
     /// The number of a class. A worker remembers those that it has met in `known`.
+    #[inline]
     pub fn number(&self, class: Option<(usize, u64)>, known: &mut KnownClasses) -> Class {
         let Some(class) = class else {
             return UNFAIR;

@@ -98,10 +98,12 @@ pub mod entry;
 mod erased;
 mod explore;
 pub mod explorer;
+mod fingerprint;
 mod graph;
 pub mod instances;
 mod listed;
 mod liveness;
+mod memory_limit;
 mod property;
 pub mod quotient;
 pub mod report;
@@ -110,6 +112,8 @@ mod settings;
 pub mod shown;
 mod simulate;
 mod stateright_engine;
+#[doc(hidden)]
+pub mod stepper;
 pub mod svg;
 pub mod tours;
 mod validate;
@@ -119,12 +123,12 @@ pub mod words;
 pub use stateright;
 
 pub use as_stateright::{AsStateright, PROPERTIES_MAX};
-pub use explore::{explore, panic_message};
+pub use explore::{explore, explore_with, panic_message};
 pub use property::{
     Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Property, Strength,
 };
 pub use settings::Settings;
-pub use simulate::Walks;
+pub use simulate::{Walks, simulate};
 pub use stateright_engine::{StaterightSearch, check_with_stateright};
 pub use validate::validate;
 
@@ -133,7 +137,7 @@ pub use validate::validate;
 pub struct Options<'a> {
     /// Worker threads, at least 1.
     pub threads: usize,
-    /// Resident memory of this process at which the search stops, in bytes.
+    /// The search stops when the resident memory of the process has grown by so many bytes.
     pub memory_max: usize,
     /// How long the search may take.
     pub time_max: Option<Duration>,

@@ -19,6 +19,9 @@ use super::property::Strength;
 use super::segmented::{BitSet, Segmented};
 use super::visited::Number;
 
+/// How many states are visited together when a region is computed.
+const BATCH: usize = 32;
+
 /// The reachable states, numbered level by level, and their steps.
 pub struct Space<'a> {
     /// The steps.
@@ -145,21 +148,45 @@ impl Space<'_> {
     fn region(&self, claim: &Claim<'_>) -> BitSet {
         let states = self.graph.states();
         let mut region = BitSet::new(states);
-        let mut open = Segmented::default();
-        for root in (0..states as Number).filter(|&state| self.is_root(claim, state)) {
-            if region.insert(root) {
-                open.push(root);
+        let mut open = Vec::new();
+        let mut add_root = |state: Number| {
+            if self.is_root(claim, state) {
+                region.insert(state);
             }
-            while let Some(state) = open.pop() {
+        };
+        match claim.kind {
+            Kind::LeadsTo(trigger) => trigger.iter().for_each(add_root),
+            _ => (0..states as Number).for_each(&mut add_root),
+        }
+        if matches!(claim.kind, Kind::InfinitelyOften | Kind::EventuallyAlways) {
+            // Every allowed state is a root.
+            return region;
+        }
+        let all_roots = region.clone();
+        let mut roots = all_roots.iter();
+        let mut batch = Vec::new();
+        loop {
+            // The steps of a batch are loaded together, so that the cache misses overlap.
+            batch.extend(open.drain(open.len().saturating_sub(BATCH)..));
+            batch.extend(roots.by_ref().take(BATCH - batch.len()));
+            if batch.is_empty() {
+                return region;
+            }
+            batch
+                .iter()
+                .for_each(|state| self.graph.prefetch_steps(*state));
+            for state in batch.drain(..) {
                 for Step { target, .. } in self.graph.steps_of(state) {
-                    if target != OUTSIDE && self.is_allowed(claim, target) && region.insert(target)
+                    if target != OUTSIDE
+                        && !region.contains(target)
+                        && self.is_allowed(claim, target)
                     {
+                        region.insert(target);
                         open.push(target);
                     }
                 }
             }
         }
-        region
     }
 
     /// A shortest way from an initial state to one of `targets` that refutes the claim so far: by way of

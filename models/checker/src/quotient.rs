@@ -29,6 +29,12 @@ pub const SAME_STEPS: &str =
 /// Of so many classes one is asked: that takes several times as long as finding it.
 const ASKED: u64 = 8;
 
+/// Whether [`Quotient::has_same_steps`] compares the steps of the class with this canonical form.
+#[doc(hidden)]
+pub fn is_sampled(canonical: &impl Hash) -> bool {
+    FixedState::default().hash_one(canonical) % ASKED == 0
+}
+
 /// A state that stands for all those of the same canonical form. It reads like the state.
 #[derive(Clone)]
 pub struct Representative<S> {
@@ -37,6 +43,12 @@ pub struct Representative<S> {
 }
 
 impl<S> Representative<S> {
+    /// A state with its canonical form.
+    #[doc(hidden)]
+    pub fn new(state: S, canonical: S) -> Self {
+        Self { state, canonical }
+    }
+
     /// The canonical form of the state. It is the same for all states of the class, and itself one of them.
     pub fn canonical(&self) -> &S {
         &self.canonical
@@ -92,6 +104,12 @@ impl<M: Comparable> Quotient<M> {
     /// The classes of the states that have the same canonical form.
     pub fn new(model: M, canonical: fn(&M, &M::State) -> M::State) -> Self {
         Self { model, canonical }
+    }
+
+    /// The function that gives the canonical form of a state.
+    #[doc(hidden)]
+    pub fn canonical_form(&self) -> fn(&M, &M::State) -> M::State {
+        self.canonical
     }
 
     /// The classes of another model's states, by the same canonical form.
@@ -176,7 +194,7 @@ impl<M: Comparable> Quotient<M> {
         other: fn(&M, &M::State) -> M::State,
     ) -> bool {
         let canonical = class.canonical();
-        let is_asked = FixedState::default().hash_one(canonical) % ASKED == 0;
+        let is_asked = is_sampled(canonical);
         if !is_asked && claims.is_empty() {
             return true;
         }

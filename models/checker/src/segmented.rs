@@ -37,6 +37,11 @@ impl<T: Copy> Segmented<T> {
         self.segments[at >> SEGMENT_BITS][at & (SEGMENT - 1)]
     }
 
+    /// Starts to load the item at an index into the cache.
+    pub fn prefetch(&self, at: usize) {
+        prefetch_index::prefetch_index(&self.segments[at >> SEGMENT_BITS], at & (SEGMENT - 1));
+    }
+
     /// Replaces the item at an index.
     pub fn set(&mut self, at: usize, item: T) {
         self.segments[at >> SEGMENT_BITS][at & (SEGMENT - 1)] = item;

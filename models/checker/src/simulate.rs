@@ -24,7 +24,8 @@ use fastrand::Rng;
 use foldhash::quality::FixedState;
 use stateright::Model;
 
-use super::explore::{REPORT_EVERY, is_beyond, panic_message};
+use super::explore::{REPORT_EVERY, panic_message};
+use super::memory_limit::MemoryLimit;
 use super::{End, Exploration, Memory, Options, Panic, Progress, Property, Run, Verdict, validate};
 
 /// Random walks, in place of a search.
@@ -46,7 +47,8 @@ const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 /// Takes random walks, and judges each state and step. The verdicts and runs are the same for any number of threads, unless a limit was
 /// reached. The walks end with the first that shows the property to stop at, or, without one, that refutes a claim which is expected to
 /// hold.
-pub(crate) fn simulate<M>(
+#[doc(hidden)]
+pub fn simulate<M>(
     model: &M,
     properties: &[Property<M>],
     walks: Walks,
@@ -69,6 +71,7 @@ where
         steps: AtomicUsize::new(0),
         longest: AtomicUsize::new(0),
         states: Sketch::new(),
+        memory: MemoryLimit::starting_now(options.memory_max),
         start: Instant::now(),
     };
     let stopped = on_all_threads(options, &|is_first| {
@@ -164,6 +167,7 @@ struct Simulation<'a, M: Model> {
     steps: AtomicUsize,
     longest: AtomicUsize,
     states: Sketch,
+    memory: MemoryLimit,
     start: Instant,
 }
 
@@ -223,7 +227,7 @@ where
         match () {
             () if self.is_interrupted() => Some(End::Interrupted),
             () if is_late => Some(End::Time),
-            () if is_beyond(options.memory_max) => Some(End::Memory),
+            () if self.memory.is_exceeded(0) => Some(End::Memory),
             () => None,
         }
     }

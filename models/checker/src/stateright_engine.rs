@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 
 use stateright::{Checker, Model};
 
-use super::explore::{is_beyond, panic_message};
+use super::explore::panic_message;
+use super::memory_limit::MemoryLimit;
 use super::{
     AsStateright, Condition, End, Exploration, Memory, Options, Panic, Progress, Property, Run,
     Verdict,
@@ -77,6 +78,7 @@ where
         let _ = over.send(joined.err());
     };
     std::thread::spawn(join);
+    let memory = MemoryLimit::starting_now(options.memory_max);
     let mut end = End::Exhausted;
     let mut panic = None;
     loop {
@@ -91,7 +93,7 @@ where
                 break;
             }
             Ok(None) | Err(RecvTimeoutError::Disconnected) => break,
-            Err(RecvTimeoutError::Timeout) if is_beyond(options.memory_max) => {
+            Err(RecvTimeoutError::Timeout) if memory.is_exceeded(0) => {
                 end = End::Memory;
                 break;
             }

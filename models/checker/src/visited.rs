@@ -4,44 +4,31 @@
 //! that numbers do not depend on threads. While a level is being generated, its new states have
 //! provisional numbers.
 
-use std::hash::{BuildHasher, Hash};
+use std::hash::Hash;
 use std::ops::Range;
-use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
 
-use foldhash::quality::FixedState;
+use prefetch_index::prefetch_index;
 
 use crate::FingerprintBits;
-
-/// A state's fingerprint: uniform bits, the same in every run, the highest of them if fewer than 128 are wanted. Two states
-/// with equal ones are taken for one.
-pub type Fingerprint = u128;
+use crate::fingerprint::{Fingerprint, fingerprint};
 
 /// As many bits of fingerprints as a table stores.
 trait Stored: Copy + Eq + Ord + Send + Sync {
     /// Its form in memory.
-    type Words: AsRef<[AtomicU32]> + Send + Sync;
+    type Words: Default + Send + Sync;
 
     /// The part of a fingerprint that a table stores.
     fn of(fingerprint: Fingerprint) -> Self;
     /// Its upper 64 bits.
     fn upper(self) -> u64;
-    /// Its 32-bit words, the lowest first.
-    fn word(self, at: usize) -> u32;
-    /// A place for its words.
-    fn vacant() -> Self::Words;
-    /// Reads the value of a place.
     fn read(words: &Self::Words) -> Self;
-}
-
-const SEED: u64 = 0x5155_4f52_4154_4521;
-
-fn hash<S: Hash>(seed: u64, state: &S) -> u64 {
-    FixedState::with_seed(seed).hash_one(state)
+    fn write(self, words: &Self::Words);
 }
 
 impl Stored for u64 {
-    type Words = [AtomicU32; 2];
+    type Words = AtomicU64;
 
     fn of(fingerprint: Fingerprint) -> Self {
         (fingerprint >> 64) as u64
@@ -49,21 +36,16 @@ impl Stored for u64 {
     fn upper(self) -> u64 {
         self
     }
-    fn word(self, at: usize) -> u32 {
-        (self >> (32 * at)) as u32
+    fn read(words: &AtomicU64) -> Self {
+        words.load(Ordering::Relaxed)
     }
-    fn vacant() -> Self::Words {
-        Default::default()
-    }
-    fn read(words: &Self::Words) -> Self {
-        (words.iter().rev()).fold(0, |all, w| {
-            all << 32 | Self::from(w.load(Ordering::Relaxed))
-        })
+    fn write(self, words: &AtomicU64) {
+        words.store(self, Ordering::Relaxed);
     }
 }
 
 impl Stored for u128 {
-    type Words = [AtomicU32; 4];
+    type Words = [AtomicU64; 2];
 
     fn of(fingerprint: Fingerprint) -> Self {
         fingerprint
@@ -71,16 +53,12 @@ impl Stored for u128 {
     fn upper(self) -> u64 {
         (self >> 64) as u64
     }
-    fn word(self, at: usize) -> u32 {
-        (self >> (32 * at)) as u32
+    fn read([low, high]: &Self::Words) -> Self {
+        Self::from(u64::read(high)) << 64 | Self::from(u64::read(low))
     }
-    fn vacant() -> Self::Words {
-        Default::default()
-    }
-    fn read(words: &Self::Words) -> Self {
-        (words.iter().rev()).fold(0, |all, w| {
-            all << 32 | Self::from(w.load(Ordering::Relaxed))
-        })
+    fn write(self, [low, high]: &Self::Words) {
+        (self as u64).write(low);
+        self.upper().write(high);
     }
 }
 
@@ -114,23 +92,18 @@ struct Entry<F: Stored> {
 impl<F: Stored> Entry<F> {
     fn vacant() -> Self {
         Self {
-            fingerprint: F::vacant(),
+            fingerprint: F::Words::default(),
             number: AtomicU32::new(VACANT),
             parent: AtomicU32::new(0),
         }
     }
 
     fn has(&self, fingerprint: F) -> bool {
-        let words = self.fingerprint.as_ref().iter().enumerate();
-        let mut words =
-            words.map(|(at, word)| (word.load(Ordering::Relaxed), fingerprint.word(at)));
-        words.all(|(word, wanted)| word == wanted)
+        F::read(&self.fingerprint) == fingerprint
     }
 
     fn fill(&self, fingerprint: F, number: Number, parent: Number) {
-        for (at, word) in self.fingerprint.as_ref().iter().enumerate() {
-            word.store(fingerprint.word(at), Ordering::Relaxed);
-        }
+        fingerprint.write(&self.fingerprint);
         self.parent.store(parent, Ordering::Relaxed);
         self.number.store(number, Ordering::Release);
     }
@@ -240,18 +213,31 @@ impl<F: Stored> Shard<F> {
     fn grow(&mut self) -> (usize, usize) {
         let old = self.entries.len();
         let new = ((old as f64 * GROWTH) as usize).max(old + CAPACITY_MIN);
-        let vacant = (0..new).map(|_| Entry::vacant()).collect();
+        let mut vacant = Vec::new();
+        vacant.resize_with(new, Entry::vacant);
         let entries = std::mem::replace(&mut self.entries, vacant);
         self.room = (new as f64 * LOAD_MAX) as usize;
+        // The old entries are almost in the order of their places. The run of occupied slots that
+        // was filled last is skipped without reading it.
+        let mut run = 0..0;
         for entry in entries {
-            let number = entry.number.into_inner();
-            if number != VACANT {
-                let fingerprint = F::read(&entry.fingerprint);
-                let place = self.place(fingerprint);
-                if let Some((at, _)) = self.find(fingerprint, place) {
-                    self.entries[at].fill(fingerprint, number, entry.parent.into_inner());
-                }
+            if entry.number.load(Ordering::Relaxed) == VACANT {
+                continue;
             }
+            let place = self.place(F::read(&entry.fingerprint));
+            if !run.contains(&place) {
+                run = place..place;
+            }
+            let mut at = run.end;
+            while at == new || *self.entries[at].number.get_mut() != VACANT {
+                at = if at == new { 0 } else { at + 1 };
+            }
+            run = if at >= run.start {
+                run.start..at + 1
+            } else {
+                0..0
+            };
+            self.entries[at] = entry;
         }
         let bytes = size_of::<Entry<F>>();
         ((new - old) * bytes, old * bytes)
@@ -321,6 +307,7 @@ pub struct Level {
 
 impl Level {
     /// The number of a state that had this one while the level was generated.
+    #[inline]
     pub fn number(&self, number: Number) -> Number {
         if number & PROVISIONAL == 0 {
             return number;
@@ -374,11 +361,11 @@ impl Visited {
 
     /// The fingerprint of a state.
     pub fn fingerprint<S: Hash>(&self, state: &S) -> Fingerprint {
-        let upper = Fingerprint::from(hash(SEED, state)) << 64;
-        match self.0 {
-            Bits::Bits64(_) => upper,
-            Bits::Bits128(_) => upper | Fingerprint::from(hash(!SEED, state)),
-        }
+        let bits = match self.0 {
+            Bits::Bits64(_) => FingerprintBits::Bits64,
+            Bits::Bits128(_) => FingerprintBits::Bits128,
+        };
+        fingerprint(state, bits)
     }
 
     /// Begins to visit.
@@ -412,8 +399,15 @@ impl Visited {
 }
 
 impl Visitor<'_> {
+    /// Starts to load the slot of a fingerprint into the cache.
+    #[inline]
+    pub fn prefetch(&self, fingerprint: Fingerprint) {
+        of_either!(&self.0, stored: fingerprint, |visitor| visitor.prefetch(stored));
+    }
+
     /// Notes that a state is reached from a parent on the level before. Of the parents on that level the
     /// one with the smallest number is kept.
+    #[inline]
     pub fn visit(&mut self, fingerprint: Fingerprint, parent: Number) -> Visit {
         of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.visit(stored, parent))
     }
@@ -498,6 +492,8 @@ impl<F: Stored> Table<F> {
         self.shards.read().expect(NOT_POISONED)
     }
 
+    #[cold]
+    #[inline(never)]
     fn grow(&self, index: usize) {
         let mut shards = self.shards.write().expect(NOT_POISONED);
         if shards[index].free() > 0 {
@@ -517,6 +513,18 @@ impl<F: Stored> Table<F> {
 }
 
 impl<F: Stored> TableVisitor<'_, F> {
+    #[inline]
+    fn prefetch(&self, fingerprint: F) {
+        if let Some(shards) = &self.shards {
+            let shard = &shards[shard_of(fingerprint)];
+            let place = shard.place(fingerprint);
+            // The table is so full that a probe often continues in the next two cache lines.
+            for line in 0..3 {
+                prefetch_index(&shard.entries, place + line * 64 / size_of::<Entry<F>>());
+            }
+        }
+    }
+
     fn visit(&mut self, fingerprint: F, parent: Number) -> Visit {
         let index = shard_of(fingerprint);
         loop {

@@ -137,6 +137,10 @@ where
         }
     }
 
+    fn may_withhold(&self, _: ProcessId, _: &P::State, _: &P::Timer) -> bool {
+        false
+    }
+
     fn submitted(&self, view: &View, process: ProcessId, request: &Request) -> Option<View> {
         (*request == Request::Begin && process == COORDINATOR).then(|| View {
             begins: view.begins + 1,

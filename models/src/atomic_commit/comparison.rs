@@ -1,14 +1,15 @@
 //! Protocols of atomic commit side by side: which failures they survive.
 
 use quorate_checker::report::{AddedTable, Cell, json_line};
-use quorate_checker::{Answer, Condition, Fairness, Options, Property, Strength, explore};
+use quorate_checker::{Answer, Condition, Fairness, Options, Property, Strength};
 use serde::Serialize;
 
 use super::application::Clients;
 use super::cases::{epochs, participant};
 use super::cost::{PARTICIPANTS, clients};
 use super::{AnyAtomicCommit, agreement};
-use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timers};
+use crate::system::scoped::without_network;
+use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 
 /// How a protocol fares in an environment, all of whose states were visited.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
@@ -141,7 +142,12 @@ where
         ),
     ];
     let system = System::new(protocol, clients(false), environment);
-    let exploration = explore(&system, &properties, &fairness, options);
+    let exploration = explore(
+        &system,
+        &properties.map(without_network),
+        &fairness,
+        options,
+    );
     let holds = |name| {
         let verdict = exploration.verdict(name);
         verdict.map(|verdict| verdict.answer == Answer::Holds)

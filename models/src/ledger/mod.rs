@@ -15,6 +15,7 @@ use quorate_checker::{Condition, Property};
 
 use crate::atomic_commit::Shown;
 use crate::mutant::Like;
+use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Application, Process, System, SystemState};
 
 pub mod entry;
@@ -121,6 +122,10 @@ impl<P: AnyLedger> Application<P> for Clients {
         }
     }
 
+    fn may_withhold(&self, _: ProcessId, _: &P::State, _: &P::Timer) -> bool {
+        false
+    }
+
     fn submitted(&self, view: &View, _: ProcessId, request: &Request) -> Option<View> {
         let mut view = view.clone();
         match request {
@@ -210,17 +215,17 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
     let mut properties = match parameters.is_atomic() {
         true => vec![
             Property::holds(ATOMIC, Condition::always(is_atomic)),
-            Property::holds(AGREEMENT, Condition::always(agrees)),
-            Property::holds(NO_DEBT, Condition::always(has_no_debt)),
-            Property::holds(UP_TO_DATE, Condition::always(is_up_to_date)),
+            Property::holds(AGREEMENT, scoped::views(All, agrees)),
+            Property::holds(NO_DEBT, scoped::processes(All, has_no_debt)),
+            Property::holds(UP_TO_DATE, scoped::views(All, is_up_to_date)),
         ],
         false => vec![
             Property::fails(ATOMIC_ERRING, Condition::always(is_atomic)),
-            Property::fails(AGREEMENT_ERRING, Condition::always(agrees)),
+            Property::fails(AGREEMENT_ERRING, scoped::views(All, agrees)),
         ],
     };
     properties.extend([
-        Property::holds(HAS_WORK, Condition::always(Model::recovery_reads_back)),
+        Property::holds(HAS_WORK, scoped::recovery_reads_back()),
         Property::holds(
             "all is done, and at rest",
             Condition::sometimes(|model: &Model<P>, state: &SystemState<P, Clients>| {
@@ -230,21 +235,19 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
         ),
         Property::holds(
             "something is in doubt",
-            Condition::sometimes(|_: &Model<P>, state: &SystemState<P, Clients>| {
-                !state.view.prepared.is_empty()
-            }),
+            scoped::views(Any, |_: &Model<P>, view| !view.prepared.is_empty()),
         ),
     ]);
     if parameters.may_abort() {
         properties.push(Property::holds(
             "something is not done",
-            Condition::sometimes(|_: &Model<P>, state: &SystemState<P, Clients>| {
-                let mut decisions = state.view.finished.values();
+            scoped::views(Any, |_: &Model<P>, view| {
+                let mut decisions = view.finished.values();
                 decisions.any(|decision| *decision == Decision::Abort)
             }),
         ));
     }
-    properties
+    properties.into_iter().map(without_network).collect()
 }
 
 /// The balances of all accounts, if all is at rest: every process is up and has everything on disk, and no shard has work.
@@ -287,8 +290,8 @@ fn is_atomic<P: AnyLedger>(model: &Model<P>, state: &SystemState<P, Clients>) ->
     })
 }
 
-fn agrees<P: AnyLedger>(_: &Model<P>, state: &SystemState<P, Clients>) -> bool {
-    let decided = state.view.decided.iter();
+fn agrees<P: AnyLedger>(_: &Model<P>, view: &View) -> bool {
+    let decided = view.decided.iter();
     let decisions = decided.map(|(transaction, _, decision)| (transaction, decision));
     let decisions: BTreeSet<_> = decisions.collect();
     decisions
@@ -297,21 +300,17 @@ fn agrees<P: AnyLedger>(_: &Model<P>, state: &SystemState<P, Clients>) -> bool {
         .all_unique()
 }
 
-fn has_no_debt<P: AnyLedger>(_: &Model<P>, state: &SystemState<P, Clients>) -> bool {
-    let mut processes = state.processes.iter();
-    processes.all(|process| {
-        let role = process.state().map(|state| &state.role);
-        let Some(Role::Shard(shard)) = role else {
-            return true;
-        };
-        shard.balances.values().all(|balance| *balance >= 0)
-    })
+fn has_no_debt<P: AnyLedger>(process: &Process<P>) -> bool {
+    match process.state().map(|state| &state.role) {
+        Some(Role::Shard(shard)) => shard.balances.values().all(|balance| *balance >= 0),
+        Some(Role::Coordinator(_)) | None => true,
+    }
 }
 
 /// Where no transfer takes from the account that is read, what was done is the least that there may be.
-fn is_up_to_date<P: AnyLedger>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
+fn is_up_to_date<P: AnyLedger>(model: &Model<P>, view: &View) -> bool {
     let Clients { transfers, reads } = model.application();
-    let (Some((_, account)), Some(done)) = (reads, &state.view.reads) else {
+    let (Some((_, account)), Some(done)) = (reads, &view.reads) else {
         return true;
     };
     let changes = (0..)
@@ -320,6 +319,6 @@ fn is_up_to_date<P: AnyLedger>(model: &Model<P>, state: &SystemState<P, Clients>
     let changes = changes.flat_map(|(_, changes)| changes);
     let changes = changes.filter(|change| change.account == *account);
     let least: Amount = changes.map(|change| change.by).sum();
-    let mut balances = state.view.balances.iter();
+    let mut balances = view.balances.iter();
     balances.all(|balance| *balance >= least)
 }

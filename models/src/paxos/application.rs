@@ -158,6 +158,10 @@ where
         }
     }
 
+    fn may_withhold(&self, _: ProcessId, _: &P::State, _: &P::Timer) -> bool {
+        false
+    }
+
     fn submitted(&self, view: &View, process: ProcessId, request: &Request<Value>) -> Option<View> {
         let history = view.history.as_ref()?;
         let operation = match request {

@@ -16,17 +16,18 @@ use quorate::paxos::{Ballot, Progress, Published, Rules, State};
 use quorate::protocol::ProcessId;
 
 use super::Model;
-use super::application::Clients;
+use super::application::{Clients, Value};
 use super::other_ballots::{Rename, renamed_message, renamed_process};
 use super::properties::AnyPaxos;
-use crate::system::{Number, Numbers, Process, Renumbering, SystemState};
+use crate::system::renumbering::{Faults, Numbering, Renaming};
+use crate::system::{Number, Process, SystemState};
 
 /// The same state with the lowest ballots that keep order, owners, and gaps as far as they matter.
 pub fn canonical<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
 ) -> SystemState<P, Clients> {
-    canonical_with_gaps(model, state, blind_steps(model, state))
+    model.renamed(state, &BallotNumbering, canonical_rounds)
 }
 
 /// The same state with all ballots raised by a round: another of its class, unless a proposer may take its first one.
@@ -34,14 +35,7 @@ pub fn raised<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
 ) -> SystemState<P, Clients> {
-    if may_take_the_first(model, state) {
-        return state.clone();
-    }
-    let ranks = ballots(model, state).into_iter().map(|ballot| {
-        let round = ballot.round + 1;
-        (ballot, Ballot { round, ..ballot })
-    });
-    with_ranks(model, state, ranks.collect())
+    model.renamed(state, &BallotNumbering, |numbers, _| raised_rounds(numbers))
 }
 
 /// The same, with gaps up to this size: [`canonical`] knows which.
@@ -50,34 +44,95 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     state: &SystemState<P, Clients>,
     gap_max: u64,
 ) -> SystemState<P, Clients> {
-    let ballots = ballots(model, state);
-    let ranks = ranks(&ballots, may_take_the_first(model, state), gap_max);
-    match ranks.iter().all(|(ballot, rank)| ballot == rank) {
-        true => state.clone(),
-        false => with_ranks(model, state, ranks),
+    model.renamed(state, &BallotNumbering, |numbers, _| {
+        rounds(numbers, gap_max)
+    })
+}
+
+/// The number of a ballot is its round with its proposer. This kind in place of a proposer marks a
+/// proposer that may take its first ballot, now or after a crash.
+const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
+/// This kind marks a proposer that knows no ballot but its own.
+const BLIND: u16 = u16::MAX - 1;
+
+/// The ballots of Paxos's processes and messages.
+pub(super) struct BallotNumbering;
+
+impl<P: AnyPaxos> Numbering<P, Clients> for BallotNumbering {
+    fn in_process(&self, model: &Model<P>, process: &Process<P>) -> BTreeSet<Number> {
+        let mut numbers = listed(|note| renamed_process(process, note));
+        if process.id.0 < model.application().proposers {
+            let id = u64::from(process.id.0);
+            numbers.extend(
+                process
+                    .durable
+                    .campaign
+                    .is_none()
+                    .then_some((id, MAY_TAKE_THE_FIRST)),
+            );
+            numbers.extend(is_blind(process.state()).then_some((id, BLIND)));
+        }
+        numbers
+    }
+
+    fn in_message(&self, message: &P::Message) -> BTreeSet<Number> {
+        listed(|note| renamed_message(message, note))
+    }
+
+    fn renamed_process(&self, process: &Process<P>, renaming: &Renaming) -> Process<P> {
+        renamed_process(process, &mut by(renaming))
+    }
+
+    fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message {
+        renamed_message(message, &mut by(renaming))
+    }
+
+    fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming {
+        canonical_rounds(numbers, faults)
+    }
+
+    fn raised(&self, numbers: &[Number]) -> Renaming {
+        raised_rounds(numbers)
     }
 }
 
-/// The ballots in a state.
-fn ballots<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> BTreeSet<Ballot> {
-    let mut ballots = BTreeSet::new();
-    let mut note = |numbers: Numbers| {
-        ballots.extend(numbers.iter().map(|&(round, proposer)| Ballot {
-            round,
-            proposer: ProcessId(proposer),
-        }));
-    };
-    for &process in &state.processes {
-        note(model.numbers_in_process(process, |process| {
-            listed(|note| renamed_process(process, note))
-        }));
+fn by(renaming: &Renaming) -> impl FnMut(Ballot) -> Ballot {
+    |ballot| match renaming.get(&(ballot.round, ballot.proposer.0)) {
+        Some(&round) => Ballot { round, ..ballot },
+        None => ballot,
     }
-    for envelope in state.network.in_flight() {
-        note(model.numbers_in_message(envelope, |message| {
-            listed(|note| renamed_message(message, note))
-        }));
+}
+
+fn count(numbers: &[Number], mark: u16) -> u64 {
+    numbers.iter().filter(|(_, kind)| *kind == mark).count() as u64
+}
+
+fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
+    let ballots = numbers.iter().filter(|(_, kind)| *kind < BLIND);
+    ballots.map(|&(round, proposer)| Ballot {
+        round,
+        proposer: ProcessId(proposer),
+    })
+}
+
+/// Each crash, and each proposer that is blind now, allows one more blind step.
+fn canonical_rounds(numbers: &[Number], faults: Faults) -> Renaming {
+    rounds(numbers, u64::from(faults.crashes) + count(numbers, BLIND))
+}
+
+fn rounds(numbers: &[Number], gap_max: u64) -> Renaming {
+    let is_anchored = count(numbers, MAY_TAKE_THE_FIRST) > 0;
+    let ranks = ranks(&ballots(numbers).collect(), is_anchored, gap_max);
+    let ranks = ranks.into_iter();
+    (ranks.map(|(ballot, rank)| ((ballot.round, ballot.proposer.0), rank.round))).collect()
+}
+
+fn raised_rounds(numbers: &[Number]) -> Renaming {
+    if count(numbers, MAY_TAKE_THE_FIRST) > 0 {
+        return Renaming::new();
     }
-    ballots
+    let raised = |ballot: Ballot| ((ballot.round, ballot.proposer.0), ballot.round + 1);
+    ballots(numbers).map(raised).collect()
 }
 
 /// The ballots that `visit` passes to a renaming.
@@ -88,21 +143,6 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
         ballot
     });
     ballots
-}
-
-/// The same state with these ballots in the place of its own.
-fn with_ranks<P: AnyPaxos>(
-    model: &Model<P>,
-    state: &SystemState<P, Clients>,
-    ranks: BTreeMap<Ballot, Ballot>,
-) -> SystemState<P, Clients> {
-    let ranks = Renumbering::new(ranks);
-    model.renumbered(
-        state,
-        |_| &ranks,
-        |process, ranks| renamed_process(process, &mut |ballot| ranks[&ballot]),
-        |message, ranks| renamed_message(message, &mut |ballot| ranks[&ballot]),
-    )
 }
 
 /// The canonical ballot for each of these.
@@ -123,31 +163,13 @@ fn ranks(ballots: &BTreeSet<Ballot>, is_anchored: bool, gap_max: u64) -> BTreeMa
     ranks
 }
 
-fn proposers<'a, P: AnyPaxos>(
-    model: &Model<P>,
-    state: &'a SystemState<P, Clients>,
-) -> impl Iterator<Item = &'a Process<P>> {
-    let processes = state.processes().map(|(_, process)| process);
-    processes.take(model.application().proposers.into())
-}
-
-/// Whether a proposer may, now or after a crash, take the first of its ballots.
-fn may_take_the_first<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
-    proposers(model, state).any(|process| process.durable.campaign.is_none())
-}
-
-/// How many ballots may still be taken by proposers that know none but their own.
-fn blind_steps<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> u64 {
-    let crashes = match state.stable {
-        true => 0,
-        false => model.environment().crashes - state.crashes,
-    };
-    let blind = proposers(model, state).filter(|process| match process.state() {
+/// Whether a proposer in this state takes its next ballot knowing none but its own.
+fn is_blind(state: Option<&State<Value>>) -> bool {
+    match state {
         Some(State::Proposer(proposer)) => match &proposer.progress {
             Progress::Waiting { heard } => Some(*heard) == proposer.ballot(),
             _ => proposer.campaign.is_none(),
         },
         _ => true,
-    });
-    u64::from(crashes) + blind.count() as u64
+    }
 }

@@ -12,6 +12,7 @@ use super::application::Clients;
 use super::liveness::{waiting_process, waits};
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
+use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, System, SystemState, Timers};
 
 /// Progress: of proposers and learners.
@@ -21,7 +22,7 @@ pub const BALLOT_DECIDES: &str = "a ballot leads to a decision, or to a higher b
 
 /// All claims, as if each were a theorem.
 pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
-    vec![
+    let properties = [
         Property::holds(
             ALL_LEARN,
             Condition::leads_to(
@@ -45,7 +46,8 @@ pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
                 },
             ),
         ),
-    ]
+    ];
+    properties.map(without_network).into()
 }
 
 /// The claims that apply under these parameters, with what is expected of them.

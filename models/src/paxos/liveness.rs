@@ -7,26 +7,26 @@
 
 use quorate::paxos::{Learner, Progress, State};
 use quorate::protocol::ProcessId;
-use quorate_checker::quotient::{Quotient, Representative};
+use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
 
 use super::Model;
 use super::application::{Clients, Value};
-use super::ballots::canonical;
+use super::ballots::BallotNumbering;
 use super::parameters::Parameters;
 use super::properties::{
-    AGREEMENT, AnyPaxos, PROMISES_GROW, RECOVERY_READS_BACK, VALIDITY, agree, is_valid,
+    AGREEMENT, AnyPaxos, ModelState, PROMISES_GROW, RECOVERY_READS_BACK, VALIDITY, agree, is_valid,
     promises_grow,
 };
-use crate::system::{Campaigns, SystemState, Timers};
+use crate::system::scoped::{self, All, Any, on_classes, without_network};
+use crate::system::{Campaigns, SystemState, Timers, renumbering};
 
 /// Paxos with any number of ballots.
 pub type Unbounded<P> = Quotient<Model<P>>;
-type ModelState<P> = Representative<SystemState<P, Clients>>;
 
 /// The model of Paxos with any number of ballots.
 pub fn unbounded<P: AnyPaxos>(model: Model<P>) -> Unbounded<P> {
-    Quotient::new(model, canonical)
+    renumbering::quotient(model, &BallotNumbering)
 }
 
 /// Progress without assumptions about time: proposers may thwart each other for ever.
@@ -41,46 +41,23 @@ pub const PROGRESS_OF_LEADER: &str =
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
     let environment = &parameters.environment;
     let cases = usize::from(parameters.proposers + parameters.learners);
-    let goal = |model: &Unbounded<P>, state: &ModelState<P>, case| {
-        !waits(state, process::<P>(model, case))
-    };
+    let goal =
+        |model: &Model<P>, state: &ModelState<P>, case| !waits(state, waiting_process(model, case));
     let mut properties = vec![
-        Property::holds(
-            AGREEMENT,
-            Condition::always(|_: &Unbounded<P>, state: &ModelState<P>| agree(state)),
-        ),
-        Property::holds(
-            VALIDITY,
-            Condition::always(|model: &Unbounded<P>, state: &ModelState<P>| {
-                is_valid(&model.model, state)
-            }),
-        ),
-        Property::holds(
-            RECOVERY_READS_BACK,
-            Condition::always(|model: &Unbounded<P>, state: &ModelState<P>| {
-                model.model.recovery_reads_back(state)
-            }),
-        ),
-        Property::holds(
-            PROMISES_GROW,
-            Condition::every_step(
-                |model: &Unbounded<P>, state: &ModelState<P>, action, next: &ModelState<P>| {
-                    promises_grow(&model.model, state, action, next)
-                },
-            ),
-        ),
+        Property::holds(AGREEMENT, scoped::views(All, agree)),
+        Property::holds(VALIDITY, scoped::views(All, is_valid)),
+        Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
+        Property::holds(PROMISES_GROW, scoped::process_steps(All, promises_grow)),
         Property::holds(
             "a value is learned",
-            Condition::sometimes(|_: &Unbounded<P>, state: &ModelState<P>| {
-                !state.view.chosen.is_empty()
-            }),
+            scoped::views(Any, |_: &Model<P>, view| !view.chosen.is_empty()),
         ),
     ];
     if !environment.stabilises && environment.timers != Timers::Accurate {
         let decides = Condition::leads_to(
             cases,
-            |model: &Unbounded<P>, state: &ModelState<P>, case| {
-                is_proposed(model, state) && waits(state, process::<P>(model, case))
+            |model: &Model<P>, state: &ModelState<P>, case| {
+                is_proposed(model, state) && waits(state, waiting_process(model, case))
             },
             goal,
         );
@@ -89,56 +66,49 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
             expected: parameters.proposers == 1,
             ..Property::holds(LIVELOCK, decides)
         };
-        let is_held_up =
-            |model: &Unbounded<P>, state: &ModelState<P>| model.model.is_held_up(state);
-        properties.push(livelock.bounded(is_held_up));
+        properties.push(without_network(livelock).bounded(Model::is_held_up));
     } else if environment.campaigns == Campaigns::InTurn {
-        properties.push(Property::holds(
+        properties.push(without_network(Property::holds(
             PROGRESS,
             Condition::leads_to(
                 cases,
-                |model: &Unbounded<P>, state: &ModelState<P>, case| {
-                    model.model.has_accurate_timers(state)
+                |model: &Model<P>, state: &ModelState<P>, case| {
+                    model.has_accurate_timers(state)
                         && somebody_can_learn(model, state)
                         && is_proposed(model, state)
-                        && waits(state, process::<P>(model, case))
+                        && waits(state, waiting_process(model, case))
                 },
                 goal,
             ),
-        ));
+        )));
     } else {
-        properties.push(Property::holds(
+        properties.push(without_network(Property::holds(
             PROGRESS_OF_LEADER,
             Condition::leads_to(
                 cases,
-                |model: &Unbounded<P>, state: &ModelState<P>, case| {
-                    let process = process::<P>(model, case);
-                    model.model.has_accurate_timers(state)
+                |model: &Model<P>, state: &ModelState<P>, case| {
+                    let process = waiting_process(model, case);
+                    model.has_accurate_timers(state)
                         && somebody_can_learn(model, state)
                         && leads(state)
                         && follows(model, state, process)
                         && waits(state, process)
                 },
                 // A process that takes over the lead need not have a proposal, so the claim ends where the lead does.
-                |model: &Unbounded<P>, state: &ModelState<P>, case| {
-                    let process = process::<P>(model, case);
+                |model: &Model<P>, state: &ModelState<P>, case| {
+                    let process = waiting_process(model, case);
                     !leads(state) || !follows(model, state, process) || !waits(state, process)
                 },
             ),
-        ));
+        )));
     }
-    properties
+    properties.into_iter().map(on_classes).collect()
 }
 
 /// The fairness assumptions of these claims.
 pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     let environment = &parameters.environment;
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
-}
-
-/// The process that a case is about.
-fn process<P: AnyPaxos>(model: &Unbounded<P>, case: usize) -> ProcessId {
-    waiting_process(&model.model, case)
 }
 
 /// The process that may wait for a decision, by the number of its case: proposers first, then learners.
@@ -167,8 +137,8 @@ pub(super) fn waits<P: AnyPaxos>(state: &SystemState<P, Clients>, process: Proce
 }
 
 /// Whether a proposer that is up has a proposal, or knows the decision.
-fn is_proposed<P: AnyPaxos>(model: &Unbounded<P>, state: &SystemState<P, Clients>) -> bool {
-    let mut proposers = (0..model.model.application().proposers).map(ProcessId);
+fn is_proposed<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
+    let mut proposers = (0..model.application().proposers).map(ProcessId);
     proposers.any(|proposer| has_proposal(state, proposer))
 }
 
@@ -180,9 +150,9 @@ fn has_proposal<P: AnyPaxos>(state: &SystemState<P, Clients>, process: ProcessId
 }
 
 /// Whether a learner is up, or will be: if none is, for good, proposers never hear what is chosen.
-fn somebody_can_learn<P: AnyPaxos>(model: &Unbounded<P>, state: &SystemState<P, Clients>) -> bool {
+fn somebody_can_learn<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let is_learner = |knows: &State<Value>| matches!(knows, State::Learner(_));
-    model.model.environment().recovery || state.live().any(|(_, knows)| is_learner(knows))
+    model.environment().recovery || state.live().any(|(_, knows)| is_learner(knows))
 }
 
 /// Whether the one whom all follow has a proposal.
@@ -194,9 +164,9 @@ fn leads<P: AnyPaxos>(state: &SystemState<P, Clients>) -> bool {
 
 /// Whether a process is the leader, or a learner: the other proposers do not try.
 fn follows<P: AnyPaxos>(
-    model: &Unbounded<P>,
+    model: &Model<P>,
     state: &SystemState<P, Clients>,
     process: ProcessId,
 ) -> bool {
-    process.0 >= model.model.application().proposers || state.leader() == Some(process)
+    process.0 >= model.application().proposers || state.leader() == Some(process)
 }

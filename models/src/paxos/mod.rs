@@ -2,9 +2,9 @@
 
 use quorate::paxos::{Paxos, Rules};
 use quorate_checker::Claimed;
-use quorate_checker::quotient::Quotient;
 
 use crate::system::System;
+use crate::system::renumbering::same_steps;
 
 pub mod actor_model;
 pub mod application;
@@ -61,7 +61,7 @@ pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model
 pub fn unbounded_model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Unbounded<P>> {
     let fairness = liveness::fairness(parameters);
     let mut properties = liveness::properties(parameters);
-    properties.push(Quotient::same_steps(&fairness, ballots::raised));
+    properties.push(same_steps(&fairness));
     let environment = parameters.environment.clone();
     let system = System::new(protocol, clients(parameters), environment);
     let model = liveness::unbounded(system);

@@ -9,11 +9,12 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::{Condition, Property};
 
 use super::Model;
-use super::application::{Clients, Value};
+use super::application::{Clients, Value, View};
 use super::parameters::Parameters;
 use crate::mutant::Like;
 use crate::register::History;
-use crate::system::{Action, NetworkKind, SystemState};
+use crate::system::scoped::{self, All, Any};
+use crate::system::{Envelope, NetworkKind, Process, SystemState};
 
 /// Paxos, by whatever rules.
 pub trait AnyPaxos: Like<Paxos<Value>> + 'static {
@@ -52,28 +53,20 @@ pub const CHOSEN: &str = "a value is chosen";
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let mut properties = vec![
-        Property::holds(
-            AGREEMENT,
-            Condition::always(|_, state: &ModelState<P>| agree(state)),
-        ),
-        Property::holds(VALIDITY, Condition::always(is_valid)),
-        Property::holds(
-            RECOVERY_READS_BACK,
-            Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                model.recovery_reads_back(state)
-            }),
-        ),
-        Property::holds(PROMISES_GROW, Condition::every_step(promises_grow)),
+        Property::holds(AGREEMENT, scoped::views(All, agree)),
+        Property::holds(VALIDITY, scoped::views(All, is_valid)),
+        Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
+        Property::holds(PROMISES_GROW, scoped::process_steps(All, promises_grow)),
         Property::holds(
             "a value is learned",
-            Condition::sometimes(|_, state: &ModelState<P>| !state.view.chosen.is_empty()),
+            scoped::views(Any, |_: &Model<P>, view| !view.chosen.is_empty()),
         ),
     ];
     if parameters.reads > 0 {
         properties.push(Property::holds(
             LINEARIZABLE,
-            Condition::always(|_, state: &ModelState<P>| {
-                let history = state.view.history.as_ref();
+            scoped::views(All, |_: &Model<P>, view| {
+                let history = view.history.as_ref();
                 history.is_none_or(History::is_linearizable)
             }),
         ));
@@ -81,7 +74,7 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
     if parameters.proposers > 1 {
         properties.push(Property::holds(
             "a proposer is rejected",
-            Condition::sometimes(is_rejected),
+            scoped::processes(Any, is_rejected),
         ));
     }
     // There every message that was ever sent is still there, unless it is spent.
@@ -105,7 +98,10 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
             ),
             Property::holds(HIGHER_BALLOTS, Condition::always(higher_ballots_propose_it)),
             Property::holds(ONE_VALUE_A_BALLOT, Condition::always(one_value_a_ballot)),
-            Property::holds(ANSWERS_ARE_DURABLE, Condition::always(answers_are_durable)),
+            Property::holds(
+                ANSWERS_ARE_DURABLE,
+                scoped::messages(All, answers_are_durable),
+            ),
             Property::holds(
                 CHOSEN,
                 Condition::sometimes(|model: &Model<P>, state: &ModelState<P>| {
@@ -126,15 +122,15 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
     if environment.crashes > 0 && environment.recovery {
         properties.push(Property::holds(
             "a proposer comes up again in mid-ballot",
-            Condition::sometimes(is_in_mid_ballot),
+            scoped::processes(Any, is_in_mid_ballot),
         ));
     }
     properties
 }
 
 /// Whether all tell the same.
-pub(super) fn agree<P: AnyPaxos>(state: &ModelState<P>) -> bool {
-    state.view.values().len() <= 1
+pub(super) fn agree<P: AnyPaxos>(_: &Model<P>, view: &View) -> bool {
+    view.values().len() <= 1
 }
 
 /// All proposals that were ever sent: by ballot.
@@ -167,10 +163,10 @@ pub fn chosen<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> Vec<(Ball
     accepted.into_keys().collect()
 }
 
-pub(super) fn is_valid<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> bool {
+pub(super) fn is_valid<P: AnyPaxos>(model: &Model<P>, view: &View) -> bool {
     let clients = model.application();
     let proposed = |value: &Value| (1..=clients.proposers).contains(&u16::from(*value));
-    state.view.values().iter().all(proposed)
+    view.values().iter().all(proposed)
 }
 
 fn higher_ballots_propose_it<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> bool {
@@ -187,38 +183,33 @@ fn one_value_a_ballot<P: AnyPaxos>(_: &Model<P>, state: &ModelState<P>) -> bool 
     proposals(state).all(|(ballot, value)| *values.entry(ballot).or_insert(value) == value)
 }
 
-fn answers_are_durable<P: AnyPaxos>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    state.network.in_flight().all(|envelope| {
-        let durable = &state.processes[envelope.from.index()].durable;
-        match &envelope.message {
-            Message::Promise { ballot, .. } => durable.promised >= Some(*ballot),
-            Message::Accepted { ballot, .. } => {
-                let accepted = durable.accepted.as_ref().map(|(ballot, _)| *ballot);
-                accepted >= Some(*ballot) && durable.promised >= Some(*ballot)
-            }
-            _ => true,
+fn answers_are_durable<P: AnyPaxos>(
+    envelope: &Envelope<Message<Value>>,
+    sender: &Process<P>,
+    _: &Process<P>,
+) -> bool {
+    let durable = &sender.durable;
+    match &envelope.message {
+        Message::Promise { ballot, .. } => durable.promised >= Some(*ballot),
+        Message::Accepted { ballot, .. } => {
+            let accepted = durable.accepted.as_ref().map(|(ballot, _)| *ballot);
+            accepted >= Some(*ballot) && durable.promised >= Some(*ballot)
         }
-    })
+        _ => true,
+    }
 }
 
 /// On disk; and a process that comes up believes what is there.
-pub(super) fn promises_grow<P: AnyPaxos>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    state.changed(next).all(|(before, now)| {
-        let knows = match now.state() {
-            Some(State::Acceptor(acceptor)) => acceptor.promised,
-            _ => return now.durable.promised >= before.durable.promised,
-        };
-        let knew = match before.state() {
-            Some(State::Acceptor(acceptor)) => acceptor.promised,
-            _ => before.durable.promised,
-        };
-        now.durable.promised >= before.durable.promised && knows >= knew
-    })
+pub(super) fn promises_grow<P: AnyPaxos>(before: &Process<P>, now: &Process<P>) -> bool {
+    let knows = match now.state() {
+        Some(State::Acceptor(acceptor)) => acceptor.promised,
+        _ => return now.durable.promised >= before.durable.promised,
+    };
+    let knew = match before.state() {
+        Some(State::Acceptor(acceptor)) => acceptor.promised,
+        _ => before.durable.promised,
+    };
+    now.durable.promised >= before.durable.promised && knows >= knew
 }
 
 fn proposers<P: AnyPaxos>(
@@ -230,11 +221,19 @@ fn proposers<P: AnyPaxos>(
     })
 }
 
-fn is_rejected<P: AnyPaxos>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    proposers(state).any(|(_, proposer)| match &proposer.progress {
-        Progress::Waiting { heard } => Some(*heard) > proposer.ballot(),
-        _ => false,
-    })
+/// The ballot that a waiting proposer has heard of, and its own.
+fn waiting<P: AnyPaxos>(process: &Process<P>) -> Option<(Option<Ballot>, Option<Ballot>)> {
+    match process.state()? {
+        State::Proposer(proposer) => match proposer.progress {
+            Progress::Waiting { heard } => Some((Some(heard), proposer.ballot())),
+            _ => None,
+        },
+        State::Acceptor(_) | State::Learner(_) => None,
+    }
+}
+
+fn is_rejected<P: AnyPaxos>(process: &Process<P>) -> bool {
+    waiting(process).is_some_and(|(heard, own)| heard > own)
 }
 
 fn adopts_anothers<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> bool {
@@ -249,11 +248,8 @@ fn two_values<P: AnyPaxos>(_: &Model<P>, state: &ModelState<P>) -> bool {
     first.is_some_and(|(_, value)| proposals(state).any(|(_, other)| other != value))
 }
 
-fn is_in_mid_ballot<P: AnyPaxos>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    proposers(state).any(|(_, proposer)| match &proposer.progress {
-        Progress::Waiting { heard } => Some(*heard) == proposer.ballot(),
-        _ => false,
-    })
+fn is_in_mid_ballot<P: AnyPaxos>(process: &Process<P>) -> bool {
+    waiting(process).is_some_and(|(heard, own)| heard == own)
 }
 
 impl<R: quorate::paxos::Rules + 'static> AnyPaxos for quorate::paxos::Paxos<Value, R> {

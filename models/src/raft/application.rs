@@ -482,6 +482,10 @@ where
         }
     }
 
+    fn may_withhold(&self, _: ProcessId, knows: &State<Register>, timer: &Timer) -> bool {
+        *timer == Timer::Election && knows.term >= self.terms
+    }
+
     fn withholds(
         &self,
         environment: &Environment,

@@ -11,6 +11,7 @@ use quorate_checker::{Condition, Fairness, Property, Strength};
 use super::Model;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, ModelState};
+use crate::system::scoped::without_network;
 use crate::system::{Action, Disk, System};
 
 /// Progress: one leads, and goes on.
@@ -29,7 +30,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         return Vec::new();
     }
     let servers = usize::from(parameters.servers);
-    let claim = |name, condition| Property::holds(name, condition).bounded(is_out_of_terms);
+    let claim = |name, condition| {
+        without_network(Property::holds(name, condition).bounded(is_out_of_terms))
+    };
     let mut properties = vec![
         claim(
             LEADS_FOR_GOOD,

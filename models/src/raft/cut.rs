@@ -78,7 +78,7 @@ pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
         let mut terms = Terms::default();
         for &process in &state.processes {
             if is_beyond(process.id) == side {
-                terms.note_process::<P, A, T>(system, process, true);
+                terms.note_process::<P, A, T>(system, process);
             }
         }
         for envelope in state.network.in_flight() {

@@ -10,9 +10,11 @@ use quorate::raft::{
 use quorate_checker::{Condition, Property};
 
 use super::Model;
+use super::application::View;
 use super::parameters::{Parameters, instances};
-use super::properties::{AnyRaft, ModelState, leaders, logs};
-use crate::system::Action;
+use super::properties::{AnyRaft, ModelState, both, leaders, leading, logs};
+use crate::system::scoped::{self, Any, without_network};
+use crate::system::{Action, Envelope, Process};
 
 /// An event: what it is, and in which instances it happens.
 #[derive_where(Debug)]
@@ -29,8 +31,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         symmetry: false,
         ..parameters.clone()
     };
+    let instances = instances();
     let same = |instance: &str| {
-        let mut named = instances().into_iter();
+        let mut named = instances.iter();
         named.any(|named| named.name == instance && named.parameters == parameters)
     };
     let happen = events()
@@ -42,38 +45,38 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
 /// All of them.
 pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
     let event = |name, condition, instances| Event {
-        property: Property::holds(name, condition),
+        property: without_network(Property::holds(name, condition)),
         instances,
     };
     vec![
         event(
             "a candidate gives way to the leader of its term (§5.2)",
-            Condition::some_step(a_candidate_gives_way),
+            scoped::process_steps(Any, a_candidate_gives_way),
             &["overlap", "overlap-two"],
         ),
         event(
             "a log is longer than its leader's (Figure 7 c, d)",
-            Condition::sometimes(a_log_is_longer_than_its_leaders),
+            scoped::pairs(Any, a_log_is_longer_than_its_leaders),
             &["replication", "commands"],
         ),
         event(
             "a log lacks an entry of its leader's, and has another in its place (Figure 7 e, f)",
-            Condition::sometimes(a_log_differs_from_its_leaders),
+            scoped::pairs(Any, a_log_differs_from_its_leaders),
             &["commands", "figure-8"],
         ),
         event(
             "an entry is sent before the one before it is acknowledged (thesis §10.2.2)",
-            Condition::sometimes(a_leader_sends_ahead),
+            scoped::processes(Any, a_leader_sends_ahead),
             &["figure-8", "heartbeats"],
         ),
         event(
             "an entry is committed that its leader's disk does not have yet (thesis §10.2.1)",
-            Condition::sometimes(a_leader_commits_before_its_disk),
+            scoped::processes(Any, a_leader_commits_before_its_disk),
             &["overlap", "overlap-two"],
         ),
         event(
             "a crash takes an entry that was not durable yet",
-            Condition::some_step(a_crash_takes_an_entry),
+            scoped::process_steps(Any, a_crash_takes_an_entry),
             &["overlap", "overlap-crash"],
         ),
         event(
@@ -88,82 +91,67 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
         ),
         event(
             "a snapshot takes the place of a log that conflicts with it (§7)",
-            Condition::some_step(a_snapshot_replaces_a_conflict),
+            scoped::process_steps(Any, a_snapshot_replaces_a_conflict),
             &["snapshot", "snapshot-three"],
         ),
         event(
             "a snapshot takes the place of a log's beginning, and the rest stays (§7)",
-            Condition::some_step(a_snapshot_leaves_the_rest),
+            scoped::process_steps(Any, a_snapshot_leaves_the_rest),
             &["snapshot"],
         ),
         event(
             "a snapshot replaces a log's beginning, and entries that were committed since it was taken stay (thesis §5.1)",
-            Condition::some_step(a_snapshot_was_taken_earlier),
+            scoped::process_steps(Any, a_snapshot_was_taken_earlier),
             &["snapshot-first"],
         ),
         event(
             "a server crashes that has a part of a snapshot",
-            Condition::some_step(a_crash_takes_a_part_of_a_snapshot),
+            scoped::process_steps(Any, a_crash_takes_a_part_of_a_snapshot),
             &["snapshot-cut-short"],
         ),
         event(
             "a leader takes another snapshot, and goes on sending the one before",
-            Condition::some_step(a_transfer_outlasts_a_compaction),
+            scoped::process_steps(Any, a_transfer_outlasts_a_compaction),
             &["snapshots", "catches-up-by-snapshots"],
         ),
         event(
             "a follower is sent entries that a snapshot of its leader covers",
-            Condition::sometimes(a_follower_is_sent_the_tail),
+            scoped::processes(Any, a_follower_is_sent_the_tail),
             &["snapshots", "catches-up-by-snapshots"],
         ),
         event(
             "a read waits at a leader that another has replaced (thesis §6.4)",
-            Condition::sometimes(a_read_waits_at_a_deposed_leader),
+            scoped::processes_with_view(Any, a_read_waits_at_a_deposed_leader),
             &["reads"],
         ),
         event(
             "a read waits at a server that leads again, and an answer to what it asked in its first term is on its way",
-            Condition::sometimes(an_earlier_answer_comes_to_a_read_that_waits),
+            scoped::messages(Any, an_earlier_answer_comes_to_a_read_that_waits),
             &["leads-again"],
         ),
         event(
             "a snapshot with a session is installed (§8)",
-            Condition::some_step(a_snapshot_brings_a_session),
+            scoped::process_steps(Any, a_snapshot_brings_a_session),
             &["snapshot-sessions"],
         ),
         event(
             "a server restarts from a snapshot with a session (§8)",
-            Condition::some_step(a_session_is_restored),
+            scoped::process_steps(Any, a_session_is_restored),
             &["snapshot-sessions-crash"],
         ),
     ]
 }
 
-/// The servers that were up before a step and are up after it, and have changed.
-fn changed<'a, P: AnyRaft>(
-    state: &'a ModelState<P>,
-    next: &'a ModelState<P>,
-) -> impl Iterator<Item = (&'a State<Register>, &'a State<Register>)> {
-    let changed = state.changed(next);
-    changed.filter_map(|(before, now)| Some((before.state()?, now.state()?)))
-}
-
-/// The servers that crash in a step: what each knew, and what it still has on its disk.
+/// The state and the remaining disk of a server, if it crashes in this step.
 fn crashed<'a, P: AnyRaft>(
-    state: &'a ModelState<P>,
-    next: &'a ModelState<P>,
-) -> impl Iterator<Item = (&'a State<Register>, &'a Durable<Register>)> {
-    let down = state.changed(next).filter(|(_, now)| !now.is_up());
-    down.filter_map(|(before, now)| Some((before.state()?, &now.durable)))
+    before: &'a Process<P>,
+    now: &'a Process<P>,
+) -> Option<(&'a State<Register>, &'a Durable<Register>)> {
+    before.state().zip((!now.is_up()).then_some(&now.durable))
 }
 
-fn a_candidate_gives_way<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    changed(state, next).any(|(before, now)| {
+fn a_candidate_gives_way<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    both(before, now).is_some_and(|(before, now)| {
         before.term == now.term
             && matches!(before.role, Role::Candidate { .. })
             && matches!(now.role, Role::Follower(_))
@@ -172,53 +160,48 @@ fn a_candidate_gives_way<P: AnyRaft>(
 
 /// Whether this holds of a leader's log and the log of one who follows it.
 fn of_a_follower<P: AnyRaft>(
-    state: &ModelState<P>,
+    one: &Process<P>,
+    other: &Process<P>,
     holds: impl Fn(&Log<u8>, &Log<u8>) -> bool,
 ) -> bool {
-    leaders(state).any(|(leader, leads)| {
-        let mut others = state.live().filter(|(server, _)| *server != leader);
-        others.any(|(_, knows)| knows.term == leads.term && holds(&leads.log, &knows.log))
-    })
+    [(one, other), (other, one)]
+        .into_iter()
+        .any(|(leader, follower)| {
+            let states = leading(leader).zip(follower.state());
+            states.is_some_and(|((leads, _), knows)| {
+                knows.term == leads.term && holds(&leads.log, &knows.log)
+            })
+        })
 }
 
-fn a_log_is_longer_than_its_leaders<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    of_a_follower(state, |leads, follows| {
+fn a_log_is_longer_than_its_leaders<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
+    of_a_follower(one, other, |leads, follows| {
         follows.last().index > leads.last().index
     })
 }
 
-fn a_log_differs_from_its_leaders<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    of_a_follower(state, |leads, follows| {
+fn a_log_differs_from_its_leaders<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
+    of_a_follower(one, other, |leads, follows| {
         let mut common = indexes(leads).filter(|index| follows.term(*index).is_some());
         common.any(|index| leads.term(index) != follows.term(index))
     })
 }
 
-fn a_leader_sends_ahead<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    leaders(state).any(|(_, knows)| {
-        match &knows.role {
-        Role::Leader(leader) => leader.progress.iter().any(|progress| {
-            matches!(&progress.sending, Sending::Pipeline { in_flight } if in_flight.len() > 1)
-        }),
-        Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => false,
-    }
+fn a_leader_sends_ahead<P: AnyRaft>(process: &Process<P>) -> bool {
+    leading(process).is_some_and(|(_, leader)| {
+        let mut sending = leader.progress.iter().map(|progress| &progress.sending);
+        sending.any(|to| matches!(to, Sending::Pipeline { in_flight } if in_flight.len() > 1))
     })
 }
 
-fn a_leader_commits_before_its_disk<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    leaders(state).any(|(_, knows)| match &knows.role {
-        Role::Leader(leader) => leader.first <= knows.commit && leader.durable < knows.commit,
-        Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => false,
+fn a_leader_commits_before_its_disk<P: AnyRaft>(process: &Process<P>) -> bool {
+    leading(process).is_some_and(|(knows, leader)| {
+        leader.first <= knows.commit && leader.durable < knows.commit
     })
 }
 
-fn a_crash_takes_an_entry<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    crashed(state, next).any(|(knew, has)| knew.log.last().index > has.log.last().index)
+fn a_crash_takes_an_entry<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    crashed(before, now).is_some_and(|(knew, has)| knew.log.last().index > has.log.last().index)
 }
 
 /// Whether a majority of the servers has an entry of this term at this index.
@@ -243,70 +226,53 @@ fn what_a_majority_has_is_overwritten<P: AnyRaft>(
     _: &Action<P>,
     next: &ModelState<P>,
 ) -> bool {
-    changed(state, next).any(|(before, now)| {
-        indexes(&before.log).any(|index| {
-            let term = before.log.term(index);
-            let replaced = now.log.term(index).is_some_and(|now| Some(now) != term);
-            replaced && is_on_majority(state, index, term)
+    state
+        .changed(next)
+        .filter_map(|(before, now)| both(before, now))
+        .any(|(before, now)| {
+            indexes(&before.log).any(|index| {
+                let term = before.log.term(index);
+                let replaced = now.log.term(index).is_some_and(|now| Some(now) != term);
+                replaced && is_on_majority(state, index, term)
+            })
         })
-    })
 }
 
 /// Whether in this step a server installs a snapshot of which this holds: with the log that it had.
 fn installs<P: AnyRaft>(
-    state: &ModelState<P>,
-    next: &ModelState<P>,
+    before: &Process<P>,
+    now: &Process<P>,
     holds: impl Fn(&Log<u8>, Position) -> bool,
 ) -> bool {
-    changed(state, next).any(|(before, now)| {
+    both(before, now).is_some_and(|(before, now)| {
         // What a server compacts itself it has committed.
         let snapshot = now.log.before();
         snapshot.index > before.commit && holds(&before.log, snapshot)
     })
 }
 
-fn a_snapshot_replaces_a_conflict<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    installs(state, next, |log, snapshot| {
+fn a_snapshot_replaces_a_conflict<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    installs(before, now, |log, snapshot| {
         let here = log.term(snapshot.index);
         here.is_some_and(|here| here != snapshot.term)
     })
 }
 
-fn a_snapshot_leaves_the_rest<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    installs(state, next, |log, snapshot| {
+fn a_snapshot_leaves_the_rest<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    installs(before, now, |log, snapshot| {
         log.term(snapshot.index) == Some(snapshot.term) && log.last().index > snapshot.index
     })
 }
 
-fn a_snapshot_was_taken_earlier<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    changed(state, next).any(|(before, now)| {
+fn a_snapshot_was_taken_earlier<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    both(before, now).is_some_and(|(before, now)| {
         let taken = before.taken.as_ref().map(|snapshot| snapshot.last);
         taken.is_some_and(|last| last.index < before.commit && last == now.log.before())
     })
 }
 
-fn a_crash_takes_a_part_of_a_snapshot<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    crashed(state, next).any(|(knew, _)| knew.installing.is_some())
+fn a_crash_takes_a_part_of_a_snapshot<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    crashed(before, now).is_some_and(|(knew, _)| knew.installing.is_some())
 }
 
 /// The progress of each server's log, as its leader knows it. Empty if this server does not lead.
@@ -318,13 +284,8 @@ fn progress(knows: &State<Register>) -> impl Iterator<Item = &Progress<Register>
     leader.into_iter().flat_map(|leader| &leader.progress)
 }
 
-fn a_transfer_outlasts_a_compaction<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    changed(state, next).any(|(before, now)| {
+fn a_transfer_outlasts_a_compaction<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    both(before, now).is_some_and(|(before, now)| {
         let compacts = before.log.before() < now.log.before();
         let mut pairs = progress(before).zip(progress(now));
         compacts
@@ -334,8 +295,8 @@ fn a_transfer_outlasts_a_compaction<P: AnyRaft>(
     })
 }
 
-fn a_follower_is_sent_the_tail<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    leaders(state).any(|(_, knows)| {
+fn a_follower_is_sent_the_tail<P: AnyRaft>(process: &Process<P>) -> bool {
+    leading(process).is_some_and(|(knows, _)| {
         let covered = |progress: &Progress<Register>| match &progress.sending {
             Sending::Pipeline { in_flight } => {
                 let mut last = in_flight.iter().map(|(last, _)| *last);
@@ -348,30 +309,22 @@ fn a_follower_is_sent_the_tail<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) 
     })
 }
 
-fn a_read_waits_at_a_deposed_leader<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let last = state.view.leaders.keys().max();
-    leaders(state).any(|(_, knows)| match &knows.role {
-        Role::Leader(leader) => !leader.reads.is_empty() && Some(&knows.term) < last,
-        Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => false,
-    })
+fn a_read_waits_at_a_deposed_leader<P: AnyRaft>(process: &Process<P>, view: &View) -> bool {
+    let last = view.leaders.keys().max();
+    leading(process)
+        .is_some_and(|(knows, leader)| !leader.reads.is_empty() && Some(&knows.term) < last)
 }
 
 fn an_earlier_answer_comes_to_a_read_that_waits<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
+    answer: &Envelope<Message<Register>>,
+    _: &Process<P>,
+    receiver: &Process<P>,
 ) -> bool {
-    leaders(state).any(|(server, knows)| {
-        let waits = matches!(&knows.role, Role::Leader(leader) if !leader.reads.is_empty());
-        let mut answers = state
-            .network
-            .in_flight()
-            .filter(|answer| answer.to == server);
-        waits
-            && answers.any(|answer| match answer.message {
-                Message::Appended { term, round, .. } => term < knows.term && round > 0,
-                _ => false,
-            })
-    })
+    let Message::Appended { term, round, .. } = answer.message else {
+        return false;
+    };
+    leading(receiver)
+        .is_some_and(|(knows, leader)| !leader.reads.is_empty() && term < knows.term && round > 0)
 }
 
 /// Whether somebody's session is open at a server.
@@ -379,28 +332,14 @@ fn has_session(knows: &State<Register>) -> bool {
     knows.applied.sessions.iter().next().is_some()
 }
 
-fn a_snapshot_brings_a_session<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    let installed = changed(state, next).filter(|(before, now)| {
-        let snapshot = now.log.before();
-        snapshot.index > before.commit
-    });
-    let mut brought = installed.filter(|(before, now)| !has_session(before) && has_session(now));
-    brought.next().is_some()
+fn a_snapshot_brings_a_session<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    both(before, now).is_some_and(|(before, now)| {
+        now.log.before().index > before.commit && !has_session(before) && has_session(now)
+    })
 }
 
-fn a_session_is_restored<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    let mut up = state.changed(next);
-    up.any(|(before, now)| !before.is_up() && now.state().is_some_and(has_session))
+fn a_session_is_restored<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    !before.is_up() && now.state().is_some_and(has_session)
 }
 
 /// The indexes of a log's entries.

@@ -5,21 +5,21 @@
 //! first is none the poorer.
 
 use super::Model;
-use super::application::{Clients, somebody_has_led};
+use super::application::somebody_has_led;
 use super::parameters::Parameters;
-use super::properties::{AnyRaft, RECOVERY_READS_BACK};
-use super::terms::canonical;
-use crate::system::{SystemState, Timers};
-use quorate_checker::quotient::{Quotient, Representative};
+use super::properties::{AnyRaft, ModelState, RECOVERY_READS_BACK};
+use super::terms::TermNumbering;
+use crate::system::scoped::{self, on_classes, without_network};
+use crate::system::{Timers, renumbering};
+use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
 
 /// Elections with any number of terms.
 pub type Unbounded<P> = Quotient<Model<P>>;
-type ModelState<P> = Representative<SystemState<P, Clients>>;
 
 /// The model of elections with any number of terms.
 pub fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
-    Quotient::new(model, canonical)
+    renumbering::quotient(model, &TermNumbering)
 }
 
 /// Progress without assumptions about time: votes may be split for ever (§5.2; FLP).
@@ -33,28 +33,21 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
     let environment = &parameters.environment;
     let is_elected = Condition::leads_to(
         1,
-        |model: &Unbounded<P>, state: &ModelState<P>, _| {
-            let may_wait = model.model.environment().stabilises;
+        |model: &Model<P>, state: &ModelState<P>, _| {
+            let may_wait = model.environment().stabilises;
             (!may_wait || state.stable) && !somebody_has_led(state)
         },
-        |_: &Unbounded<P>, state: &ModelState<P>, _| somebody_has_led(state),
+        |_: &Model<P>, state: &ModelState<P>, _| somebody_has_led(state),
     );
     let is_live = environment.stabilises || environment.timers == Timers::Accurate;
-    vec![
-        Property::holds(
-            RECOVERY_READS_BACK,
-            Condition::always(|model: &Unbounded<P>, state: &ModelState<P>| {
-                model.model.recovery_reads_back(state)
-            }),
-        ),
+    let properties = [
+        Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
         Property {
             expected: 2 * (parameters.servers - parameters.absent) > parameters.servers
                 && parameters.has_voters(),
             ..Property::holds(
                 "a leader is elected",
-                Condition::sometimes(|_: &Unbounded<P>, state: &ModelState<P>| {
-                    somebody_has_led(state)
-                }),
+                Condition::sometimes(|_: &Model<P>, state: &ModelState<P>| somebody_has_led(state)),
             )
         },
         match is_live {
@@ -68,7 +61,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
                 ..Property::holds(SPLIT_VOTES, is_elected).bounded(is_withheld)
             },
         },
-    ]
+    ];
+    properties.map(without_network).map(on_classes).into()
 }
 
 /// The fairness assumptions of these claims.
@@ -77,8 +71,8 @@ pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P
 }
 
 /// Whether a server would campaign, but for the bound on how far ahead it may be.
-fn is_withheld<P: AnyRaft>(model: &Unbounded<P>, state: &ModelState<P>) -> bool {
-    let (clients, environment) = (model.model.application(), model.model.environment());
+fn is_withheld<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
+    let (clients, environment) = (model.application(), model.environment());
     let mut live = state
         .live()
         .filter(|(server, _)| !clients.is_absent(*server));

@@ -4,9 +4,9 @@ use std::num::NonZeroU16;
 
 use quorate::raft::{ENTRY_BYTES, Extensions, Limits, Raft, Register, Rules};
 use quorate_checker::Claimed;
-use quorate_checker::quotient::Quotient;
 
 use crate::system::System;
+use crate::system::renumbering::same_steps;
 
 pub mod actor_model;
 pub mod application;
@@ -96,7 +96,7 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
 pub fn unbounded_model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Unbounded<P>> {
     let fairness = liveness::fairness(parameters);
     let mut properties = liveness::properties(parameters);
-    properties.push(Quotient::same_steps(&fairness, terms::raised));
+    properties.push(same_steps(&fairness));
     let environment = parameters.environment.clone();
     let system = System::new(protocol, clients(parameters), environment);
     let model = liveness::unbounded(system);

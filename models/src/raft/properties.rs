@@ -5,15 +5,16 @@ use std::ops::Range;
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
-use quorate::raft::{Durable, Entry, Index, Log, Message, Raft, Register, Role, State, Term};
-use quorate_checker::{Condition, Property};
+use quorate::raft::{Entry, Index, Leader, Log, Message, Raft, Register, Role, State, Term};
+use quorate_checker::Property;
 
 use super::Model;
-use super::application::{Clients, FORGED};
+use super::application::{Clients, FORGED, View};
 use super::parameters::Parameters;
 use crate::mutant::Like;
 use crate::register::History;
-use crate::system::{Action, NetworkKind, SystemState, Timers};
+use crate::system::scoped::{self, All, Any};
+use crate::system::{Envelope, NetworkKind, Process, SystemState, Timers};
 
 /// Raft, by whatever rules.
 pub trait AnyRaft: Like<Raft<Register>> + 'static {}
@@ -64,27 +65,26 @@ pub const COMMITS: &str = "a command is committed";
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let mut properties = vec![
-        Property::holds(ELECTION_SAFETY, Condition::always(one_leader_a_term)),
-        Property::holds(LEADER_APPEND_ONLY, Condition::every_step(leaders_append)),
-        Property::holds(TERMS_GROW, Condition::every_step(terms_grow)),
         Property::holds(
-            RECOVERY_READS_BACK,
-            Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                model.recovery_reads_back(state)
-            }),
+            ELECTION_SAFETY,
+            scoped::views(All, |_: &Model<P>, view| view.has_one_leader_a_term()),
         ),
         Property::holds(
+            LEADER_APPEND_ONLY,
+            scoped::process_steps(All, leaders_append),
+        ),
+        Property::holds(TERMS_GROW, scoped::process_steps(All, terms_grow)),
+        Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
+        Property::holds(
             LEADS,
-            Condition::sometimes(|_: &Model<P>, state: &ModelState<P>| {
-                !state.view.leaders.is_empty()
-            }),
+            scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
     // There every answer that was ever sent is still there, unless it is spent.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.push(Property::holds(
             ANSWERS_ARE_DURABLE,
-            Condition::always(answers_are_durable),
+            scoped::messages(All, answers_are_durable),
         ));
     }
     // With accurate timers and no cut, one server campaigns at a time.
@@ -92,92 +92,97 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
     if parameters.servers > 1 && is_contested {
         properties.push(Property::holds(
             "a vote is split",
-            Condition::sometimes(is_vote_split),
+            scoped::pairs(Any, is_vote_split),
         ));
     }
     if parameters.servers > 2 && parameters.terms > 1 {
         properties.push(Property::holds(
             "two lead at once, in different terms",
-            Condition::sometimes(two_lead),
+            scoped::pairs(Any, two_lead),
         ));
     }
     if parameters.replicates {
         properties.extend([
-            Property::holds(LOG_MATCHING, Condition::always(logs_match)),
-            Property::holds(LOG_TERMS_GROW, Condition::always(log_terms_grow)),
-            Property::holds(LEADER_COMPLETENESS, Condition::always(leaders_are_complete)),
-            Property::holds(STATE_MACHINE_SAFETY, Condition::always(one_entry_an_index)),
-            Property::holds(REPLICAS_AGREE, Condition::always(replicas_agree)),
-            Property::holds(COMMITS_GROW, Condition::every_step(commits_grow)),
+            Property::holds(LOG_MATCHING, scoped::pairs(All, logs_match)),
+            Property::holds(LOG_TERMS_GROW, scoped::processes(All, log_terms_grow)),
+            Property::holds(
+                LEADER_COMPLETENESS,
+                scoped::processes_with_view(All, leaders_are_complete),
+            ),
+            Property::holds(
+                STATE_MACHINE_SAFETY,
+                scoped::views(All, |_: &Model<P>, view| view.has_one_entry_an_index()),
+            ),
+            Property::holds(REPLICAS_AGREE, scoped::pairs(All, replicas_agree)),
+            Property::holds(COMMITS_GROW, scoped::process_steps(All, commits_grow)),
         ]);
         if parameters.proposals > 0 {
             properties.extend([
                 Property::holds(
                     LINEARIZABLE,
-                    Condition::always(|_, state: &ModelState<P>| {
-                        let history = state.view.history.as_ref();
+                    scoped::views(All, |_: &Model<P>, view| {
+                        let history = view.history.as_ref();
                         history.is_none_or(History::is_linearizable)
                     }),
                 ),
-                Property::holds(APPLIED_ONCE, Condition::always(applied_once)),
+                Property::holds(APPLIED_ONCE, scoped::processes(All, applied_once)),
             ]);
         }
         if parameters.stranger {
             properties.extend([
-                Property::holds(NOT_FORGED, Condition::always(nothing_forged)),
+                Property::holds(NOT_FORGED, scoped::processes(All, nothing_forged)),
                 Property::holds(
                     "a stranger's command is committed",
-                    Condition::sometimes(a_forged_command_is_committed),
+                    scoped::processes(Any, a_forged_command_is_committed),
                 ),
             ]);
         }
         if parameters.proposals > 0 && parameters.commands > 0 {
             properties.push(Property::holds(
                 "a client is answered",
-                Condition::sometimes(|model: &Model<P>, state: &ModelState<P>| {
-                    is_answered(state, 0..model.application().commands.into())
+                scoped::views(Any, |model: &Model<P>, view| {
+                    is_answered(view, 0..model.application().commands.into())
                 }),
             ));
         }
         if parameters.proposals > 1 {
             properties.push(Property::holds(
                 "a command is in the log twice",
-                Condition::sometimes(is_in_log_twice),
+                scoped::processes(Any, is_in_log_twice),
             ));
         }
         if parameters.reads > 0 {
             properties.extend([
-                Property::holds(CONFIRMED_IN_TERM, Condition::always(rounds_are_of_the_term)),
-                Property::holds(ROUNDS_BEGUN, Condition::always(rounds_were_begun)),
+                Property::holds(
+                    CONFIRMED_IN_TERM,
+                    scoped::pairs(All, rounds_are_of_the_term),
+                ),
+                Property::holds(ROUNDS_BEGUN, scoped::messages(All, rounds_were_begun)),
                 Property::holds(
                     "a read is answered",
-                    Condition::sometimes(|model: &Model<P>, state: &ModelState<P>| {
+                    scoped::views(Any, |model: &Model<P>, view| {
                         let clients = model.application();
                         let first = u16::from(clients.commands);
-                        is_answered(state, first..first + u16::from(clients.reads))
+                        is_answered(view, first..first + u16::from(clients.reads))
                     }),
                 ),
-                Property::holds("a read has to wait", Condition::sometimes(a_read_waits)),
+                Property::holds("a read has to wait", scoped::processes(Any, a_read_waits)),
             ]);
         }
         if parameters.commands > 0 {
             properties.push(Property::holds(
                 COMMITS,
-                Condition::sometimes(a_command_is_applied),
+                scoped::processes(Any, a_command_is_applied),
             ));
         }
         if parameters.servers > 2 && parameters.terms > 1 && is_contested {
             properties.push(Property::holds(
                 "an entry is overwritten",
-                Condition::some_step(an_entry_is_overwritten),
+                scoped::process_steps(Any, an_entry_is_overwritten),
             ));
         }
     }
     properties
-}
-
-fn one_leader_a_term<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    state.view.has_one_leader_a_term()
 }
 
 /// The servers that lead now, with their logs.
@@ -203,40 +208,52 @@ fn extends(log: &Log<u8>, other: &Log<u8>) -> bool {
     wanted.all(|wanted| known.any(|known| known == wanted))
 }
 
-fn leaders_append<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    state.changed(next).all(|(before, now)| {
-        let (Some(before), Some(now)) = (before.state(), now.state()) else {
-            return true;
-        };
-        let both_lead =
-            matches!(before.role, Role::Leader(_)) && matches!(now.role, Role::Leader(_));
-        !both_lead || before.term != now.term || extends(&now.log, &before.log)
+/// The states of two processes, if both are up.
+pub(super) fn both<'a, P: AnyRaft>(
+    one: &'a Process<P>,
+    other: &'a Process<P>,
+) -> Option<(&'a State<Register>, &'a State<Register>)> {
+    one.state().zip(other.state())
+}
+
+/// The state of a server, if it is up and leads.
+pub(super) fn leading<P: AnyRaft>(
+    process: &Process<P>,
+) -> Option<(&State<Register>, &Leader<Register>)> {
+    let knows = process.state()?;
+    match &knows.role {
+        Role::Leader(leader) => Some((knows, leader)),
+        Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => None,
+    }
+}
+
+fn leaders_append<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    let both_lead = leading(before).zip(leading(now));
+    both_lead.is_none_or(|((before, _), (now, _))| {
+        before.term != now.term || extends(&now.log, &before.log)
     })
 }
 
-/// The log of each server: what it knows, or what it will know when it comes up again.
+/// The log of a server: in its memory, or on its disk if it is down.
+fn log<P: AnyRaft>(process: &Process<P>) -> &Log<u8> {
+    process
+        .state()
+        .map_or(&process.durable.log, |knows| &knows.log)
+}
+
+/// The log of each server.
 pub(super) fn logs<P: AnyRaft>(state: &ModelState<P>) -> impl Iterator<Item = &Log<u8>> {
-    state.processes().map(|(_, process)| match process.state() {
-        Some(knows) => &knows.log,
-        None => &process.durable.log,
-    })
+    state.processes().map(|(_, process)| log(process))
 }
 
-fn logs_match<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let mut pairs = logs(state).collect_vec().into_iter().array_combinations();
-    pairs.all(|[one, other]| match_up(one, other))
+fn logs_match<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
+    match_up(log(one), log(other))
 }
 
-fn log_terms_grow<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    logs(state).all(|log| {
-        let terms = log.entries().map(|(term, _)| term);
-        std::iter::once(log.before().term).chain(terms).is_sorted()
-    })
+fn log_terms_grow<P: AnyRaft>(process: &Process<P>) -> bool {
+    let log = log(process);
+    let terms = log.entries().map(|(term, _)| term);
+    std::iter::once(log.before().term).chain(terms).is_sorted()
 }
 
 /// Whether two logs have different terms at every index from their first difference on, as far as neither is compacted.
@@ -248,9 +265,9 @@ fn match_up(one: &Log<u8>, other: &Log<u8>) -> bool {
     diverged.all(|((_, one, _), (_, other, _))| one != other)
 }
 
-fn leaders_are_complete<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    leaders(state).all(|(_, leader)| {
-        state.view.committed.iter().all(|(index, terms)| {
+fn leaders_are_complete<P: AnyRaft>(process: &Process<P>, view: &View) -> bool {
+    leading(process).is_none_or(|(leader, _)| {
+        view.committed.iter().all(|(index, terms)| {
             let mut earlier = terms.iter().filter(|(_, by)| **by < leader.term);
             earlier.all(|(term, _)| {
                 *index < leader.log.before().index || leader.log.term(*index) == Some(*term)
@@ -259,184 +276,130 @@ fn leaders_are_complete<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool
     })
 }
 
-fn one_entry_an_index<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    state.view.has_one_entry_an_index()
+fn replicas_agree<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
+    both(one, other)
+        .is_none_or(|(one, other)| one.commit != other.commit || one.applied == other.applied)
 }
 
-fn replicas_agree<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let applied = state
-        .live()
-        .map(|(_, knows)| (knows.commit, &knows.applied));
-    let mut pairs = applied.collect_vec().into_iter().array_combinations();
-    pairs.all(|[(one, this), (other, that)]| one != other || this == that)
+fn terms_grow<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    now.durable.term >= before.durable.term
+        && both(before, now).is_none_or(|(before, now)| now.term >= before.term)
 }
 
-fn terms_grow<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
+fn commits_grow<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    both(before, now).is_none_or(|(before, now)| now.commit >= before.commit)
+}
+
+fn answers_are_durable<P: AnyRaft>(
+    envelope: &Envelope<Message<Register>>,
+    sender: &Process<P>,
+    _: &Process<P>,
 ) -> bool {
-    state.changed(next).all(|(before, now)| {
-        let term = |durable: &Durable<Register>, knows: Option<&State<Register>>| {
-            knows.map_or(durable.term, |knows| knows.term)
-        };
-        let is_same_incarnation = before.is_up() && now.is_up();
-        now.durable.term >= before.durable.term
-            && (!is_same_incarnation
-                || term(&now.durable, now.state()) >= term(&before.durable, before.state()))
-    })
-}
-
-fn commits_grow<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    state
-        .changed(next)
-        .all(|(before, now)| match (before.state(), now.state()) {
-            (Some(before), Some(now)) => now.commit >= before.commit,
-            _ => true,
-        })
-}
-
-fn answers_are_durable<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    state.network.in_flight().all(|envelope| {
-        let durable = &state.processes[envelope.from.index()].durable;
-        match &envelope.message {
-            Message::Vote {
-                term,
-                granted: true,
-            } => {
-                durable.term > *term
-                    || durable.term == *term && durable.voted_for == Some(envelope.to)
-            }
-            // In a later term a leader may have replaced them.
-            Message::Appended { term, matched, .. } => {
-                durable.term > *term
-                    || durable.term == *term && durable.log.last().index >= *matched
-            }
-            message => durable.term >= message.term(),
+    let durable = &sender.durable;
+    match &envelope.message {
+        Message::Vote {
+            term,
+            granted: true,
+        } => {
+            durable.term > *term || durable.term == *term && durable.voted_for == Some(envelope.to)
         }
-    })
+        // In a later term a leader may have replaced them.
+        Message::Appended { term, matched, .. } => {
+            durable.term > *term || durable.term == *term && durable.log.last().index >= *matched
+        }
+        message => durable.term >= message.term(),
+    }
 }
 
-fn is_vote_split<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let candidates = state.live().filter_map(|(_, knows)| match knows.role {
-        Role::Candidate { .. } => Some(knows.term),
-        _ => None,
-    });
-    candidates.duplicates().next().is_some()
+fn is_vote_split<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
+    let campaigns = |knows: &State<Register>| matches!(knows.role, Role::Candidate { .. });
+    both(one, other)
+        .is_some_and(|(one, other)| campaigns(one) && campaigns(other) && one.term == other.term)
 }
 
-fn is_answered<P: AnyRaft>(state: &ModelState<P>, mut clients: Range<u16>) -> bool {
-    let history = state.view.history.as_ref();
-    history.is_some_and(|history| {
+fn is_answered(view: &View, mut clients: Range<u16>) -> bool {
+    view.history.as_ref().is_some_and(|history| {
         clients.any(|client| history.invoked(client) > 0 && !history.waits(client))
     })
 }
 
-fn applied_once<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let mut applied = state.live().map(|(_, knows)| &knows.applied.machine.0);
-    applied.all(|applied| applied.iter().all_unique())
+/// The commands that a server has applied: none while it is down.
+fn applied<P: AnyRaft>(process: &Process<P>) -> &[u8] {
+    process
+        .state()
+        .map_or(&[], |knows| &knows.applied.machine.0)
 }
 
-fn nothing_forged<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let mut applied = state.live().map(|(_, knows)| &knows.applied.machine.0);
-    applied.all(|applied| !applied.contains(&FORGED))
+fn applied_once<P: AnyRaft>(process: &Process<P>) -> bool {
+    applied(process).iter().all_unique()
 }
 
-fn a_forged_command_is_committed<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let is_forged = |entry: &Entry<u8>| {
-        matches!(
-            entry,
-            Entry::Command {
-                command: FORGED,
-                ..
-            }
-        )
-    };
-    state.live().any(|(_, knows)| {
+fn nothing_forged<P: AnyRaft>(process: &Process<P>) -> bool {
+    !applied(process).contains(&FORGED)
+}
+
+fn a_forged_command_is_committed<P: AnyRaft>(process: &Process<P>) -> bool {
+    process.state().is_some_and(|knows| {
         let mut committed = entries(&knows.log).take_while(|(index, ..)| *index <= knows.commit);
-        committed.any(|(_, _, entry)| is_forged(entry))
+        committed.any(
+            |(_, _, entry)| matches!(entry, Entry::Command { command, .. } if *command == FORGED),
+        )
     })
 }
 
-fn is_in_log_twice<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    logs(state).any(|log| {
-        let commands = log.entries().map(|(_, entry)| entry);
-        let mut commands = commands.filter(|entry| matches!(entry, Entry::Command { .. }));
-        !commands.all_unique()
-    })
+fn is_in_log_twice<P: AnyRaft>(process: &Process<P>) -> bool {
+    let commands = log(process).entries().map(|(_, entry)| entry);
+    let mut commands = commands.filter(|entry| matches!(entry, Entry::Command { .. }));
+    !commands.all_unique()
 }
 
-fn rounds_are_of_the_term<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    leaders(state).all(|(me, knows)| match &knows.role {
-        Role::Leader(leader) => {
-            let mut others = state.processes().zip(&leader.progress);
-            others.all(|((server, process), progress)| {
-                let has_come = process.durable.term >= knows.term;
-                server == me || progress.round == 0 || has_come
+fn rounds_are_of_the_term<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
+    [(one, other), (other, one)]
+        .into_iter()
+        .all(|(leader, follower)| {
+            leading(leader).is_none_or(|(knows, leader)| {
+                let progress = leader.progress.get(follower.id);
+                progress.is_none_or(|progress| {
+                    progress.round == 0 || follower.durable.term >= knows.term
+                })
             })
-        }
-        Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => true,
-    })
-}
-
-fn rounds_were_begun<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    state.network.in_flight().all(|envelope| {
-        let (Message::Appended { term, round, .. }
-        | Message::NotAppended { term, round, .. }
-        | Message::Received { term, round, .. }) = &envelope.message
-        else {
-            return true;
-        };
-        let mut led =
-            leaders(state).filter(|(id, knows)| *id == envelope.to && knows.term == *term);
-        led.all(|(_, knows)| matches!(&knows.role, Role::Leader(leader) if *round <= leader.round))
-    })
-}
-
-/// For a leader's first entry to be committed, though who follows it has answered.
-fn a_read_waits<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    leaders(state).any(|(_, knows)| match &knows.role {
-        Role::Leader(leader) => {
-            let answered = leader.progress.iter().map(|progress| progress.round).max();
-            leader
-                .reads
-                .iter()
-                .any(|waiting| answered >= Some(waiting.round))
-        }
-        _ => false,
-    })
-}
-
-fn two_lead<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    leaders(state).count() > 1
-}
-
-fn a_command_is_applied<P: AnyRaft>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    state
-        .live()
-        .any(|(_, knows)| !knows.applied.machine.0.is_empty())
-}
-
-fn an_entry_is_overwritten<P: AnyRaft>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    state
-        .changed(next)
-        .any(|(before, now)| match (before.state(), now.state()) {
-            (Some(before), Some(now)) => {
-                let common = before.log.last().index.min(now.log.last().index);
-                (before.log.before().index.max(now.log.before().index) + 1..=common)
-                    .any(|index| before.log.term(index) != now.log.term(index))
-            }
-            _ => false,
         })
+}
+
+fn rounds_were_begun<P: AnyRaft>(
+    envelope: &Envelope<Message<Register>>,
+    _: &Process<P>,
+    receiver: &Process<P>,
+) -> bool {
+    let (Message::Appended { term, round, .. }
+    | Message::NotAppended { term, round, .. }
+    | Message::Received { term, round, .. }) = &envelope.message
+    else {
+        return true;
+    };
+    leading(receiver).is_none_or(|(knows, leader)| knows.term != *term || *round <= leader.round)
+}
+
+/// A follower has confirmed a read, which still waits for the leader's first entry to be committed.
+fn a_read_waits<P: AnyRaft>(process: &Process<P>) -> bool {
+    leading(process).is_some_and(|(_, leader)| {
+        let answered = leader.progress.iter().map(|progress| progress.round).max();
+        (leader.reads.iter()).any(|waiting| answered >= Some(waiting.round))
+    })
+}
+
+fn two_lead<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
+    leading(one).is_some() && leading(other).is_some()
+}
+
+fn a_command_is_applied<P: AnyRaft>(process: &Process<P>) -> bool {
+    !applied(process).is_empty()
+}
+
+fn an_entry_is_overwritten<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
+    both(before, now).is_some_and(|(before, now)| {
+        let common = before.log.last().index.min(now.log.last().index);
+        (before.log.before().index.max(now.log.before().index) + 1..=common)
+            .any(|index| before.log.term(index) != now.log.term(index))
+    })
 }

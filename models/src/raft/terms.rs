@@ -17,8 +17,9 @@ use super::Model;
 use super::application::Clients;
 use super::other_terms::{HaveTerms, Kind, Rename, Servers, renamed_message, renamed_process};
 use super::properties::AnyRaft;
+use crate::system::renumbering::{Faults, Numbering, Renaming};
 use crate::system::{
-    Application, Envelope, Interned, InternedProcess, Number, Renumbering, System, SystemState,
+    Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
 };
 
 /// The same state with other terms: entries of terms that nobody is in are of the first, in order; late messages are of the
@@ -35,13 +36,7 @@ pub fn raised<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
 ) -> SystemState<P, Clients> {
-    let higher = Renumbering::new(1);
-    model.renumbered(
-        state,
-        |_| &higher,
-        |process, higher| renamed_process(process, &mut |_, term| term + higher),
-        |message, higher| renamed_message(message, &mut |_, term| term + higher),
-    )
+    model.renamed(state, &TermNumbering, |terms, _| raised_terms(terms))
 }
 
 /// The same, with gaps up to this size only: 0 for the order alone, which does not do.
@@ -50,22 +45,66 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     state: &SystemState<P, Clients>,
     gap_max: Term,
 ) -> SystemState<P, Clients> {
-    let (clients, environment) = (model.application(), model.environment());
+    model.renamed(state, &TermNumbering, |terms, _| {
+        canonical_terms(terms, gap_max)
+    })
+}
+
+/// The kind of number that marks the term of a server which takes part. It is not renamed itself.
+const OF_SERVER: u16 = u16::MAX;
+
+/// The terms of Raft's servers and messages.
+pub(super) struct TermNumbering;
+
+impl<P: AnyRaft> Numbering<P, Clients> for TermNumbering {
+    fn in_process(&self, model: &Model<P>, process: &Process<P>) -> BTreeSet<Number> {
+        let mut terms = listed(|note| renamed_process(process, note));
+        if (model.application()).takes_part(model.environment(), process.id, process) {
+            terms.extend(Servers::current(process).map(|term| (term, OF_SERVER)));
+        }
+        terms
+    }
+
+    fn in_message(&self, message: &P::Message) -> BTreeSet<Number> {
+        listed(|note| renamed_message(message, note))
+    }
+
+    fn renamed_process(&self, process: &Process<P>, renaming: &Renaming) -> Process<P> {
+        renamed_process(process, &mut by(renaming))
+    }
+
+    fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message {
+        renamed_message(message, &mut by(renaming))
+    }
+
+    fn canonical(&self, terms: &[Number], _: Faults) -> Renaming {
+        canonical_terms(terms, Term::MAX)
+    }
+
+    fn raised(&self, terms: &[Number]) -> Renaming {
+        raised_terms(terms)
+    }
+}
+
+fn by(renaming: &Renaming) -> impl FnMut(Kind, Term) -> Term {
+    |kind, term| *renaming.get(&(term, kind as u16)).unwrap_or(&term)
+}
+
+fn raised_terms(terms: &[Number]) -> Renaming {
+    let terms = terms.iter().filter(|(_, kind)| *kind != OF_SERVER);
+    terms.map(|number| (*number, number.0 + 1)).collect()
+}
+
+fn canonical_terms(numbers: &[Number], gap_max: Term) -> Renaming {
     let mut terms = Terms::default();
-    for &process in &state.processes {
-        let takes_part = clients.takes_part(environment, process.id, &process);
-        terms.note_process::<P, _, Servers>(model, process, takes_part);
-    }
-    for envelope in state.network.in_flight() {
-        terms.note_message::<P, _, Servers>(model, envelope);
-    }
-    let names = Renumbering::new(terms.names(gap_max));
-    model.renumbered(
-        state,
-        |_| &names,
-        |process, names| renamed_process(process, &mut |kind, term| names.name(kind, term)),
-        |message, names| renamed_message(message, &mut |kind, term| names.name(kind, term)),
-    )
+    terms.note(numbers);
+    let names = terms.names(gap_max);
+    let all = numbers.iter().filter(|(_, kind)| *kind != OF_SERVER);
+    let name = |&(term, kind): &Number| match kind == Kind::OfEntry as u16 {
+        true => names.name(Kind::OfEntry, term),
+        false => names.name(Kind::Current, term),
+    };
+    all.map(|number| (*number, name(number))).collect()
 }
 
 /// The terms in a state, or in a part of one.
@@ -79,16 +118,13 @@ pub(super) struct Terms {
 }
 
 impl Terms {
-    /// Notes the terms that a server knows, and its own, if it takes part.
+    /// Notes the terms that a server knows, and its own.
     pub fn note_process<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
         &mut self,
         system: &System<P, A>,
         process: InternedProcess<P>,
-        takes_part: bool,
     ) {
-        if takes_part {
-            self.current.extend(T::current(&process));
-        }
+        self.current.extend(T::current(&process));
         self.note(&system.numbers_in_process(process, |process| {
             listed(|note| T::renamed_process(process, note))
         }));
@@ -110,6 +146,8 @@ impl Terms {
             self.all.insert(term);
             if kind == Kind::OfEntry as u16 {
                 self.of_entries.insert(term);
+            } else if kind == OF_SERVER {
+                self.current.insert(term);
             }
         }
     }

@@ -15,6 +15,7 @@ use crate::mutant::Like;
 use crate::register::{self, History, Operation, Value};
 use crate::replication::Key;
 use crate::replication::object::{Object, WriteOnceRegisters};
+use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Application, Envelope, Knowledge, Process, System, SystemState};
 
 pub mod entry;
@@ -117,6 +118,10 @@ impl<P: AnyRegisters> Application<P> for Clients {
             };
             requests.extend(nodes.into_iter().map(|node| (node, request.clone())));
         }
+    }
+
+    fn may_withhold(&self, _: ProcessId, _: &P::State, _: &P::Timer) -> bool {
+        false
     }
 
     fn submitted(
@@ -264,12 +269,10 @@ pub fn protocol(parameters: &Parameters) -> Registers<Key, Value> {
 
 /// The model under these parameters, and what is claimed of it.
 pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
-    let properties = vec![
+    let properties = [
         Property::holds(
             LINEARIZABLE,
-            Condition::always(|_: &Model<P>, state: &SystemState<P, Clients>| {
-                state.view.is_linearizable()
-            }),
+            scoped::views(All, |_: &Model<P>, view| view.is_linearizable()),
         ),
         Property::holds(
             AGREEMENT,
@@ -277,7 +280,7 @@ pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<M
                 chosen(state).len() <= 1
             }),
         ),
-        Property::holds(READS_BACK, Condition::always(Model::recovery_reads_back)),
+        Property::holds(READS_BACK, scoped::recovery_reads_back()),
         Property::fails(
             SAME_EVERYWHERE,
             Condition::always(|_, state: &SystemState<P, Clients>| {
@@ -286,14 +289,14 @@ pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<M
         ),
         Property::holds(
             "all clients have an answer",
-            Condition::sometimes(|model: &Model<P>, state: &SystemState<P, Clients>| {
+            scoped::views(Any, |model: &Model<P>, view| {
                 let clients = 0..model.application().operations.len() as u16;
-                let has_answer =
-                    |client| state.view.invoked(client) > 0 && !state.view.waits(client);
+                let has_answer = |client| view.invoked(client) > 0 && !view.waits(client);
                 clients.into_iter().all(has_answer)
             }),
         ),
     ];
+    let properties = properties.map(without_network).into();
     let model = System::new(
         protocol,
         clients(parameters),

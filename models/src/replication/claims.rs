@@ -10,6 +10,7 @@ use super::clients::Clients;
 use super::object::{Object, Registers};
 use super::promise::Promise;
 use super::scenario::Scenario;
+use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Disk, Process, System, SystemState, Timers};
 
 /// Replicated objects in an environment, with their clients.
@@ -42,10 +43,10 @@ pub fn model<O: Object, P: Replicated<O>>(
         promise.is_about::<O>() && !is_needless && !is_undecided
     });
     let promises = promises.map(|promise| {
-        let claim = Property {
+        let claim = without_network(Property {
             expected: scenario.expects(promise),
             ..Property::holds(promise.name(), condition(promise, &clients))
-        };
+        });
         match promise {
             Promise::Available | Promise::Convergent => {
                 claim.bounded(Model::<P, O>::withholds_campaign)
@@ -54,14 +55,11 @@ pub fn model<O: Object, P: Replicated<O>>(
         }
     });
     let others = [
-        Property::holds(
-            READS_BACK,
-            Condition::always(Model::<P, O>::recovery_reads_back),
-        ),
+        Property::holds(READS_BACK, scoped::recovery_reads_back()),
         Property::holds(
             "the clients of some workload come to an end",
-            Condition::sometimes(|model: &Model<P, O>, state: &SystemState<P, Clients<O>>| {
-                model.application().are_done(&state.view)
+            scoped::views(Any, |model: &Model<P, O>, view| {
+                model.application().are_done(view)
             }),
         ),
     ];
@@ -81,9 +79,9 @@ fn condition<O: Object, P: Replicated<O>>(
 ) -> Condition<Model<P, O>> {
     type State<P, O> = SystemState<P, Clients<O>>;
     match promise {
-        Promise::Consistency(consistency) => {
-            Condition::always(move |_, state: &State<P, O>| state.view.satisfies(consistency))
-        }
+        Promise::Consistency(consistency) => scoped::views(All, move |_: &Model<P, O>, view| {
+            view.satisfies(consistency)
+        }),
         Promise::Available => {
             // A crash leaves the outcome of a request unknown: the process does not know of it any more.
             let crashes = clients.crashes;
@@ -99,9 +97,7 @@ fn condition<O: Object, P: Replicated<O>>(
             };
             Condition::leads_to(clients.clients_max(), waits, is_answered)
         }
-        Promise::AtOnce => {
-            Condition::always(|_, state: &State<P, O>| state.view.waiting.is_empty())
-        }
+        Promise::AtOnce => scoped::views(All, |_: &Model<P, O>, view| view.waiting.is_empty()),
         Promise::Convergent => Condition::eventually_always(are_equal),
         Promise::SameAtEveryMoment => Condition::always(are_equal),
     }

@@ -279,6 +279,10 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         P::campaign(me, knows, timer).is_none_or(|term| term <= self.terms + self.terms_left)
     }
 
+    fn may_withhold(&self, me: ProcessId, knows: &P::State, timer: &P::Timer) -> bool {
+        P::campaign(me, knows, timer).is_some_and(|term| term > self.terms)
+    }
+
     /// While the network may be cut, a minority that campaigns uses up no more than [`Clients::terms`]. So terms are left for the elections
     /// after the cut.
     fn withholds(

@@ -20,7 +20,8 @@ use crate::raft::properties::{
     ANSWERS_ARE_DURABLE, COMMITS, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADS, LOG_MATCHING,
     LOG_TERMS_GROW, TERMS_GROW,
 };
-use crate::system::{Action, Application, Process, System, SystemState};
+use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::{Application, Envelope, Process, System, SystemState};
 
 /// The sketch.
 #[derive(Clone, Copy, Debug)]
@@ -334,6 +335,10 @@ impl Application<Nodes> for Clients {
         requests.extend(asked);
     }
 
+    fn may_withhold(&self, _: ProcessId, _: &Up<State>, _: &Election) -> bool {
+        false
+    }
+
     fn submitted(&self, _: &View, _: ProcessId, _: &Propose) -> Option<View> {
         None
     }
@@ -372,18 +377,21 @@ pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
     };
     let mut properties = vec![
         Property::holds(ELECTION_SAFETY, Condition::always(one_leader_a_term)),
-        Property::holds(TERMS_GROW, Condition::every_step(terms_grow)),
-        Property::holds(ANSWERS_ARE_DURABLE, Condition::always(answers_nothing)),
+        Property::holds(TERMS_GROW, scoped::process_steps(All, terms_grow)),
+        Property::holds(ANSWERS_ARE_DURABLE, scoped::messages(All, answers_nothing)),
         Property::holds(
             LEADS,
-            Condition::sometimes(|_: &Model, state: &ModelState| !state.view.leaders.is_empty()),
+            scoped::views(Any, |_: &Model, view| !view.leaders.is_empty()),
         ),
     ];
     if parameters.members > 1 {
         properties.push(Property::holds(CAN_ELECT, Condition::always(can_elect)));
     }
     properties.extend([
-        Property::holds(LEADER_APPEND_ONLY, Condition::every_step(leaders_append)),
+        Property::holds(
+            LEADER_APPEND_ONLY,
+            scoped::process_steps(All, leaders_append),
+        ),
         Property::holds(LOG_MATCHING, Condition::always(logs_match)),
     ]);
     // In one term there is nothing to compare.
@@ -397,6 +405,7 @@ pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
         // The sketch has no commit index.
         properties.push(Property::holds(COMMITS, Condition::sometimes(|_, _| false)));
     }
+    let properties = properties.into_iter().map(without_network).collect();
     claimed(parameters, sketch, application, properties)
 }
 
@@ -405,29 +414,17 @@ fn one_leader_a_term(_: &Model, state: &ModelState) -> bool {
 }
 
 /// No response in flight depends on volatile state: a granted vote, a replaced log.
-fn answers_nothing(_: &Model, state: &ModelState) -> bool {
-    state.network.in_flight().all(|envelope| {
-        !matches!(
-            envelope.message,
-            Message::Voted(_, true) | Message::Appended(_, true)
-        )
-    })
-}
-
-/// The states of live nodes that a step changes, before and after it.
-fn steps<'a>(
-    state: &'a ModelState,
-    next: &'a ModelState,
-) -> impl Iterator<Item = (&'a State, &'a State)> {
-    let changed = state.changed(next);
-    changed.filter_map(|(before, now)| Some((&before.state()?.knows, &now.state()?.knows)))
+fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process<Nodes>) -> bool {
+    !matches!(
+        envelope.message,
+        Message::Voted(_, true) | Message::Appended(_, true)
+    )
 }
 
 /// Also across a crash, which erases a term that is not durable.
-fn terms_grow(_: &Model, state: &ModelState, _: &Action<Nodes>, next: &ModelState) -> bool {
+fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
     let term = |process: &Process<Nodes>| process.state().map_or(0, |up| up.knows.term);
-    let mut changed = state.changed(next);
-    changed.all(|(before, now)| term(before) <= term(now))
+    term(before) <= term(now)
 }
 
 /// A vote is never reset but by a crash: only a server that has not voted yet grants one.
@@ -440,8 +437,9 @@ fn can_elect(_: &Model, state: &ModelState) -> bool {
     })
 }
 
-fn leaders_append(_: &Model, state: &ModelState, _: &Action<Nodes>, next: &ModelState) -> bool {
-    steps(state, next).all(|(before, now)| {
+fn leaders_append(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
+    before.state().zip(now.state()).is_none_or(|(before, now)| {
+        let (before, now) = (&before.knows, &now.knows);
         let leads = before.role == Role::Leader && now.role == Role::Leader;
         !leads || now.log.starts_with(&before.log)
     })

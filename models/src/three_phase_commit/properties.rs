@@ -20,7 +20,8 @@ use crate::atomic_commit::{
 };
 use crate::framework::RequestOrder;
 use crate::mutant::Like;
-use crate::system::{Action, Disk, NetworkKind, System, SystemState, Timers};
+use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
 /// Three-phase commit, by whatever rules.
 pub trait AnyThreePhaseCommit: Like<ThreePhaseCommit> + 'static {}
@@ -49,31 +50,26 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
     let mut properties = vec![
         Property::holds(
             VALIDITY,
-            Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                validity(&state.view, model.application().participants)
+            scoped::views(All, |model: &Model<P>, view| {
+                validity(view, model.application().participants)
             }),
         ),
-        Property::holds(
-            RECOVERY_READS_BACK,
-            Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                model.recovery_reads_back(state)
-            }),
-        ),
+        Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
         Property::holds(
             NAMES_ARE_UNIQUE,
-            Condition::always(|_, state: &ModelState<P>| !state.view.name_reused),
+            scoped::views(All, |_: &Model<P>, view| !view.name_reused),
         ),
         Property::holds(
             PROMISE_NEEDS_WORK,
-            Condition::every_step(promise_needs_work),
+            scoped::process_steps(All, promise_needs_work),
         ),
         Property::holds(
             "a commit",
-            Condition::sometimes(|_, state: &ModelState<P>| commits(&state.view)),
+            scoped::views(Any, |_: &Model<P>, view| commits(view)),
         ),
     ];
     if let Some(expected) = is_atomic {
-        let condition = Condition::always(|_, state: &ModelState<P>| agreement(&state.view));
+        let condition = scoped::views(All, |_: &Model<P>, view| agreement(view));
         properties.push(Property {
             expected,
             ..Property::holds(agreement_name(parameters, expected), condition)
@@ -89,14 +85,14 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
         properties.push(Property::holds(
             STABILITY,
-            Condition::always(|_, state: &ModelState<P>| stability(&state.view)),
+            scoped::views(All, |_: &Model<P>, view| stability(view)),
         ));
     }
     let suspects = crashes || !is_synchronous(parameters);
     if (environment.timers != Timers::Never && suspects) || parameters.aborts {
         properties.push(Property::holds(
             "an abort",
-            Condition::sometimes(|_, state: &ModelState<P>| aborts(&state.view)),
+            scoped::views(Any, |_: &Model<P>, view| aborts(view)),
         ));
     }
     let terminates_together =
@@ -111,14 +107,14 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
         let expected = is_expected(parameters, claim.name)?;
         Some(Property { expected, ..claim })
     }));
-    properties
+    properties.into_iter().map(without_network).collect()
 }
 
 /// All claims about fair runs, as if each were a theorem.
 pub fn claims<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let processes = usize::from(parameters.participants) + 1;
     let transactions = epochs(&parameters.environment) * usize::from(parameters.transactions);
-    vec![
+    let properties = [
         Property::holds(
             NON_BLOCKING,
             Condition::leads_to(
@@ -163,7 +159,8 @@ pub fn claims<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<M
                 },
             ),
         ),
-    ]
+    ];
+    properties.map(without_network).into()
 }
 
 /// Whether a claim about fair runs holds under these parameters, if it is made.
@@ -297,22 +294,15 @@ pub fn none_uncertain<P: AnyThreePhaseCommit>(_: &Model<P>, state: &ModelState<P
 }
 
 /// A participant promises to commit a transaction only if it was working on it.
-fn promise_needs_work<P: AnyThreePhaseCommit>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    state.changed(next).all(|(before, now)| {
-        // A recovery makes no promises, it remembers them.
-        let (Some(before), Some(now)) = (before.state(), now.state()) else {
-            return true;
-        };
-        now.transactions.keys().all(|&transaction| {
-            let promises = now.standing(transaction) == Standing::Uncertain;
-            let standing = before.standing(transaction);
-            !promises || matches!(standing, Standing::Working | Standing::Uncertain)
-        })
+fn promise_needs_work<P: AnyThreePhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
+    // A recovery makes no promises, it remembers them.
+    let (Some(before), Some(now)) = (before.state(), now.state()) else {
+        return true;
+    };
+    now.transactions.keys().all(|&transaction| {
+        let promises = now.standing(transaction) == Standing::Uncertain;
+        let standing = before.standing(transaction);
+        !promises || matches!(standing, Standing::Working | Standing::Uncertain)
     })
 }
 

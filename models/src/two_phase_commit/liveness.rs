@@ -12,6 +12,7 @@ use super::properties::{AnyTwoPhaseCommit, Model, ModelState};
 use crate::atomic_commit::ALL_COMMIT;
 use crate::atomic_commit::cases::{epochs, participant, process, transaction};
 use crate::framework::RequestOrder;
+use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, System, Timers};
 
 /// AC5: if failures are repaired, whoever has promised decides: it tells an outcome, and has it on disk.
@@ -32,7 +33,7 @@ pub fn claims<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Mod
     let each = participants * transactions;
     let pairs = each * participants;
     let processes = each + transactions;
-    vec![
+    let properties = [
         Property::holds(
             IN_DOUBT_DECIDES,
             Condition::leads_to(
@@ -126,7 +127,8 @@ pub fn claims<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Mod
                 },
             ),
         ),
-    ]
+    ];
+    properties.map(without_network).into()
 }
 
 /// The claims that apply under these parameters, with what is expected of them.

@@ -17,7 +17,8 @@ use crate::atomic_commit::{
 };
 use crate::framework::RequestOrder;
 use crate::mutant::Like;
-use crate::system::{Action, Envelope, System, SystemState, Timers};
+use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::{Action, Envelope, Process, System, SystemState, Timers};
 
 /// Two-phase commit, by whatever rules.
 pub trait AnyTwoPhaseCommit: Like<TwoPhaseCommit> + 'static {}
@@ -40,31 +41,26 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
     let mut properties: Vec<Property<Model<P>>> = vec![
         Property::holds(
             AGREEMENT,
-            Condition::always(|_, state: &ModelState<P>| agreement(&state.view)),
+            scoped::views(All, |_: &Model<P>, view| agreement(view)),
         ),
         Property::holds(
             STABILITY,
-            Condition::always(|_, state: &ModelState<P>| stability(&state.view)),
+            scoped::views(All, |_: &Model<P>, view| stability(view)),
         ),
         Property::holds(
             VALIDITY,
-            Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                validity(&state.view, model.application().participants)
+            scoped::views(All, |model: &Model<P>, view| {
+                validity(view, model.application().participants)
             }),
         ),
-        Property::holds(
-            RECOVERY_READS_BACK,
-            Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                model.recovery_reads_back(state)
-            }),
-        ),
+        Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
         Property::holds(
             NAMES_ARE_UNIQUE,
-            Condition::always(|_, state: &ModelState<P>| !state.view.name_reused),
+            scoped::views(All, |_: &Model<P>, view| !view.name_reused),
         ),
         Property::holds(
             DECISION_NEVER_UNDONE,
-            Condition::every_step(decision_never_undone),
+            scoped::process_steps(All, decision_never_undone),
         ),
         Property::holds(
             COMMITTED_NEVER_PREPARED,
@@ -72,11 +68,11 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         ),
         Property::holds(
             PROMISE_NEEDS_WORK,
-            Condition::every_step(promise_needs_work),
+            scoped::process_steps(All, promise_needs_work),
         ),
         Property::holds(
             "a commit",
-            Condition::sometimes(|_, state: &ModelState<P>| commits(&state.view)),
+            scoped::views(Any, |_: &Model<P>, view| commits(view)),
         ),
         Property::holds("a participant in doubt", Condition::sometimes(in_doubt)),
     ];
@@ -87,10 +83,10 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         || (crashes && environment.recovery)
         || parameters.requests == RequestOrder::Any;
     properties.push(if cause {
-        let condition = Condition::sometimes(|_, state: &ModelState<P>| aborts(&state.view));
+        let condition = scoped::views(Any, |_: &Model<P>, view| aborts(view));
         Property::holds("an abort", condition)
     } else {
-        let condition = Condition::always(|_, state: &ModelState<P>| !aborts(&state.view));
+        let condition = scoped::views(All, |_: &Model<P>, view| !aborts(view));
         Property::holds(NO_ABORT_WITHOUT_CAUSE, condition)
     });
     if crashes && environment.recovery {
@@ -114,7 +110,7 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(learnt_from_peer),
         ));
     }
-    properties
+    properties.into_iter().map(without_network).collect()
 }
 
 /// A participant that has reported commit neither promises nor works for the transaction again.
@@ -132,16 +128,10 @@ fn committed_never_prepared<P: AnyTwoPhaseCommit>(_: &Model<P>, state: &ModelSta
 
 /// While the coordinator stays up: what is committed stays so until it is forgotten, and what is
 /// forgotten stays so.
-fn decision_never_undone<P: AnyTwoPhaseCommit>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    if state.processes[COORDINATOR.index()] == next.processes[COORDINATOR.index()] {
-        return true;
-    }
-    let (Some(before), Some(after)) = (coordinator(state), coordinator(next)) else {
+fn decision_never_undone<P: AnyTwoPhaseCommit>(before: &Process<P>, after: &Process<P>) -> bool {
+    let (Some(State::Coordinator(before)), Some(State::Coordinator(after))) =
+        (before.state(), after.state())
+    else {
         return true;
     };
     let stays_committed = |(transaction, progress): (&TransactionId, &Progress)| {
@@ -177,25 +167,18 @@ fn status<P: AnyTwoPhaseCommit>(
 }
 
 /// A participant promises to commit a transaction only if it was working on it.
-fn promise_needs_work<P: AnyTwoPhaseCommit>(
-    _: &Model<P>,
-    state: &ModelState<P>,
-    _: &Action<P>,
-    next: &ModelState<P>,
-) -> bool {
-    state.changed(next).all(|(before, now)| {
-        // A recovery makes no promises, it remembers them.
-        let (Some(State::Participant(before)), Some(State::Participant(now))) =
-            (before.state(), now.state())
-        else {
-            return true;
-        };
-        now.statuses.iter().all(|(transaction, now)| {
-            let before = before.statuses.get(transaction);
-            before == Some(now)
-                || !matches!(now, Status::Prepared { .. })
-                || before == Some(&Status::Working)
-        })
+fn promise_needs_work<P: AnyTwoPhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
+    // A recovery makes no promises, it remembers them.
+    let (Some(State::Participant(before)), Some(State::Participant(now))) =
+        (before.state(), now.state())
+    else {
+        return true;
+    };
+    now.statuses.iter().all(|(transaction, now)| {
+        let before = before.statuses.get(transaction);
+        before == Some(now)
+            || !matches!(now, Status::Prepared { .. })
+            || before == Some(&Status::Working)
     })
 }
 

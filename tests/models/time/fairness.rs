@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use quorate::protocol::Protocol;
-use quorate_checker::{Condition, Fairness, Options, Property, Strength, explore};
+use quorate_checker::{Condition, Fairness, Options, Property, Strength};
 use quorate_models::mutant::Mutated;
-use quorate_models::system::{Action, Environment, NetworkKind, System, SystemState, Timers};
+use quorate_models::system::{
+    Action, Environment, NetworkKind, System, SystemState, Timers, explore,
+};
 use stateright::Model;
 
 use super::town::{

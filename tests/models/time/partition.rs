@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::{Condition, Fairness, Options, Property, explore};
-use quorate_models::system::{Action, Disk, Environment, NetworkKind, Timers, cuts};
+use quorate_checker::{Condition, Fairness, Options, Property};
+use quorate_models::system::{Action, Disk, Environment, NetworkKind, Timers, cuts, explore};
 use stateright::Model;
 
 use super::town::{

@@ -3,10 +3,10 @@
 use std::collections::{BTreeSet, HashSet};
 
 use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
-use quorate_checker::{Condition, Options, Property, explore};
+use quorate_checker::{Condition, Options, Property};
 use quorate_models::system::{
     Action, Application, Disk, Envelope, Environment, Interned, NetworkKind, System, SystemState,
-    Timers,
+    Timers, explore,
 };
 use serde::{Deserialize, Serialize};
 use stateright::Model;

@@ -56,7 +56,7 @@ pub fn command(line: &CommandLine) -> Command {
         .arg(
             Arg::new("memory")
                 .long("memory")
-                .help("Resident memory at which a search stops, in MiB")
+                .help("Growth of resident memory at which a search stops, in MiB")
                 .global(true)
                 .value_name("MIB")
                 .value_parser(value_parser!(NonZeroU64))

@@ -7,9 +7,10 @@ use std::thread;
 
 use itertools::Itertools;
 
-use super::{Explored, Plane, Search, Temporal};
+use super::{Explored, Search, Temporal};
 use crate::liveness::{Claim, Finding, Kind, Lasso, Space};
 use crate::segmented::BitSet;
+use crate::stepper::Plane;
 use crate::{End, Memory};
 
 /// The results of a search, by the numbers of states.

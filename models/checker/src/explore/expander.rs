@@ -1,4 +1,4 @@
-//! The part of a search that steps the model, and judges its states and steps.
+//! The part of a search that keeps the frontier, and expands it with a [`Stepper`] on each thread.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -8,108 +8,76 @@ use std::sync::{Mutex, MutexGuard};
 
 use stateright::Model;
 
-use super::{CHUNK, Expands, Part, Place, Plane, Search, Witness, panic_message};
-use crate::graph::{KnownClasses, OUTSIDE, Step};
-use crate::property::class_of;
-use crate::visited::{Fingerprint, Level, Number, Visitor};
-use crate::{Fairness, Property};
+use super::{CHUNK, Expands, Part, Place, Search, Witness, panic_message};
+use crate::graph::{OUTSIDE, Step};
+use crate::stepper::{Fingerprint, Stepper, Successor, Successors};
+use crate::visited::{Level, Number, Visitor};
 
-/// After how many states a worker lets tables grow.
-const VISITOR_STATES: usize = 8;
+/// How many states are expanded before their successors are looked up, so that prefetching has
+/// time to work. The table can grow only between batches.
+const BATCH: usize = 8;
 
 /// A model under search.
-pub(super) struct Expander<'a, M: Model> {
-    pub search: &'a Search<'a>,
-    pub model: &'a M,
-    pub properties: &'a [Property<M>],
-    pub fairness: &'a [Fairness<M>],
-    frontier: Frontier<M>,
+pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
+    search: &'a Search<'a>,
+    model: &'a M,
+    /// One for each worker.
+    steppers: Vec<Mutex<S>>,
+    frontier: Frontier<S::Word>,
     /// The frontier of the next level.
-    next: Frontier<M>,
+    next: Frontier<S::Word>,
 }
 
-impl<'a, M: Model> Expander<'a, M> {
-    pub fn new(
-        search: &'a Search<'a>,
-        model: &'a M,
-        properties: &'a [Property<M>],
-        fairness: &'a [Fairness<M>],
-    ) -> Self {
-        let workers = search.options.threads.max(1);
-        Self {
-            search,
-            model,
-            properties,
-            fairness,
-            frontier: Frontier::new(workers),
-            next: Frontier::new(workers),
-        }
-    }
+/// States that wait to be expanded, with the numbers that they got when they were generated.
+struct Chunk<W> {
+    words: Vec<W>,
+    numbers: Vec<Number>,
 }
 
-/// States that wait to be expanded, each with the number that it was given when it was generated.
-type Chunk<M> = Vec<(<M as Model>::State, Number)>;
+/// The states of a level, by the worker that generated them. A worker takes its own newest states
+/// first, because they are in its cache.
+struct Frontier<W>(Vec<Mutex<VecDeque<Chunk<W>>>>);
 
-/// The states of a level that wait to be expanded, by the worker that has generated them: it comes to its
-/// own first, the last generated before the others, so that most states are freed by whoever allocated
-/// them, and while they are in its cache.
-struct Frontier<M: Model>(Vec<Mutex<VecDeque<Chunk<M>>>>);
-
-impl<M: Model> Frontier<M> {
+impl<W> Frontier<W> {
     fn new(workers: usize) -> Self {
         Self((0..workers).map(|_| Mutex::default()).collect())
     }
 
-    fn of(&self, worker: usize) -> MutexGuard<'_, VecDeque<Chunk<M>>> {
+    fn of(&self, worker: usize) -> MutexGuard<'_, VecDeque<Chunk<W>>> {
         self.0[worker].lock().expect("nobody panics holding it")
     }
 
-    /// States for a worker: its own, or else those that wait longest at another.
-    fn take(&self, own: usize) -> Option<Chunk<M>> {
+    /// States for a worker: its own, or else the oldest of another worker.
+    fn take(&self, own: usize) -> Option<Chunk<W>> {
         let mine = self.of(own).pop_back();
         let mut others = (0..self.0.len()).filter(|&worker| worker != own);
         mine.or_else(|| others.find_map(|worker| self.of(worker).pop_front()))
     }
 }
 
-/// The state of a worker during one level.
-struct Worker<M: Model> {
-    /// New states.
-    next: Vec<Chunk<M>>,
-    part: Part,
-    known_classes: KnownClasses,
-    /// How many states it has generated of the chunk at hand, and how many of them were new.
-    generated: usize,
-    unique: usize,
-    /// Room for the actions of a state.
-    actions: Vec<M::Action>,
-    /// How many actions of the state at hand were begun.
-    begun: usize,
+/// A state of a batch whose successors were generated.
+struct Expanded {
+    /// Its index in the chunk.
+    at: usize,
+    number: Number,
+    /// The end of its successors in the batch's list.
+    end: usize,
+    /// Whether all its actions were taken without a panic.
+    is_complete: bool,
 }
 
-impl<M: Model> Worker<M> {
-    fn new() -> Self {
-        Self {
-            next: Vec::new(),
-            part: Part::default(),
-            known_classes: KnownClasses::default(),
-            generated: 0,
-            unique: 0,
-            actions: Vec::new(),
-            begun: 0,
-        }
-    }
-
-    fn push(&mut self, state: M::State, number: Number) {
-        match self.next.last_mut() {
-            Some(chunk) if chunk.len() < CHUNK => chunk.push((state, number)),
-            _ => {
-                let mut chunk = Vec::with_capacity(CHUNK);
-                chunk.push((state, number));
-                self.next.push(chunk);
-            }
-        }
-    }
+/// The state of a worker during one level.
+struct Worker<'a, M: Model, S: Stepper<M>> {
+    search: &'a Search<'a>,
+    stepper: MutexGuard<'a, S>,
+    successors: Successors<'a>,
+    /// New states.
+    next: VecDeque<Chunk<S::Word>>,
+    part: Part,
+    /// New states that the search has not counted yet.
+    unique: usize,
+    /// A buffer for the indexes of planes or properties.
+    indexes: Vec<usize>,
 }
 
 /// Runs the model's code.
@@ -121,212 +89,239 @@ fn catching<T>(code: impl FnOnce() -> T) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(code)).map_err(|panic| panic_message(&*panic))
 }
 
-impl<M> Expands for Expander<'_, M>
+impl<'a, M: Model, S: Stepper<M>> Expander<'a, M, S> {
+    pub fn new(search: &'a Search<'a>, model: &'a M, stepper: &dyn Fn() -> S) -> Self {
+        let workers = search.options.threads.max(1);
+        Self {
+            search,
+            model,
+            steppers: (0..workers).map(|_| Mutex::new(stepper())).collect(),
+            frontier: Frontier::new(workers),
+            next: Frontier::new(workers),
+        }
+    }
+
+    fn worker(&self, own: usize) -> Worker<'_, M, S> {
+        let search = self.search;
+        let mut stepper = self.steppers[own].lock().expect("panics are caught");
+        stepper.look_for(&search.open_properties());
+        let classes = (!search.planes.is_empty()).then_some(&search.classes);
+        Worker {
+            search,
+            stepper,
+            successors: Successors::new(search.options.fingerprint_bits, classes),
+            next: VecDeque::new(),
+            part: Part::default(),
+            unique: 0,
+            indexes: Vec::new(),
+        }
+    }
+}
+
+impl<M, S> Expands for Expander<'_, M, S>
 where
-    M: Model + Sync,
-    M::State: Clone + Hash + PartialEq + Send + Sync,
-    M::Action: Clone + Send,
+    M: Model<State: Hash> + Sync,
+    S: Stepper<M>,
 {
     fn begin(&self) {
-        let mut worker = Worker::new();
+        let mut worker = self.worker(0);
         let initial = catching(|| self.model.init_states());
         let initial = initial.unwrap_or_else(|message| {
             self.search.caught_in(Place::Initial(None), message);
             Vec::new()
         });
         for (index, state) in initial.into_iter().enumerate() {
-            if let Err(message) = catching(|| self.begin_with(state, &mut worker)) {
+            if let Err(message) = catching(|| worker.begin_with(self.model, state)) {
                 self.search.caught_in(Place::Initial(Some(index)), message);
                 break;
             }
         }
-        *self.next.of(0) = worker.next.into();
+        worker.count();
+        *self.next.of(0) = worker.next;
     }
 
     fn advance(&self) -> usize {
         let mut states = 0;
         for worker in 0..self.next.0.len() {
             let chunks = std::mem::take(&mut *self.next.of(worker));
-            states += chunks.iter().map(Vec::len).sum::<usize>();
+            for chunk in &chunks {
+                states += chunk.numbers.len();
+            }
             *self.frontier.of(worker) = chunks;
         }
         states
     }
 
     fn expand(&self, own: usize, level: &Level) -> Part {
-        let mut worker = Worker::new();
+        let mut worker = self.worker(own);
         while let Some(chunk) = self.frontier.take(own) {
             if self.search.is_stopped() {
                 break;
             }
-            self.expand_chunk(chunk, level, &mut worker);
+            worker.expand_chunk(&chunk, level);
         }
-        *self.next.of(own) = worker.next.into();
+        *self.next.of(own) = worker.next;
         worker.part
     }
 }
 
-impl<M> Expander<'_, M>
-where
-    M: Model + Sync,
-    M::State: Clone + Hash + PartialEq + Send + Sync,
-    M::Action: Clone + Send,
-{
-    fn begin_with(&self, state: M::State, worker: &mut Worker<M>) {
-        if self.is_cut(&state) {
+impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
+    fn begin_with(&mut self, model: &M, state: M::State) {
+        if !model.within_boundary(&state) {
+            self.search.cut.fetch_add(1, Ordering::Relaxed);
             return;
         }
-        self.search.generated.fetch_add(1, Ordering::Relaxed);
-        let fingerprint = self.search.visited.fingerprint(&state);
+        self.successors.generated += 1;
+        let fingerprint = self.successors.fingerprint(&state);
         let visit = self.search.visited.visitor().visit(fingerprint, 0);
         if visit.is_new {
-            self.search.unique.fetch_add(1, Ordering::Relaxed);
-            self.judge_state(&state, fingerprint);
-            worker.push(state, visit.number);
+            let candidate = self.stepper.propose(state);
+            self.keep(candidate, None, fingerprint, visit.number);
         }
     }
 
-    fn expand_chunk(&self, chunk: Chunk<M>, level: &Level, worker: &mut Worker<M>) {
-        let expanded = chunk.len();
-        (worker.generated, worker.unique) = (0, 0);
-        let mut visitor = self.search.visited.visitor();
-        for (at, (state, number)) in chunk.into_iter().enumerate() {
-            if at % VISITOR_STATES == 0 {
-                drop(visitor);
-                visitor = self.search.visited.visitor();
-            }
-            let number = level.number(number);
-            // Of those that panic, the one with the lowest number counts, whichever comes first.
-            if number > self.search.caught_at.load(Ordering::Relaxed) {
-                continue;
-            }
-            worker.begun = 0;
-            let expand = || self.expand_state(&state, number, &mut visitor, worker);
-            if let Err(message) = catching(expand) {
-                if !self.search.planes.is_empty() {
-                    worker.part.expansion.take_back();
+    /// Adds this worker's counts to the search's.
+    fn count(&mut self) {
+        let generated = std::mem::take(&mut self.successors.generated);
+        let unique = std::mem::take(&mut self.unique);
+        let search = self.search;
+        search.generated.fetch_add(generated, Ordering::Relaxed);
+        search.unique.fetch_add(unique, Ordering::Relaxed);
+    }
+
+    fn expand_chunk(&mut self, chunk: &Chunk<S::Word>, level: &Level) {
+        let (search, width) = (self.search, self.stepper.width());
+        let state = |at: usize| &chunk.words[at * width..][..width];
+        let numbers: Vec<Number> = chunk.numbers.iter().map(|at| level.number(*at)).collect();
+        let mut batch = Vec::with_capacity(BATCH);
+        for first in (0..numbers.len()).step_by(BATCH) {
+            self.stepper.clear();
+            self.successors.list.clear();
+            let mut visitor = search.visited.visitor();
+            for (at, &number) in numbers.iter().enumerate().skip(first).take(BATCH) {
+                // Of the states that panic, the one with the lowest number is reported.
+                if number <= search.caught_at.load(Ordering::Relaxed) {
+                    let begin = self.successors.list.len();
+                    let is_complete = self.generate(state(at), number);
+                    for successor in &self.successors.list[begin..] {
+                        visitor.prefetch(successor.fingerprint);
+                    }
+                    batch.push(Expanded {
+                        at,
+                        number,
+                        end: self.successors.list.len(),
+                        is_complete,
+                    });
                 }
-                self.search
-                    .caught_in(Place::Expanding(number, worker.begun), message);
+            }
+            let mut begin = 0;
+            for expanded in batch.drain(..) {
+                self.visit_all(state(expanded.at), &expanded, begin, &mut visitor);
+                begin = expanded.end;
             }
         }
-        self.search
-            .generated
-            .fetch_add(worker.generated, Ordering::Relaxed);
-        self.search
-            .unique
-            .fetch_add(worker.unique, Ordering::Relaxed);
-        self.search.frontier.fetch_sub(expanded, Ordering::Relaxed);
+        self.count();
+        search.frontier.fetch_sub(numbers.len(), Ordering::Relaxed);
     }
 
-    fn expand_state(
-        &self,
-        state: &M::State,
-        number: Number,
+    /// Marks a state's planes and generates its successors. Returns `false` if the model panicked.
+    fn generate(&mut self, state: &[S::Word], number: Number) -> bool {
+        let search = self.search;
+        self.successors.begun = 0;
+        let result = catching(|| {
+            if !search.planes.is_empty() {
+                self.indexes.clear();
+                self.stepper.mark(state, &search.planes, &mut self.indexes);
+                let marks = self.indexes.iter().map(|plane| (*plane as u32, number));
+                self.part.marks.extend(marks);
+            }
+            self.stepper.expand(state, &mut self.successors);
+        });
+        while let Some((property, target)) = self.successors.witnessed.pop() {
+            search.witness(property, Witness::Step(number, target));
+        }
+        let place = Place::Expanding(number, self.successors.begun as usize);
+        let result = result.map_err(|message| search.caught_in(place, message));
+        result.is_ok()
+    }
+
+    /// Visits the successors of a state, which start at `begin` in the batch's list.
+    fn visit_all(
+        &mut self,
+        state: &[S::Word],
+        expanded: &Expanded,
+        begin: usize,
         visitor: &mut Visitor<'_>,
-        worker: &mut Worker<M>,
     ) {
         let keeps_steps = !self.search.planes.is_empty();
         if keeps_steps {
-            self.mark(state, number, worker);
+            self.part.expansion.begin(expanded.number);
         }
-        let mut actions = std::mem::take(&mut worker.actions);
-        self.model.actions(state, &mut actions);
-        for action in actions.drain(..) {
-            worker.begun += 1;
-            let Some(next) = self.model.next_state(state, action.clone()) else {
-                continue;
-            };
-            if self.is_cut(&next) {
+        let mut begun = 0;
+        let result = catching(|| {
+            for at in begin..expanded.end {
+                let successor = self.successors.list[at];
+                begun = successor.begun as usize;
+                let target = self.visit(&successor, state, expanded.number, visitor);
                 if keeps_steps {
-                    let step = self.step_by(&action, OUTSIDE, worker);
-                    worker.part.expansion.step(step);
+                    let class = successor.class;
+                    self.part.expansion.step(Step { target, class });
                 }
-                continue;
             }
-            worker.generated += 1;
-            self.judge_step(state, &action, &next, number);
-            // What changes nothing leads where it begins, and is no step of a run.
-            if next == *state {
-                continue;
-            }
-            let fingerprint = self.search.visited.fingerprint(&next);
-            let visit = visitor.visit(fingerprint, number);
-            if keeps_steps {
-                let step = self.step_by(&action, visit.number, worker);
-                worker.part.expansion.step(step);
-            }
-            if visit.is_new {
-                worker.unique += 1;
-                self.judge_state(&next, fingerprint);
-                worker.push(next, visit.number);
-            }
+        });
+        if keeps_steps && !(expanded.is_complete && result.is_ok()) {
+            self.part.expansion.take_back();
         }
-        worker.actions = actions;
-    }
-
-    /// A step by an action.
-    fn step_by(&self, action: &M::Action, target: Number, worker: &mut Worker<M>) -> Step {
-        let class = class_of(self.fairness, self.model, action);
-        let class = self.search.classes.number(class, &mut worker.known_classes);
-        Step { target, class }
-    }
-
-    /// Notes in which planes a state is.
-    fn mark(&self, state: &M::State, number: Number, worker: &mut Worker<M>) {
-        worker.part.expansion.begin(number);
-        for (at, &plane) in self.search.planes.iter().enumerate() {
-            let is_in = match plane {
-                Plane::Goal(index, case) => {
-                    let condition = &self.properties[index].condition;
-                    condition.is_goal(self.model, state, case)
-                }
-                Plane::Trigger(index, case) => {
-                    let condition = &self.properties[index].condition;
-                    condition.is_trigger(self.model, state, case)
-                }
-                Plane::Bound(index) => {
-                    let bound = self.properties[index].bound.as_ref();
-                    bound.is_some_and(|bound| bound(self.model, state))
-                }
-            };
-            if is_in {
-                worker.part.marks.push((at, number));
-            }
+        if let Err(message) = result {
+            let place = Place::Expanding(expanded.number, begun);
+            self.search.caught_in(place, message);
         }
     }
 
-    fn is_cut(&self, state: &M::State) -> bool {
-        let cut = !self.model.within_boundary(state);
-        if cut {
+    /// Visits a successor, and returns its number.
+    #[inline]
+    fn visit(
+        &mut self,
+        successor: &Successor,
+        parent: &[S::Word],
+        number: Number,
+        visitor: &mut Visitor<'_>,
+    ) -> Number {
+        let Some(candidate) = successor.candidate else {
             self.search.cut.fetch_add(1, Ordering::Relaxed);
+            return OUTSIDE;
+        };
+        let fingerprint = successor.fingerprint;
+        let visit = visitor.visit(fingerprint, number);
+        if visit.is_new {
+            self.keep(candidate as usize, Some(parent), fingerprint, visit.number);
         }
-        cut
+        visit.number
     }
 
-    fn judge_state(&self, state: &M::State, fingerprint: Fingerprint) {
-        for (index, property) in self.properties.iter().enumerate() {
-            if self.search.found[index].load(Ordering::Relaxed) {
-                continue;
-            }
-            if property.condition.is_shown_by(self.model, state) {
-                self.search.witness(index, Witness::State(fingerprint));
-            }
+    /// Evaluates the properties on a new state, and adds the state to the next frontier.
+    fn keep(
+        &mut self,
+        candidate: usize,
+        parent: Option<&[S::Word]>,
+        fingerprint: Fingerprint,
+        number: Number,
+    ) {
+        self.unique += 1;
+        let is_full = |chunk: &Chunk<S::Word>| chunk.numbers.len() == CHUNK;
+        if self.next.back().is_none_or(is_full) {
+            self.next.push_back(Chunk {
+                words: Vec::with_capacity(CHUNK * self.stepper.width()),
+                numbers: Vec::with_capacity(CHUNK),
+            });
         }
-    }
-
-    fn judge_step(&self, state: &M::State, action: &M::Action, next: &M::State, from: Number) {
-        for (index, property) in self.properties.iter().enumerate() {
-            if self.search.found[index].load(Ordering::Relaxed) {
-                continue;
-            }
-            let condition = &property.condition;
-            if condition.is_shown_by_step(self.model, state, action, next) {
-                self.search.witness(
-                    index,
-                    Witness::Step(from, self.search.visited.fingerprint(next)),
-                );
-            }
+        let chunk = self.next.back_mut().expect("a chunk has space");
+        self.indexes.clear();
+        self.stepper
+            .keep(candidate, parent, &mut chunk.words, &mut self.indexes);
+        chunk.numbers.push(number);
+        for &property in &self.indexes {
+            self.search.witness(property, Witness::State(fingerprint));
         }
     }
 }

@@ -4,22 +4,25 @@ use std::hash::Hash;
 
 use stateright::Model;
 
-use super::{Caught, Expander, Explored, Place, Searched, Witness};
+use super::{Caught, Explored, Place, Search, Searched, Witness};
 use crate::graph::KnownClasses;
 use crate::liveness::Lasso;
 use crate::property::class_of;
 use crate::validate::validate;
 use crate::visited::Number;
-use crate::{Condition, End, Exploration, Panic, Property, Run, Verdict};
+use crate::{Condition, End, Exploration, Fairness, Panic, Property, Run, Verdict};
 
 const NOT_DETERMINISTIC: &str = "the model is not deterministic, or takes states for one that have other steps: a state that was visited is not found again";
 
-impl<M> Expander<'_, M>
-where
-    M: Model + Sync,
-    M::State: Clone + Hash + PartialEq + Send + Sync,
-    M::Action: Clone + Send,
-{
+/// A finished search with its model.
+pub(super) struct Replay<'a, M: Model> {
+    pub search: &'a Search<'a>,
+    pub model: &'a M,
+    pub properties: &'a [Property<M>],
+    pub fairness: &'a [Fairness<M>],
+}
+
+impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     /// The results of the search, with the model's states and actions.
     pub(super) fn exploration(&self, searched: Searched) -> Exploration<M> {
         let Searched {

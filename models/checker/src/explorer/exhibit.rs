@@ -17,7 +17,7 @@ use crate::erased::{
 use crate::property::class_of;
 use crate::shown::{Colours, Panel, ShownAction, Shows};
 use crate::validate::steps;
-use crate::{Answer, Claimed, End, Fairness, Options, Property, Run, explore};
+use crate::{Answer, Claimed, End, Exploration, Fairness, Options, Property, Run, explore};
 
 /// A claim, for people.
 #[derive(Clone, Debug, Serialize)]
@@ -131,7 +131,11 @@ struct TypedModel<M: Model, S> {
     properties: Vec<Property<M>>,
     fairness: Vec<Fairness<M>>,
     shows: S,
+    search: Search<M>,
 }
+
+/// Searches a model for its properties.
+type Search<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found;
 
 impl<M: Erasable, S: Shows<M>> Typed for TypedModel<M, S> {
     fn panels(&self, state: &ErasedState) -> Vec<Panel> {
@@ -158,7 +162,17 @@ impl<M: Erasable, S: Shows<M>> Typed for TypedModel<M, S> {
             stop_at: claim.map(|claim| self.properties[claim].name),
             ..options.clone()
         };
-        let found = explore(&*self.model, &self.properties, &self.fairness, &options);
+        (self.search)(&self.model, &self.properties, &self.fairness, &options)
+    }
+}
+
+impl Found {
+    /// The result of a search of a model.
+    #[doc(hidden)]
+    pub fn of<M>(model: &M, found: &Exploration<M>) -> Self
+    where
+        M: Model<State: PartialEq, Action: Clone + PartialEq>,
+    {
         let states = found.progress.unique;
         let verdicts = found.verdicts.iter().map(|verdict| {
             let run = verdict.witness.as_ref();
@@ -166,10 +180,10 @@ impl<M: Erasable, S: Shows<M>> Typed for TypedModel<M, S> {
                 holds: verdict.answer == Answer::Holds,
                 vacuous: verdict.is_vacuous,
                 states,
-                run: run.map(|run| RunNumbers::of(&*self.model, run).to_string()),
+                run: run.map(|run| RunNumbers::of(model, run).to_string()),
             })
         });
-        Found {
+        Self {
             states,
             depth: found.progress.depth,
             seconds: found.progress.elapsed.as_secs_f64(),
@@ -192,6 +206,19 @@ impl Exhibit {
         M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
         M::Action: Clone + Debug + PartialEq + Send + Sync,
     {
+        Self::with_search(claimed, shows, |model, properties, fairness, options| {
+            Found::of(model, &explore(model, properties, fairness, options))
+        })
+    }
+
+    /// [`Exhibit::new`] with another search of the same model.
+    #[doc(hidden)]
+    pub fn with_search<M>(claimed: Claimed<M>, shows: impl Shows<M>, search: Search<M>) -> Self
+    where
+        M: Model + Send + Sync + 'static,
+        M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
+        M::Action: Clone + Debug + PartialEq + Send + Sync,
+    {
         let Claimed {
             model,
             properties,
@@ -209,6 +236,7 @@ impl Exhibit {
                 properties,
                 fairness,
                 shows,
+                search,
             }),
         }
     }

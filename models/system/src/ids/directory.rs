@@ -1,0 +1,108 @@
+//! One thread's flat copy of the addresses and hashes of records. A look-up there is one load.
+
+use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
+use super::{Id, IdSystem};
+
+/// The records that existed at the last [`Directory::update`].
+pub struct Directory<'a> {
+    processes: Column<'a, ProcessRecord>,
+    outboxes: Column<'a, OutboxRecord>,
+    views: Column<'a, ViewRecord>,
+}
+
+struct Column<'a, R> {
+    records: Vec<&'a R>,
+    hashes: Vec<u128>,
+}
+
+impl<'a, R> Column<'a, R> {
+    const EMPTY: Self = Self {
+        records: Vec::new(),
+        hashes: Vec::new(),
+    };
+
+    fn update(&mut self, all: &'a boxcar::Vec<R>, hash: impl Fn(&R) -> u128) {
+        while let Some(record) = all.get(self.records.len()) {
+            self.records.push(record);
+            self.hashes.push(hash(record));
+        }
+    }
+
+    #[inline]
+    fn record(&self, all: &'a boxcar::Vec<R>, id: Id) -> &'a R {
+        match self.records.get(id as usize) {
+            Some(record) => record,
+            None => newer(all, id),
+        }
+    }
+
+    #[inline]
+    fn hash(&self, all: &'a boxcar::Vec<R>, id: Id, hash: impl Fn(&R) -> u128) -> u128 {
+        match self.hashes.get(id as usize) {
+            Some(hash) => *hash,
+            None => hash(newer(all, id)),
+        }
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn newer<R>(all: &boxcar::Vec<R>, id: Id) -> &R {
+    &all[id as usize]
+}
+
+/// The directory of code that has no thread of its own.
+pub static EMPTY: Directory<'static> = Directory::new();
+
+impl<'a> Directory<'a> {
+    pub const fn new() -> Self {
+        Self {
+            processes: Column::EMPTY,
+            outboxes: Column::EMPTY,
+            views: Column::EMPTY,
+        }
+    }
+
+    /// Adds the records that are new.
+    pub fn update(&mut self, tables: &'a Tables) {
+        self.processes
+            .update(&tables.processes, |record| record.hash);
+        self.outboxes
+            .update(&tables.outboxes.all, |record| record.hash);
+        self.views.update(&tables.views, |record| record.hash);
+    }
+}
+
+impl<'a> IdSystem<'a> {
+    #[inline]
+    pub fn process(&self, id: Id) -> &'a ProcessRecord {
+        self.directory.processes.record(&self.tables.processes, id)
+    }
+
+    #[inline]
+    pub fn process_hash(&self, id: Id) -> u128 {
+        (self.directory.processes).hash(&self.tables.processes, id, |record| record.hash)
+    }
+
+    #[inline]
+    pub fn outbox(&self, id: Id) -> &'a OutboxRecord {
+        self.directory
+            .outboxes
+            .record(&self.tables.outboxes.all, id)
+    }
+
+    #[inline]
+    pub fn outbox_hash(&self, id: Id) -> u128 {
+        (self.directory.outboxes).hash(&self.tables.outboxes.all, id, |record| record.hash)
+    }
+
+    #[inline]
+    pub fn view(&self, id: Id) -> &'a ViewRecord {
+        self.directory.views.record(&self.tables.views, id)
+    }
+
+    #[inline]
+    pub fn view_hash(&self, id: Id) -> u128 {
+        (self.directory.views).hash(&self.tables.views, id, |record| record.hash)
+    }
+}

@@ -1,0 +1,455 @@
+//! The check that spent messages change nothing. `crate::forgetting` has the argument, and the
+//! four conditions that this module checks.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use foldhash::{HashMap, HashSet};
+use quorate::protocol::ProcessId;
+
+use super::link::Handle;
+use super::tables::Tables;
+use super::{Id, IdSystem, Input, Message, Party};
+
+/// [`crate::Asked`] on ids.
+pub struct Inquired {
+    pub messages: usize,
+    pub parts: usize,
+    pub deliveries: usize,
+    pub violation: Option<Violation>,
+}
+
+/// [`crate::Violation`] on ids: a message, and why it is not spent.
+pub type Violation = (Id, Fault);
+
+/// [`crate::Fault`] on ids.
+pub enum Fault {
+    Revived { before: Id, after: Id },
+    RevivedByView,
+    Changes(Id, Vec<String>),
+    Answered { receiver: Id, answer: Id },
+    Endless,
+    Panics(Id, String),
+}
+
+/// The result of delivering a list of messages to a process. Numbers are indexes in the list.
+#[derive(Default)]
+pub struct Probed {
+    /// The answers that the network does not always lose, in order.
+    pub answers: Vec<(usize, Id)>,
+    /// The first message that changes the process, or makes it panic.
+    pub fault: Option<(usize, Fault)>,
+}
+
+impl IdSystem<'_> {
+    /// Checks each message that was ever sent and counts as spent. A search has visited every state.
+    pub fn check_forgetting(&self) -> Inquired {
+        if self.tables.symmetry.is_some() {
+            // These messages would have been sent without symmetry.
+            for message in 0..self.tables.messages.count() as Id {
+                self.message_forms(message);
+            }
+        }
+        let mut inquiry = Inquiry::new(*self);
+        let violation = inquiry.run().err();
+        let messages = inquiry.messages.iter();
+        Inquired {
+            messages: messages.filter(|asked| asked.is_ever_spent()).count(),
+            parts: inquiry.parts.iter().map(|parts| parts.all.len()).sum(),
+            deliveries: inquiry.deliveries,
+            violation,
+        }
+    }
+}
+
+/// A set of parts, or of views, by their numbers.
+#[derive(Clone, Eq, Hash, PartialEq)]
+struct Bits(Box<[u64]>);
+
+impl Bits {
+    fn new(count: usize, contains: impl Fn(usize) -> bool) -> Self {
+        let word = |at: usize| {
+            let numbers = at * 64..count.min(at * 64 + 64);
+            let bits = numbers.filter(|number| contains(*number));
+            bits.fold(0, |word, number| word | 1 << (number % 64))
+        };
+        Self((0..count.div_ceil(64)).map(word).collect())
+    }
+
+    fn contains(&self, number: u32) -> bool {
+        let number = number as usize;
+        self.0[number / 64] >> (number % 64) & 1 == 1
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.iter().all(|word| *word == 0)
+    }
+
+    fn is_within(&self, others: &[&Self]) -> bool {
+        let mut words = self.0.iter().enumerate();
+        words.all(|(at, word)| others.iter().fold(*word, |left, other| left & !other.0[at]) == 0)
+    }
+}
+
+/// Sets, each kept once: most conditions are true of the same parts.
+#[derive(Default)]
+struct Sets {
+    all: Vec<Bits>,
+    known: HashMap<Bits, u32>,
+}
+
+impl Sets {
+    fn number(&mut self, set: Bits) -> u32 {
+        *self.known.entry(set).or_insert_with_key(|set| {
+            self.all.push(set.clone());
+            self.all.len() as u32 - 1
+        })
+    }
+
+    fn get(&self, number: u32) -> &Bits {
+        &self.all[number as usize]
+    }
+}
+
+/// The distinct states of one process that the search has met, and the steps between them.
+struct Parts {
+    all: Vec<Id>,
+    /// The indexes of the part before and after each step, and the request that the step needs.
+    steps: Vec<(u32, u32, Option<Id>)>,
+    /// The parts that take input, grouped by their volatile state.
+    live: Vec<Vec<u32>>,
+    sets: Sets,
+}
+
+/// A message that is checked.
+struct Checked {
+    message: Message,
+    rules: Vec<Rule>,
+}
+
+impl Checked {
+    fn is_ever_spent(&self) -> bool {
+        self.rules.iter().any(|rule| rule.applies)
+    }
+}
+
+/// Where the conditions of a rule are true: numbers of sets.
+#[derive(Clone, Copy)]
+struct Rule {
+    sender: u32,
+    receiver: u32,
+    view: u32,
+    /// Whether all three are true somewhere.
+    applies: bool,
+}
+
+struct Inquiry<'a> {
+    system: IdSystem<'a>,
+    parts: Vec<Parts>,
+    views: Vec<Id>,
+    view_sets: Sets,
+    /// The indexes of the view before and after each step.
+    view_steps: Vec<(u32, u32)>,
+    messages: Vec<Checked>,
+    numbers: HashMap<Id, usize>,
+    /// The answers to messages, each as a pair of numbers: the message's and the answer's.
+    answers: BTreeSet<(usize, usize)>,
+    /// Whether an answer to a message, spent by a rule, is spent by these rules, by their bits.
+    answered_in_vain: HashMap<(usize, usize, usize, u64), bool>,
+    deliveries: usize,
+}
+
+impl<'a> Inquiry<'a> {
+    fn new(system: IdSystem<'a>) -> Self {
+        let tables = system.tables;
+        let mut by_process = vec![Vec::new(); tables.process_count];
+        for process in tables.all_processes() {
+            by_process[tables.process(process).id.index()].push(process);
+        }
+        let views = match tables.forgetting.by_view {
+            true => tables.all_views(),
+            false => Vec::new(),
+        };
+        let indexes: HashMap<Id, u32> = views.iter().copied().zip(0..).collect();
+        let view_steps = views.iter().flat_map(|view| {
+            let steps = tables.view(*view).known_steps().into_iter();
+            steps.map(|(_, next)| (indexes[view], indexes[&next]))
+        });
+        Self {
+            parts: (by_process.into_iter().map(|all| Parts::new(system, all))).collect(),
+            view_steps: view_steps.collect(),
+            views,
+            view_sets: Sets::default(),
+            system,
+            messages: Vec::new(),
+            numbers: HashMap::default(),
+            answers: BTreeSet::new(),
+            answered_in_vain: HashMap::default(),
+            deliveries: 0,
+        }
+    }
+
+    fn tables(&self) -> &'a Tables {
+        self.system.tables
+    }
+
+    fn run(&mut self) -> Result<(), Violation> {
+        let IdSystem { tables, code, .. } = self.system;
+        if tables.forgetting.rules == 0 {
+            return Ok(());
+        }
+        let mut sent: Vec<Id> = (0..tables.messages.count() as Id).collect();
+        sent.sort_unstable_by(|one, other| code.compare(*one, *other));
+        sent.extend(code.with_other_numbers(&sent));
+        for message in sent {
+            if !tables.message(message).is_lost {
+                self.number(message);
+            }
+        }
+        let mut checked = 0;
+        while checked < self.messages.len() {
+            let new = checked..self.messages.len();
+            checked = new.end;
+            self.check_that_spent_stays_spent(new.clone())?;
+            self.deliver(new)?;
+        }
+        self.check_that_answers_end()
+    }
+
+    /// The number of a message. A new message is added, with the sets in which it is spent.
+    fn number(&mut self, id: Id) -> usize {
+        if let Some(&known) = self.numbers.get(&id) {
+            return known;
+        }
+        let (message, forgetting) = (self.tables().message(id).message, self.tables().forgetting);
+        let (from, to) = (message.from.index(), message.to.index());
+        let past = |party, parts: &[Id]| {
+            let mut rules = vec![0; parts.len()];
+            self.system.code.past(id, party, parts, &mut rules);
+            rules
+        };
+        let receivers = past(Party::Receiver, &self.parts[to].all);
+        // A rule that no receiver meets needs no other condition.
+        let is_possible = receivers.iter().any(|rules| *rules != 0);
+        let senders = match is_possible {
+            true => past(Party::Sender, &self.parts[from].all),
+            false => vec![0; self.parts[from].all.len()],
+        };
+        let views = match (forgetting.by_view, is_possible) {
+            (true, true) => past(Party::View, &self.views),
+            (true, false) => vec![0; self.views.len()],
+            (false, _) => vec![u64::MAX],
+        };
+        let rules = (0..forgetting.rules).map(|rule| {
+            let set = |past: &Vec<u64>| Bits::new(past.len(), |at| past[at] >> rule & 1 == 1);
+            let [sender, receiver, view] = [&senders, &receivers, &views].map(set);
+            Rule {
+                applies: !(sender.is_empty() || receiver.is_empty() || view.is_empty()),
+                sender: self.parts[from].sets.number(sender),
+                receiver: self.parts[to].sets.number(receiver),
+                view: self.view_sets.number(view),
+            }
+        });
+        let rules = rules.collect();
+        self.messages.push(Checked { message, rules });
+        self.numbers.insert(id, self.messages.len() - 1);
+        self.messages.len() - 1
+    }
+
+    fn violation(&self, message: usize, fault: Fault) -> Violation {
+        (self.messages[message].message.id, fault)
+    }
+
+    fn check_that_spent_stays_spent(&self, new: Range<usize>) -> Result<(), Violation> {
+        let mut known_parts = HashSet::default();
+        let mut known_views = HashSet::default();
+        for number in new {
+            let Checked { message, rules } = &self.messages[number];
+            for rule in rules.iter().filter(|rule| rule.applies) {
+                let views = self.view_sets.get(rule.view);
+                let leaves =
+                    |(from, to): &(u32, u32)| views.contains(*from) && !views.contains(*to);
+                if known_views.insert(rule.view) && self.view_steps.iter().any(leaves) {
+                    return Err(self.violation(number, Fault::RevivedByView));
+                }
+                for (process, set) in [(message.from, rule.sender), (message.to, rule.receiver)] {
+                    if known_parts.insert((process, set, rule.view))
+                        && let Some(fault) = self.revived(process, set, views)
+                    {
+                        return Err(self.violation(number, fault));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// A step of a process out of a set of its parts. A request counts only if one of these views
+    /// allows it.
+    fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
+        let (tables, parts) = (self.tables(), &self.parts[process.index()]);
+        let set = parts.sets.get(set);
+        let mut allowed: HashMap<Id, bool> = HashMap::default();
+        let mut is_allowed = |request: Id| {
+            *allowed.entry(request).or_insert_with(|| {
+                let mut all = (0..).zip(&self.views).filter(|(at, _)| views.contains(*at));
+                !tables.forgetting.by_view
+                    || all
+                        .any(|(_, view)| tables.view(*view).requests.contains(&(process, request)))
+            })
+        };
+        let (before, after, _) = parts.steps.iter().find(|(before, after, request)| {
+            set.contains(*before) && !set.contains(*after) && request.is_none_or(&mut is_allowed)
+        })?;
+        Some(Fault::Revived {
+            before: parts.all[*before as usize],
+            after: parts.all[*after as usize],
+        })
+    }
+
+    /// Delivers messages wherever they count as spent.
+    fn deliver(&mut self, new: Range<usize>) -> Result<(), Violation> {
+        for at in 0..self.parts.len() {
+            let is_for_it = |number: &usize| {
+                let checked = &self.messages[*number];
+                checked.message.to.index() == at && checked.is_ever_spent()
+            };
+            let messages: Vec<usize> = new.clone().filter(is_for_it).collect();
+            let live = std::mem::take(&mut self.parts[at].live);
+            for group in &live {
+                self.deliver_to(at, group, &messages)?;
+            }
+            self.parts[at].live = live;
+        }
+        Ok(())
+    }
+
+    /// Delivers messages to parts of a process that have the same volatile state.
+    fn deliver_to(
+        &mut self,
+        at: usize,
+        group: &[u32],
+        messages: &[usize],
+    ) -> Result<(), Violation> {
+        let receiver = self.parts[at].all[group[0] as usize];
+        let is_spent = |number: &usize| self.spent_at(at, group, *number).next().is_some();
+        let spent: Vec<usize> = messages.iter().copied().filter(is_spent).collect();
+        let ids = spent.iter().map(|number| self.messages[*number].message.id);
+        let probed = self.system.code.probe(receiver, &ids.collect::<Vec<Id>>());
+        self.deliveries += (probed.fault.as_ref()).map_or(spent.len(), |(index, _)| index + 1);
+        let mut places = Vec::new();
+        for (index, answer) in probed.answers {
+            let (number, answer_number) = (spent[index], self.number(answer));
+            self.answers.insert((number, answer_number));
+            places.extend(self.spent_at(at, group, number));
+            for (rule, part) in places.drain(..) {
+                if !self.is_answered_in_vain((number, rule), part, answer_number) {
+                    return Err(self.violation(number, Fault::Answered { receiver, answer }));
+                }
+            }
+        }
+        match probed.fault {
+            Some((index, fault)) => Err(self.violation(spent[index], fault)),
+            None => Ok(()),
+        }
+    }
+
+    /// By which rule a message counts as spent at which of these parts of its receiver.
+    fn spent_at(
+        &self,
+        at: usize,
+        group: &[u32],
+        number: usize,
+    ) -> impl Iterator<Item = (usize, u32)> {
+        let rules = self.messages[number].rules.iter().enumerate();
+        let rules = rules.filter(|(_, rule)| rule.applies);
+        rules.flat_map(move |(number, rule)| {
+            let set = self.parts[at].sets.get(rule.receiver);
+            let parts = group.iter().filter(|part| set.contains(**part));
+            parts.map(move |part| (number, *part))
+        })
+    }
+
+    /// Whether the answer that this part gives to a message, spent by this rule, is spent wherever it goes.
+    fn is_answered_in_vain(
+        &mut self,
+        (number, rule): (usize, usize),
+        part: u32,
+        answer: usize,
+    ) -> bool {
+        let (from, to) = self.messages[answer].message.link();
+        let asked = self.messages[number].rules[rule];
+        let rules = self.messages[answer].rules.iter().enumerate();
+        let views = self.view_sets.get(asked.view);
+        let by = rules.filter(|(_, by)| {
+            let senders = self.parts[from.index()].sets.get(by.sender);
+            senders.contains(part) && views.is_within(&[self.view_sets.get(by.view)])
+        });
+        let by = by.fold(0, |bits, (by, _)| bits | 1_u64 << by);
+        let key = (number, rule, answer, by);
+        if let Some(&known) = self.answered_in_vain.get(&key) {
+            return known;
+        }
+        let parts = &self.parts[to.index()];
+        let rules = self.messages[answer].rules.iter().enumerate();
+        let rules = rules.filter(|(at, _)| by >> at & 1 == 1);
+        let spent: Vec<&Bits> = rules.map(|(_, by)| parts.sets.get(by.receiver)).collect();
+        let is_in_vain = match to == self.messages[number].message.from {
+            true => parts.sets.get(asked.sender).is_within(&spent),
+            false => Bits::new(parts.all.len(), |_| true).is_within(&spent),
+        };
+        self.answered_in_vain.insert(key, is_in_vain);
+        is_in_vain
+    }
+
+    /// Takes away messages that get no answer, as long as there are any.
+    fn check_that_answers_end(&self) -> Result<(), Violation> {
+        let mut left = self.answers.clone();
+        loop {
+            let answered: BTreeSet<usize> = left.iter().map(|(message, _)| *message).collect();
+            let before = left.len();
+            left.retain(|(_, answer)| answered.contains(answer));
+            match left.first() {
+                None => return Ok(()),
+                Some(&(message, _)) if left.len() == before => {
+                    return Err(self.violation(message, Fault::Endless));
+                }
+                Some(_) => {}
+            }
+        }
+    }
+}
+
+impl Parts {
+    fn new(system: IdSystem<'_>, all: Vec<Id>) -> Self {
+        let indexes: HashMap<Id, u32> = all.iter().copied().zip(0..).collect();
+        let mut steps = Vec::new();
+        let mut live: HashMap<u128, Vec<u32>> = HashMap::default();
+        for (&process, index) in all.iter().zip(0..) {
+            let record = system.tables.process(process);
+            for (input, outcome) in record.known_steps() {
+                let request = match input {
+                    Input::Submit(request) => Some(request),
+                    _ => None,
+                };
+                if outcome.process != process {
+                    steps.push((index, indexes[&outcome.process], request));
+                }
+            }
+            if record.takes_input {
+                let state = system.code.state_hash(process);
+                live.entry(state).or_default().push(index);
+            }
+        }
+        steps.sort_unstable();
+        steps.dedup();
+        let mut live: Vec<Vec<u32>> = live.into_values().collect();
+        live.sort_unstable();
+        Self {
+            all,
+            steps,
+            live,
+            sets: Sets::default(),
+        }
+    }
+}

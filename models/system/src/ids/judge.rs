@@ -1,0 +1,361 @@
+//! Evaluates properties on one thread of a search, once for each distinct argument of their scope.
+
+use quorate_checker::stepper::Plane;
+
+use super::cache::{Cache, Key, key};
+use super::model::{
+    Class, ClassStep, Kind, Network, Outline, Predicate, Subject, assumptions, outlines,
+};
+use super::scope::{Reads, Scope, scope_of};
+use super::state::{VIEW, parts};
+use super::{Action, Id, IdSystem};
+
+/// At most 64 predicates of one scope, which are evaluated together.
+struct Group<T> {
+    scope: Scope,
+    /// The index of each predicate among the properties or the planes.
+    indexes: Vec<usize>,
+    predicates: Vec<T>,
+    /// For properties: the arguments without a witness.
+    cache: Cache<()>,
+    /// For planes: a bit for each predicate.
+    bits: Cache<u64>,
+}
+
+impl<T> Group<T> {
+    fn network(&self) -> Network {
+        match self.scope.reads {
+            Reads::Everything | Reads::EachMessage | Reads::SameSteps(_) => Network::Shown,
+            _ => Network::Hidden,
+        }
+    }
+
+    /// The form of a state that the predicates read.
+    fn form<'a>(&self, class: Class<'a>) -> &'a [Id] {
+        match self.scope.of_canonical {
+            true => class.canonical,
+            false => class.state,
+        }
+    }
+
+    /// Visits the index of each predicate whose bit is set.
+    fn for_each(&self, mut bits: u64, mut visit: impl FnMut(usize)) {
+        while bits != 0 {
+            visit(self.indexes[bits.trailing_zeros() as usize]);
+            bits &= bits - 1;
+        }
+    }
+}
+
+fn add<T>(groups: &mut Vec<Group<T>>, scope: Scope, index: usize, predicate: T) {
+    let has_space = |group: &Group<T>| group.scope == scope && group.indexes.len() < 64;
+    let at = groups.iter().position(has_space).unwrap_or_else(|| {
+        groups.push(Group {
+            scope,
+            indexes: Vec::new(),
+            predicates: Vec::new(),
+            cache: Cache::default(),
+            bits: Cache::default(),
+        });
+        groups.len() - 1
+    });
+    groups[at].indexes.push(index);
+    groups[at].predicates.push(predicate);
+}
+
+/// Drops the properties that are not open. An argument without a witness stays one.
+fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
+    for group in groups.iter_mut() {
+        let mut indexes = group.indexes.iter();
+        (group.predicates).retain(|_| indexes.next().is_some_and(|index| open.contains(index)));
+        group.indexes.retain(|index| open.contains(index));
+    }
+    groups.retain(|group| !group.indexes.is_empty());
+}
+
+/// The properties of a subject, grouped by scope.
+pub struct Judge<'a> {
+    subject: &'a dyn Subject,
+    outlines: Vec<Outline>,
+    /// Whether scopes are used.
+    caches: bool,
+    of_states: Vec<Group<Predicate>>,
+    of_steps: Vec<Group<usize>>,
+    planes: Vec<Group<Predicate>>,
+    /// The arguments in the current state that the cache does not have.
+    missing: Vec<Key>,
+}
+
+impl<'a> Judge<'a> {
+    /// A judge of the first `count` properties.
+    pub fn new(subject: &'a dyn Subject, count: usize, caches: bool) -> Self {
+        let mut judge = Self {
+            subject,
+            outlines: outlines(subject).collect(),
+            caches,
+            of_states: Vec::new(),
+            of_steps: Vec::new(),
+            planes: Vec::new(),
+            missing: Vec::new(),
+        };
+        for index in 0..count {
+            let scope = judge.scope(Some(judge.outlines[index].goal));
+            match judge.outlines[index].kind {
+                Kind::Always | Kind::Sometimes => {
+                    add(
+                        &mut judge.of_states,
+                        scope,
+                        index,
+                        Predicate::Witness(index),
+                    );
+                }
+                Kind::EveryStep | Kind::SomeStep => add(&mut judge.of_steps, scope, index, index),
+                _ => {}
+            }
+        }
+        judge
+    }
+
+    fn scope(&self, address: Option<usize>) -> Scope {
+        let scope = address.filter(|_| self.caches).map(scope_of);
+        let applies = |scope: &Scope| match &scope.reads {
+            Reads::SameSteps(fairness) => {
+                let addresses = assumptions(self.subject).map(|(.., address)| address);
+                addresses.eq(fairness.iter().copied())
+            }
+            _ => true,
+        };
+        scope.filter(applies).unwrap_or(Scope::UNKNOWN)
+    }
+
+    /// Evaluates only these properties from now on.
+    pub fn look_for(&mut self, open: &[usize]) {
+        retain(&mut self.of_states, open);
+        retain(&mut self.of_steps, open);
+    }
+
+    /// Adds the properties of which a new state is a witness. `parent` is no witness of an open
+    /// property, so the arguments that the state shares with it are skipped.
+    pub fn state(
+        &mut self,
+        system: &IdSystem<'_>,
+        class: Class<'_>,
+        parent: Option<Class<'_>>,
+        mut has_same_steps: impl FnMut() -> bool,
+        witnessed: &mut Vec<usize>,
+    ) {
+        let of_state = Difference::of(class.state, parent.map(|parent| parent.state));
+        for group in &mut self.of_states {
+            self.missing.clear();
+            let is_settled = match &group.scope.reads {
+                Reads::Everything | Reads::ProcessStep => false,
+                Reads::SameSteps(_) => has_same_steps(),
+                reads => {
+                    let difference = match group.scope.of_canonical {
+                        true => {
+                            Difference::of(class.canonical, parent.map(|parent| parent.canonical))
+                        }
+                        false => of_state,
+                    };
+                    new_arguments(system, reads, group.form(class), difference, |key| {
+                        if group.cache.get(key).is_none() {
+                            self.missing.push(key);
+                        }
+                    });
+                    self.missing.is_empty()
+                }
+            };
+            if is_settled {
+                continue;
+            }
+            match (self.subject).evaluate(class, group.network(), &group.predicates) {
+                0 => (self.missing.iter()).for_each(|key| group.cache.insert(*key, ())),
+                bits => group.for_each(bits, |index| witnessed.push(index)),
+            }
+        }
+    }
+
+    /// Visits the properties of which a step is a witness.
+    #[inline]
+    pub fn step(&mut self, step: ClassStep<'_>, mut witness: impl FnMut(usize)) {
+        let (from, to) = (step.0.state, step.2.state);
+        for group in &mut self.of_steps {
+            let key = match group.scope.reads {
+                Reads::ProcessStep => {
+                    let mut pairs = parts(from).0.iter().zip(parts(to).0);
+                    match pairs.find(|(before, after)| before != after) {
+                        Some((before, after)) => Some(key(*before, *after, 0)),
+                        None => continue,
+                    }
+                }
+                _ => None,
+            };
+            if key.is_some_and(|key| group.cache.get(key).is_some()) {
+                continue;
+            }
+            match (self.subject).evaluate_step(step, group.network(), &group.predicates) {
+                0 => key.into_iter().for_each(|key| group.cache.insert(key, ())),
+                bits => group.for_each(bits, &mut witness),
+            }
+        }
+    }
+
+    /// Adds the indexes of the planes that contain a state.
+    pub fn mark(
+        &mut self,
+        system: &IdSystem<'_>,
+        class: Class<'_>,
+        planes: &[Plane],
+        containing: &mut Vec<usize>,
+    ) {
+        if self.planes.is_empty() {
+            for (index, &plane) in planes.iter().enumerate() {
+                let scope = self.scope(match plane {
+                    Plane::Goal(property, _) => Some(self.outlines[property].goal),
+                    Plane::Trigger(property, _) => self.outlines[property].trigger,
+                    Plane::Bound(property) => self.outlines[property].bound,
+                });
+                // The other scopes are about the absence of witnesses, which says nothing here.
+                let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
+                let scope = scope.unwrap_or(Scope::UNKNOWN);
+                add(&mut self.planes, scope, index, Predicate::In(plane));
+            }
+        }
+        for group in &mut self.planes {
+            let is_cached = group.scope.reads == Reads::AllButNetwork;
+            let key = is_cached.then(|| all_but_network(system, group.form(class)));
+            let bits = key.and_then(|key| group.bits.get(key)).unwrap_or_else(|| {
+                let bits = (self.subject).evaluate(class, group.network(), &group.predicates);
+                key.into_iter().for_each(|key| group.bits.insert(key, bits));
+                bits
+            });
+            group.for_each(bits, |index| containing.push(index));
+        }
+    }
+}
+
+/// A number for each action.
+pub fn action_key(action: Action) -> Key {
+    match action {
+        Action::Deliver(message) => key(0, 0, message.id),
+        Action::Drop(message) => key(1, 0, message.id),
+        Action::Timeout(id, timer) => key(2, id.0.into(), timer),
+        Action::Submit(id, request) => key(3, id.0.into(), request),
+        Action::Flush(id) => key(4, id.0.into(), 0),
+        Action::Crash(id, lost) => key(5, id.0.into(), lost),
+        Action::Recover(id) => key(6, id.0.into(), 0),
+        Action::Partition(cut) => key(7, 0, cut.into()),
+        Action::Heal => key(8, 0, 0),
+        Action::Stabilise => key(9, 0, 0),
+    }
+}
+
+/// A 128-bit hash of a state without its network. The hash of a process covers its id.
+#[inline]
+fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
+    let counters = u128::from(state[1]) << 32 | u128::from(state[2]);
+    let processes = parts(state).0.iter().map(|id| system.process_hash(*id));
+    let hash = processes.fold(system.view_hash(state[VIEW]) ^ counters, u128::wrapping_add);
+    [hash as u64, (hash >> 64) as u64 | 1]
+}
+
+/// The parts in which a state differs from its parent: a bit for each, by its index modulo 64.
+#[derive(Clone, Copy)]
+struct Difference {
+    processes: u64,
+    outboxes: u64,
+    view: bool,
+}
+
+impl Difference {
+    #[inline]
+    fn of(state: &[Id], parent: Option<&[Id]>) -> Self {
+        let Some(parent) = parent else {
+            return Self {
+                processes: u64::MAX,
+                outboxes: u64::MAX,
+                view: true,
+            };
+        };
+        let bits = |new: &[Id], old: &[Id]| {
+            let pairs = new.iter().zip(old).enumerate();
+            pairs.fold(0, |bits, (at, (new, old))| {
+                bits | u64::from(new != old) << (at % 64)
+            })
+        };
+        let (new, old) = (parts(state), parts(parent));
+        Self {
+            processes: bits(new.0, old.0),
+            outboxes: bits(new.1, old.1),
+            view: state[VIEW] != parent[VIEW],
+        }
+    }
+}
+
+/// Visits the index of each of `count` parts whose bit is set.
+#[inline]
+fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
+    while bits != 0 {
+        let mut at = bits.trailing_zeros() as usize;
+        while at < count {
+            visit(at);
+            at += 64;
+        }
+        bits &= bits - 1;
+    }
+}
+
+/// Visits the arguments of a scope in a state, except those that its parent has too.
+#[inline]
+fn new_arguments(
+    system: &IdSystem<'_>,
+    reads: &Reads,
+    state: &[Id],
+    new: Difference,
+    mut visit: impl FnMut(Key),
+) {
+    let ((processes, outboxes), view) = (parts(state), state[VIEW]);
+    let count = processes.len();
+    match reads {
+        Reads::AllButNetwork => visit(all_but_network(system, state)),
+        Reads::View if new.view => visit(key(view, 0, 0)),
+        Reads::EachProcess => {
+            for_each_set(new.processes, count, |at| visit(key(processes[at], 0, 0)))
+        }
+        Reads::EachProcessWithView if new.view => {
+            processes
+                .iter()
+                .for_each(|process| visit(key(*process, view, 0)));
+        }
+        Reads::EachProcessWithView => {
+            for_each_set(new.processes, count, |at| {
+                visit(key(processes[at], view, 0))
+            });
+        }
+        Reads::EachPair => for_each_set(new.processes, count, |at| {
+            let own = processes[at];
+            for &other in processes.iter().filter(|other| **other != own) {
+                visit(key(own.min(other), own.max(other), 0));
+            }
+        }),
+        Reads::EachMessage => {
+            for (from, &outbox) in outboxes.iter().enumerate() {
+                let is_new_sender = (new.processes | new.outboxes) >> (from % 64) & 1 == 1;
+                let outbox = system.outbox(outbox);
+                if !is_new_sender && outbox.receivers & new.processes == 0 {
+                    continue;
+                }
+                for message in &outbox.in_flight {
+                    if is_new_sender || new.processes >> (message.to.0 % 64) & 1 == 1 {
+                        visit(key(
+                            message.id,
+                            processes[from],
+                            processes[message.to.index()],
+                        ));
+                    }
+                }
+            }
+        }
+        Reads::View | Reads::Everything | Reads::ProcessStep | Reads::SameSteps(_) => {}
+    }
+}

@@ -1,0 +1,141 @@
+//! The rules of links, on the messages that one process has in flight.
+//!
+//! The messages are in canonical order: sorted by value, or on a FIFO network by receiver and then
+//! in the order of sending. The rules are generic over the handle of a message, because
+//! [`Outbox`](crate::Outbox) offers them too.
+
+use std::cmp::Ordering;
+
+use itertools::Itertools;
+use quorate::protocol::ProcessId;
+
+use super::Message;
+use crate::{Environment, NetworkKind};
+
+/// A handle to a message.
+pub trait Handle: Copy + PartialEq {
+    /// The sender and the receiver.
+    fn link(self) -> (ProcessId, ProcessId);
+}
+
+impl Handle for Message {
+    #[inline]
+    fn link(self) -> (ProcessId, ProcessId) {
+        (self.from, self.to)
+    }
+}
+
+/// The canonical order of two messages. `by_value` compares two of one link.
+fn order<H: Handle>(
+    kind: NetworkKind,
+    one: H,
+    other: H,
+    by_value: impl Fn(H, H) -> Ordering,
+) -> Ordering {
+    one.link().cmp(&other.link()).then_with(|| match kind {
+        NetworkKind::Fifo => Ordering::Equal,
+        NetworkKind::Set | NetworkKind::Bag => by_value(one, other),
+    })
+}
+
+/// Adds one copy of a message. Returns `false` if enough copies are in flight: then it is lost.
+pub fn send<H: Handle>(
+    in_flight: &mut Vec<H>,
+    environment: &Environment,
+    message: H,
+    by_value: impl Fn(H, H) -> Ordering,
+) -> bool {
+    let copies = in_flight.iter().filter(|other| **other == message).count();
+    if copies >= usize::from(environment.copies_max) {
+        return false;
+    }
+    let is_before = |other: &H| order(environment.network, *other, message, &by_value).is_le();
+    in_flight.insert(in_flight.partition_point(is_before), message);
+    true
+}
+
+/// Restores the canonical order after messages were replaced.
+pub fn sort<H: Handle>(
+    in_flight: &mut Vec<H>,
+    kind: NetworkKind,
+    by_value: impl Fn(H, H) -> Ordering,
+) {
+    in_flight.sort_by(|one, other| order(kind, *one, *other, &by_value));
+    if kind == NetworkKind::Set {
+        in_flight.dedup();
+    }
+}
+
+/// The copies on each link that has any.
+pub fn links<H: Handle>(in_flight: &[H]) -> impl Iterator<Item = &[H]> {
+    in_flight.chunk_by(|one, other| one.link() == other.link())
+}
+
+/// The distinct messages that may be delivered or dropped next.
+#[inline]
+pub fn deliverable<H: Handle>(in_flight: &[H], kind: NetworkKind) -> impl Iterator<Item = H> {
+    let mut before: Option<H> = None;
+    in_flight.iter().copied().filter(move |message| {
+        before.replace(*message).is_none_or(|before| match kind {
+            NetworkKind::Set | NetworkKind::Bag => before != *message,
+            NetworkKind::Fifo => before.link() != message.link(),
+        })
+    })
+}
+
+/// Removes the oldest copy of a message.
+pub fn remove<H: Handle>(in_flight: &mut Vec<H>, message: H) {
+    let at = in_flight.iter().position(|other| *other == message);
+    in_flight.remove(at.expect("what is removed is in flight"));
+}
+
+/// Removes the newest copy of each of these messages.
+pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
+    for message in messages.iter().rev() {
+        let at = in_flight.iter().rposition(|other| other == message);
+        in_flight.remove(at.expect("what is removed is in flight"));
+    }
+}
+
+/// The lists of messages that a crash of the sender may lose: on a bag any part; on a FIFO link
+/// the newest, as when a connection breaks; on a set none, because delivery is optional there.
+pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>> {
+    let groups: Vec<&[H]> = match kind {
+        NetworkKind::Set => Vec::new(),
+        NetworkKind::Bag => in_flight.chunk_by(|one, other| one == other).collect(),
+        NetworkKind::Fifo => links(in_flight).collect(),
+    };
+    if groups.is_empty() {
+        return vec![Vec::new()];
+    }
+    let tails = (groups.iter()).map(|group| (0..=group.len()).map(move |kept| &group[kept..]));
+    let losses = tails.multi_cartesian_product();
+    losses.map(|tails| tails.concat()).collect()
+}
+
+/// Splits the messages into those that fit their links and the older ones that do not. Spent
+/// messages have a capacity of their own, so that they displace no others.
+pub fn push_out<H: Handle>(
+    in_flight: &[H],
+    link_max: u8,
+    mut is_spent: impl FnMut(H) -> bool,
+) -> (Vec<H>, Vec<H>) {
+    let (mut kept, mut lost) = (Vec::new(), Vec::new());
+    for link in links(in_flight) {
+        let begin = kept.len();
+        let mut capacity = [link_max; 2];
+        for &message in link.iter().rev() {
+            let capacity = &mut capacity[usize::from(is_spent(message))];
+            match capacity.checked_sub(1) {
+                Some(left) => {
+                    *capacity = left;
+                    kept.push(message);
+                }
+                None => lost.push(message),
+            }
+        }
+        kept[begin..].reverse();
+    }
+    lost.reverse();
+    (kept, lost)
+}

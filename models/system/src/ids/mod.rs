@@ -1,0 +1,196 @@
+//! The environment on ids. This code knows no protocol's types, so it is compiled once.
+//!
+//! Each distinct process, outbox, view and message has an [`Id`], and a record in the [`Tables`].
+//! A state is a short vector of ids ([`state`]). A step looks up what becomes of each part that it
+//! touches. If the tables do not have the answer yet, the step asks the typed code through
+//! [`Code`], and stores the answer.
+//!
+//! Ids depend on the timing of threads. The order of actions, fingerprints and canonical forms
+//! therefore come from values and content hashes, never from ids.
+
+use std::cmp::Ordering;
+
+use quorate::protocol::{Permutation, ProcessId, TimerKind};
+
+pub mod cache;
+pub mod derived;
+pub mod directory;
+pub mod index;
+pub mod inquiry;
+pub mod judge;
+pub mod link;
+pub mod model;
+mod number_tables;
+pub mod orbits;
+pub mod permutations;
+pub mod renumbering;
+pub mod row;
+pub mod scope;
+mod spent;
+pub mod state;
+pub mod stepper;
+mod steps;
+pub mod tables;
+mod time;
+
+use directory::Directory;
+use inquiry::Probed;
+use renumbering::NumberCache;
+use spent::PastCache;
+use tables::Tables;
+
+/// The number of a process state, outbox, view, message, timer, request or list in one system.
+pub type Id = u32;
+
+/// A message with its link.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub struct Message {
+    pub id: Id,
+    pub from: ProcessId,
+    pub to: ProcessId,
+}
+
+/// [`crate::Action`] on ids. The variants have the same order, because random walks depend on it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Action {
+    Deliver(Message),
+    Drop(Message),
+    Timeout(ProcessId, Id),
+    Submit(ProcessId, Id),
+    Flush(ProcessId),
+    /// With the list of the messages that the crash loses.
+    Crash(ProcessId, Id),
+    Recover(ProcessId),
+    /// With a bit for each process on one side.
+    Partition(u16),
+    Heal,
+    Stabilise,
+}
+
+/// The cause of a step of a process.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Input {
+    Start,
+    Receive(Id),
+    Timeout(Id),
+    Submit(Id),
+    Flush,
+    Crash,
+}
+
+/// The result of a step of a process.
+#[derive(Clone, Copy, Debug)]
+pub struct Outcome {
+    pub process: Id,
+    /// The list of the messages that it sends.
+    pub sent: Option<Id>,
+    /// The outputs that it releases.
+    pub outputs: Option<Id>,
+}
+
+/// A change of a view.
+#[derive(Clone, Copy, Debug)]
+pub enum News {
+    Submitted(Id),
+    Outputs(Id),
+}
+
+/// The part that a condition of a rule for spent messages is about.
+#[derive(Clone, Copy, Debug)]
+pub enum Party {
+    Sender,
+    Receiver,
+    View,
+}
+
+/// Something that happened in a step, for reports.
+#[derive(Debug)]
+pub enum Note {
+    /// A process in this state took a step. For each message that it sent: whether the network
+    /// accepted it.
+    Step(Id, Input, Vec<bool>),
+    PushedOut(Id),
+    Partitioned(u16),
+    Healed,
+    Stabilised,
+}
+
+/// The typed protocol and application, as the tables call them on a miss.
+pub trait Code {
+    /// A process before its first start.
+    fn blank(&self, process: ProcessId) -> Id;
+
+    /// Steps a process.
+    fn step(&self, process: Id, input: Input) -> Outcome;
+
+    /// The view after a request or outputs.
+    fn view_after(&self, view: Id, news: News) -> Id;
+
+    /// The order of two messages by value.
+    fn compare(&self, one: Id, other: Id) -> Ordering;
+
+    /// The kind of a timer that is set at a process.
+    fn timer_kind(&self, process: Id, timer: Id) -> TimerKind;
+
+    /// For each of these timers, whether the application withholds it in a state.
+    fn withholds(&self, state: &[Id], timers: &[(ProcessId, Id)], withheld: &mut [bool]);
+
+    /// For each part, a bit for each rule whose condition on that part and a message holds.
+    fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
+
+    /// The messages that the application adds to those that were sent, for the check of forgetting.
+    fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
+
+    /// A hash of the state of a process that is up, without its disk and its pending records.
+    fn state_hash(&self, process: Id) -> u128;
+
+    /// Delivers each message to a process, up to the first that has an effect other than sending.
+    fn probe(&self, process: Id, messages: &[Id]) -> Probed;
+
+    /// A process, a message or a view with permuted process ids. The system has a symmetry.
+    fn permuted(&self, part: Part, permutation: &Permutation) -> Id;
+}
+
+/// A typed value that can be permuted or renumbered.
+#[derive(Clone, Copy, Debug)]
+pub enum Part {
+    Process(Id),
+    Message(Id),
+    View(Id),
+}
+
+/// A [`crate::System`] on ids.
+#[derive(Clone, Copy)]
+pub struct IdSystem<'a> {
+    pub tables: &'a Tables,
+    pub code: &'a dyn Code,
+    pub directory: &'a Directory<'a>,
+}
+
+/// The memory of one thread that steps an [`IdSystem`].
+#[derive(Default)]
+pub struct Scratch {
+    /// The results of [`Code::past`].
+    past: PastCache,
+    numbers: NumberCache,
+    /// A state for trial steps.
+    trial: Vec<Id>,
+    /// What happened, if steps are recorded.
+    pub notes: Option<Vec<Note>>,
+}
+
+impl Scratch {
+    /// A scratch that records what happens.
+    pub fn recording() -> Self {
+        Self {
+            notes: Some(Vec::new()),
+            ..Self::default()
+        }
+    }
+
+    fn note(&mut self, note: Note) {
+        if let Some(notes) = &mut self.notes {
+            notes.push(note);
+        }
+    }
+}

@@ -1,0 +1,367 @@
+//! Any system with its properties as one `stateright::Model`. Replay, validation, random walks and
+//! reports are generic over a model, so they are compiled for this one only.
+
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use quorate_checker::quotient::{Quotient, Representative};
+use quorate_checker::report::RunReport;
+use quorate_checker::stepper::{ClassName, Plane};
+use quorate_checker::{
+    Claimed, Condition, Fairness, OnCase, OnState, OnStep, Property, Run, Strength,
+};
+use smallvec::SmallVec;
+use stateright::Model;
+
+use super::renumbering::{Form, NumberCode, Renumberer};
+use super::state::{Counters, State, hash_parts, part_hashes};
+use super::{Action, Id, IdSystem, Scratch};
+
+/// A typed model with its properties and fairness assumptions.
+pub trait Subject: Sync {
+    fn system(&self) -> IdSystem<'_>;
+
+    fn init_states(&self) -> Vec<State>;
+
+    /// How the canonical form of a state is found.
+    fn reduction(&self) -> Reduction;
+
+    /// The code for [`Reduction::Numbers`].
+    fn number_code(&self) -> Option<Box<dyn NumberCode + '_>>;
+
+    /// The canonical form by the typed function: see [`Reduction::Typed`].
+    fn canonical(&self, state: &[Id]) -> State;
+
+    fn property(&self, index: usize) -> Option<Outline>;
+
+    fn assumption(&self, index: usize) -> Option<Assumption>;
+
+    /// The class of an action under one assumption.
+    fn class(&self, assumption: usize, action: Action) -> Option<u64>;
+
+    /// Evaluates predicates on a state, and sets a bit for each that is true. There are at most 64.
+    fn evaluate(&self, state: Class<'_>, network: Network, predicates: &[Predicate]) -> u64;
+
+    /// Sets a bit for each of these properties of which a step is a witness. There are at most 64.
+    fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
+
+    fn sentence(&self, action: Action) -> String;
+
+    fn describe(&self, run: &IdRun) -> RunReport;
+
+    /// See [`crate::Violation::sentences`].
+    fn violation(&self, violation: super::inquiry::Violation) -> Vec<String>;
+
+    /// See [`crate::System::check_symmetry`].
+    fn check_symmetry(&self) -> Option<Vec<String>>;
+}
+
+/// A fairness assumption: its name, its strength, and the address of its function.
+pub type Assumption = (&'static str, Strength, usize);
+
+/// The properties of a subject.
+pub fn outlines(subject: &dyn Subject) -> impl Iterator<Item = Outline> {
+    (0..).map_while(|index| subject.property(index))
+}
+
+/// The fairness assumptions of a subject.
+pub fn assumptions(subject: &dyn Subject) -> impl Iterator<Item = Assumption> {
+    (0..).map_while(|index| subject.assumption(index))
+}
+
+/// Which states count as one.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Reduction {
+    None,
+    Orbits,
+    Numbers,
+    /// A canonical form that the engine has no tables for.
+    Typed,
+}
+
+/// A state with its canonical form. Without a reduction, both are the same.
+#[derive(Clone, Copy)]
+pub struct Class<'a> {
+    pub state: &'a [Id],
+    pub canonical: &'a [Id],
+}
+
+/// A state, an action, and the next state.
+pub type ClassStep<'a> = (Class<'a>, Action, Class<'a>);
+
+/// Whether a typed state gets its messages. Typed outboxes are allocated only on demand.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Network {
+    Shown,
+    Hidden,
+}
+
+/// A question about a state.
+#[derive(Clone, Copy)]
+pub enum Predicate {
+    /// Whether it is a witness of the property with this index.
+    Witness(usize),
+    In(Plane),
+}
+
+/// A property without its functions.
+pub struct Outline {
+    pub name: &'static str,
+    pub expected: bool,
+    pub kind: Kind,
+    /// The addresses of its functions, by which their scopes are known.
+    pub goal: usize,
+    pub trigger: Option<usize>,
+    pub bound: Option<usize>,
+}
+
+/// The variant of a [`Condition`].
+#[derive(Clone, Copy)]
+pub enum Kind {
+    Always,
+    Sometimes,
+    EveryStep,
+    SomeStep,
+    Eventually,
+    /// With the number of cases.
+    LeadsTo(usize),
+    InfinitelyOften,
+    EventuallyAlways,
+}
+
+/// A subject as a model of its states.
+#[derive(Clone, Copy)]
+pub struct Unreduced<'a>(pub &'a dyn Subject);
+
+/// A subject as a model of the classes of its states.
+pub type IdModel<'a> = Quotient<Unreduced<'a>>;
+
+/// A run of states without their classes.
+pub struct IdRun {
+    pub initial: State,
+    pub steps: Vec<(Action, State)>,
+    pub cycle: Option<usize>,
+}
+
+impl IdRun {
+    /// The run through these states, by the actions between them.
+    pub fn of(mut states: Vec<State>, actions: Vec<Action>) -> Self {
+        Self {
+            initial: states.remove(0),
+            steps: actions.into_iter().zip(states).collect(),
+            cycle: None,
+        }
+    }
+}
+
+/// A state that hashes as its typed form does.
+#[derive(Clone, Debug)]
+pub struct IdState {
+    pub ids: State,
+    hashes: SmallVec<[u128; 8]>,
+}
+
+impl PartialEq for IdState {
+    fn eq(&self, other: &Self) -> bool {
+        self.ids == other.ids
+    }
+}
+
+impl Eq for IdState {}
+
+impl Hash for IdState {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let (view, parts) = self.hashes.split_last().expect("a state has a view");
+        let (processes, outboxes) = parts.split_at(parts.len() / 2);
+        let (processes, outboxes) = (processes.iter().copied(), outboxes.iter().copied());
+        hash_parts(
+            hasher,
+            processes,
+            outboxes,
+            *view,
+            Counters::read(&self.ids),
+        );
+    }
+}
+
+impl<'a> Class<'a> {
+    pub fn of(class: &'a Representative<IdState>) -> Self {
+        Self {
+            state: &class.ids,
+            canonical: &class.canonical().ids,
+        }
+    }
+}
+
+impl Unreduced<'_> {
+    pub fn state(&self, ids: State) -> IdState {
+        let hashes = part_hashes(self.0.system().tables, &ids).collect();
+        IdState { ids, hashes }
+    }
+
+    /// The class of an action under the first of so many assumptions that has one for it.
+    pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
+        (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
+    }
+}
+
+/// Finds the canonical forms of a subject's states.
+pub struct Canonicaliser<'a> {
+    subject: &'a dyn Subject,
+    pub reduction: Reduction,
+    code: Option<Box<dyn NumberCode + 'a>>,
+}
+
+impl<'a> Canonicaliser<'a> {
+    pub fn of(subject: &'a dyn Subject) -> Self {
+        let reduction = subject.reduction();
+        let code = (reduction == Reduction::Numbers).then(|| subject.number_code());
+        Self {
+            subject,
+            reduction,
+            code: code.flatten(),
+        }
+    }
+
+    /// Writes the canonical form of a state. A thread of a search passes its scratch.
+    #[inline]
+    pub fn write(
+        &self,
+        system: &IdSystem<'_>,
+        state: &[Id],
+        canonical: &mut [Id],
+        scratch: Option<&mut Scratch>,
+    ) {
+        match self.reduction {
+            Reduction::None => canonical.copy_from_slice(state),
+            Reduction::Orbits => {
+                system.orbit(state, canonical);
+            }
+            Reduction::Numbers => match scratch {
+                Some(scratch) => (self.renumberer(system)).write_canonical(
+                    &mut scratch.numbers,
+                    state,
+                    canonical,
+                ),
+                None => {
+                    canonical.copy_from_slice(state);
+                    self.renumberer(system).to_form(Form::Canonical, canonical);
+                }
+            },
+            Reduction::Typed => canonical.copy_from_slice(&self.subject.canonical(state)),
+        }
+    }
+
+    /// The tables of [`Reduction::Numbers`].
+    pub fn renumberer<'b>(&'b self, system: &'b IdSystem<'b>) -> Renumberer<'b> {
+        let code = self.code.as_deref().expect("the system has a numbering");
+        Renumberer { system, code }
+    }
+}
+
+impl Model for Unreduced<'_> {
+    type State = IdState;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<IdState> {
+        let states = self.0.init_states().into_iter();
+        states.map(|state| self.state(state)).collect()
+    }
+
+    fn actions(&self, state: &IdState, actions: &mut Vec<Action>) {
+        (self.0.system()).actions(&state.ids, &mut Scratch::default(), actions);
+    }
+
+    fn next_state(&self, state: &IdState, action: Action) -> Option<IdState> {
+        let next = (self.0.system()).after(&state.ids, action, &mut Scratch::default());
+        next.map(|next| self.state(next))
+    }
+
+    fn format_action(&self, action: &Action) -> String {
+        self.0.sentence(*action)
+    }
+}
+
+/// A run for people. Of a cycle of classes it has so many turns in the model itself.
+pub fn describe_turns<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>, turns: usize) -> RunReport {
+    let run = model.unroll(run, turns);
+    let steps = run.steps.into_iter();
+    model.model.0.describe(&IdRun {
+        initial: run.initial.ids,
+        steps: steps.map(|(action, next)| (action, next.ids)).collect(),
+        cycle: run.cycle,
+    })
+}
+
+/// The model of a subject, with its properties and fairness assumptions.
+pub fn claimed(subject: &dyn Subject) -> Claimed<IdModel<'_>> {
+    let model = Quotient::new(Unreduced(subject), |model, state| {
+        match model.0.reduction() {
+            Reduction::None => state.clone(),
+            _ => {
+                let mut canonical = state.ids.clone();
+                Canonicaliser::of(model.0).write(
+                    &model.0.system(),
+                    &state.ids,
+                    &mut canonical,
+                    None,
+                );
+                model.state(canonical)
+            }
+        }
+    });
+    let properties = outlines(subject).enumerate();
+    let fairness = assumptions(subject).enumerate();
+    let fairness = fairness.map(|(index, (name, strength, _))| Fairness {
+        name,
+        strength,
+        class: Arc::new(move |model: &IdModel<'_>, action: &Action| {
+            model.model.0.class(index, *action)
+        }),
+    });
+    Claimed {
+        model,
+        properties: (properties.map(|(index, outline)| property(index, &outline))).collect(),
+        fairness: fairness.collect(),
+    }
+}
+
+fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predicate) -> bool {
+    (model.model.0).evaluate(Class::of(state), Network::Shown, &[predicate]) != 0
+}
+
+/// The property that evaluates the subject's property with this index.
+fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
+    let on_state = |predicate, wanted: bool| -> OnState<IdModel<'a>> {
+        Arc::new(move |model, state| holds(model, state, predicate) == wanted)
+    };
+    let on_step = |wanted: bool| -> OnStep<IdModel<'a>> {
+        Arc::new(move |model, from, action, to| {
+            let step = (Class::of(from), *action, Class::of(to));
+            (model.model.0.evaluate_step(step, Network::Shown, &[index]) != 0) == wanted
+        })
+    };
+    let on_case = |plane: fn(usize, usize) -> Plane| -> OnCase<IdModel<'a>> {
+        Arc::new(move |model, state, case| holds(model, state, Predicate::In(plane(index, case))))
+    };
+    let goal = || on_state(Predicate::In(Plane::Goal(index, 0)), true);
+    Property {
+        name: outline.name,
+        expected: outline.expected,
+        bound: (outline.bound).map(|_| on_state(Predicate::In(Plane::Bound(index)), true)),
+        condition: match outline.kind {
+            Kind::Always => Condition::Always(on_state(Predicate::Witness(index), false)),
+            Kind::Sometimes => Condition::Sometimes(on_state(Predicate::Witness(index), true)),
+            Kind::EveryStep => Condition::EveryStep(on_step(false)),
+            Kind::SomeStep => Condition::SomeStep(on_step(true)),
+            Kind::Eventually => Condition::Eventually(goal()),
+            Kind::LeadsTo(cases) => Condition::LeadsTo {
+                cases,
+                trigger: on_case(Plane::Trigger),
+                goal: on_case(Plane::Goal),
+            },
+            Kind::InfinitelyOften => Condition::InfinitelyOften(goal()),
+            Kind::EventuallyAlways => Condition::EventuallyAlways(goal()),
+        },
+    }
+}

@@ -1,0 +1,80 @@
+//! The distinct sets of ballots or terms in a system, and their renamings.
+
+use itertools::Itertools;
+
+use super::Id;
+use super::derived::Derived;
+use super::index::Records;
+use super::row::Row;
+
+/// A number that canonical forms replace, with its owner or its kind: a ballot, a term.
+pub type Number = (u64, u16);
+
+/// The distinct sets of numbers and renamings of a system.
+#[derive(Default)]
+pub struct NumberTables {
+    pub sets: Records<NumberSet>,
+    pub renamings: Records<RenamingRecord>,
+}
+
+pub struct NumberSet {
+    /// Sorted.
+    pub numbers: Box<[Number]>,
+    /// The union with each other set.
+    unions: Row<1, 16>,
+    /// The renaming of a state with these numbers, by form and counters.
+    pub renamings: Row<1, 4>,
+}
+
+pub struct RenamingRecord {
+    /// The numbers that change, sorted.
+    pub changes: Box<[(Number, u64)]>,
+    /// The part of the renaming that concerns each set.
+    restrictions: Row<1, 16>,
+}
+
+impl NumberTables {
+    pub fn set(&self, numbers: impl IntoIterator<Item = Number>) -> Id {
+        let numbers = numbers.into_iter().collect_vec();
+        let record = || NumberSet {
+            numbers: numbers[..].into(),
+            unions: Row::default(),
+            renamings: Row::default(),
+        };
+        self.sets.intern(&numbers, |set| &set.numbers, record)
+    }
+
+    #[inline]
+    pub fn union(&self, one: Id, other: Id) -> Id {
+        if one == other {
+            return one;
+        }
+        let set = self.sets.get(one);
+        set.unions.derive(Derived::Numbers, other, || {
+            let both = set.numbers.iter().merge(&self.sets.get(other).numbers);
+            self.set(both.copied().dedup())
+        })
+    }
+
+    pub fn renaming(&self, pairs: impl IntoIterator<Item = (Number, u64)>) -> Id {
+        let changes = pairs.into_iter().filter(|((old, _), new)| old != new);
+        let changes = changes.collect_vec();
+        let record = || RenamingRecord {
+            changes: changes[..].into(),
+            restrictions: Row::default(),
+        };
+        (self.renamings).intern(&changes, |renaming| &renaming.changes, record)
+    }
+
+    /// The part of a renaming that concerns a set, unless it changes nothing there.
+    #[inline]
+    pub fn restricted(&self, renaming: Id, set: Id) -> Option<Id> {
+        let record = self.renamings.get(renaming);
+        let restricted = record.restrictions.derive(Derived::Numbers, set, || {
+            let numbers = &self.sets.get(set).numbers;
+            let changes = record.changes.iter().copied();
+            self.renaming(changes.filter(|(number, _)| numbers.contains(number)))
+        });
+        (!self.renamings.get(restricted).changes.is_empty()).then_some(restricted)
+    }
+}

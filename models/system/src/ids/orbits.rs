@@ -1,0 +1,196 @@
+//! The representative of an orbit under permutations of interchangeable processes.
+//!
+//! The representative is the smallest state of the orbit by the content hashes of its parts, so it
+//! is the same in every run. A process and its outbox have a *signature*: the smallest hash among
+//! their permuted forms. Only permutations that sort the signatures are compared. Usually there is
+//! one.
+
+use std::cmp::Ordering;
+
+use itertools::Itertools;
+use quorate::protocol::{Permutation, Permute, ProcessId};
+use smallvec::SmallVec;
+
+use super::derived::Derived;
+use super::permutations::{Ranks, Symmetry};
+use super::row::Row;
+use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
+use super::{Id, IdSystem, Part};
+use crate::interned::content_hash;
+
+/// A part under each permutation.
+#[derive(Clone, Copy)]
+struct Forms<'a> {
+    all: &'a [Id],
+    /// The smallest hash among them.
+    signature: u128,
+}
+
+impl<'a> IdSystem<'a> {
+    pub fn symmetry(&self) -> &'a Symmetry {
+        let symmetry = self.tables.symmetry.as_ref();
+        symmetry.expect("the system was made for orbits")
+    }
+
+    /// Writes the representative of a state's orbit, and returns the size of the orbit.
+    pub fn orbit(&self, state: &[Id], representative: &mut [Id]) -> usize {
+        let (tables, symmetry) = (self.tables, self.symmetry());
+        let (processes, outboxes) = parts(state);
+        let forms: SmallVec<[[Forms<'_>; 2]; 8]> = (processes.iter().zip(outboxes))
+            .map(|(process, outbox)| [self.process_forms(*process), self.outbox_forms(*outbox)])
+            .collect();
+        let view = self.view_forms(state[VIEW]);
+        let signature = |id: ProcessId| forms[id.index()].map(|forms| forms.signature);
+        let mut ranks = Ranks::default();
+        for alike in &symmetry.interchangeable {
+            for one in alike.iter() {
+                let smaller = (alike.iter()).filter(|other| signature(*other) < signature(one));
+                ranks[one.index()] = smaller.count() as u8;
+            }
+        }
+        let forms = &forms;
+        let hashes = |at: usize| {
+            let from = &symmetry.permutations[at].1;
+            let parts = tables.process_ids().flat_map(move |place| {
+                let [process, outbox] = forms[from.of(place).index()].map(|forms| forms.all[at]);
+                [self.process_hash(process), self.outbox_hash(outbox)]
+            });
+            parts.chain([self.view_hash(view.all[at])])
+        };
+        let rest = |at: usize| self.permuted_counters(state, &symmetry.permutations[at].0);
+        let compare = |one, other| {
+            let parts = hashes(one).cmp(hashes(other));
+            parts.then_with(|| rest(one).cmp(&rest(other)))
+        };
+        let (mut smallest, mut count) = (0, 0);
+        for &at in self.sorting_permutations(ranks) {
+            let order = match count {
+                0 => Ordering::Less,
+                _ => compare(at as usize, smallest),
+            };
+            match order {
+                Ordering::Less => (smallest, count) = (at as usize, 1),
+                Ordering::Equal => count += 1,
+                Ordering::Greater => {}
+            }
+        }
+        self.permute(state, smallest, representative);
+        symmetry.permutations.len() / count
+    }
+
+    /// Another state of the same orbit, if there is one.
+    pub fn another(&self, state: &[Id]) -> State {
+        let hash = content_hash(&Contents(self, state));
+        let other = self.symmetry().others(hash).next();
+        let mut permuted = State::from_slice(state);
+        self.permute(state, other.unwrap_or(0), &mut permuted);
+        permuted
+    }
+
+    /// A process under the permutation of this index.
+    pub fn permuted_process(&self, process: Id, at: usize) -> Id {
+        self.process_forms(process).all[at]
+    }
+
+    /// A view under the permutation of this index.
+    pub fn permuted_view(&self, view: Id, at: usize) -> Id {
+        self.view_forms(view).all[at]
+    }
+
+    /// A message under each permutation.
+    pub fn message_forms(&self, message: Id) -> &'a [Id] {
+        let permuted = |_, to: &Permutation| self.code.permuted(Part::Message(message), to);
+        let hash = |id| self.tables.message(id).hash;
+        let row = &self.tables.message(message).derived;
+        self.forms(row, permuted, hash).all
+    }
+
+    /// The indexes of the permutations that sort processes of these ranks.
+    fn sorting_permutations(&self, ranks: Ranks) -> &'a [Id] {
+        let symmetry = self.symmetry();
+        self.tables.list(symmetry.sorting.recall(ranks, || {
+            let sorts = |from: &Permutation| {
+                symmetry.interchangeable.iter().all(|alike| {
+                    let ranks = alike.iter().map(|place| ranks[from.of(place).index()]);
+                    ranks.is_sorted()
+                })
+            };
+            let all = (0..).zip(&symmetry.permutations);
+            let sorting = all.filter_map(|(at, (_, from))| sorts(from).then_some(at));
+            self.tables.intern_list(&sorting.collect_vec())
+        }))
+    }
+
+    /// Writes a state under the permutation of this index.
+    fn permute(&self, state: &[Id], at: usize, permuted: &mut [Id]) {
+        let (to, from) = &self.symmetry().permutations[at];
+        permuted.copy_from_slice(state);
+        let ((processes, outboxes), new) = (parts(state), parts_mut(permuted));
+        for place in self.tables.process_ids() {
+            let (place, from) = (place.index(), from.of(place).index());
+            new.0[place] = self.permuted_process(processes[from], at);
+            new.1[place] = self.outbox_forms(outboxes[from]).all[at];
+        }
+        permuted[VIEW] = self.permuted_view(state[VIEW], at);
+        let (cut, campaigned) = self.permuted_counters(state, to);
+        Counters::update(permuted, |counters| {
+            (counters.cut, counters.campaigned) = (cut, campaigned);
+        });
+    }
+
+    /// The process ids outside the parts of a state: the partition, and the last to campaign.
+    fn permuted_counters(&self, state: &[Id], to: &Permutation) -> (u16, Option<ProcessId>) {
+        let counters = Counters::read(state);
+        let mut cut = counters.cut;
+        if cut != 0 {
+            cut = cut_bits(cut_set(cut).permuted(to));
+        }
+        // A two-way partition has one form: the side without process 0.
+        if !self.tables.environment.one_way && cut & 1 == 1 {
+            cut ^= cut_bits(self.tables.process_ids().collect());
+        }
+        (cut, counters.campaigned.permuted(to))
+    }
+
+    /// The forms of the part with this row. Its list has the smallest form last, once more.
+    #[inline]
+    fn forms<const INLINE: usize>(
+        &self,
+        row: &Row<1, INLINE>,
+        permuted: impl Fn(usize, &Permutation) -> Id,
+        hash: impl Fn(Id) -> u128,
+    ) -> Forms<'a> {
+        let list = row.derive(Derived::Forms, 0, || {
+            let permutations = self.symmetry().permutations.iter().enumerate();
+            let mut all = permutations
+                .map(|(at, (to, _))| permuted(at, to))
+                .collect_vec();
+            all.extend(all.iter().copied().min_by_key(|form| hash(*form)));
+            self.tables.intern_list(&all)
+        });
+        let list = self.tables.list(list).split_last();
+        let (smallest, all) = list.expect("a group has a permutation");
+        let signature = hash(*smallest);
+        Forms { all, signature }
+    }
+
+    fn process_forms(&self, process: Id) -> Forms<'a> {
+        let permuted = |_, to: &Permutation| self.code.permuted(Part::Process(process), to);
+        let hash = |id| self.process_hash(id);
+        self.forms(&self.process(process).derived, permuted, hash)
+    }
+
+    fn outbox_forms(&self, outbox: Id) -> Forms<'a> {
+        let permuted = |at: usize, _: &Permutation| {
+            self.map_outbox(outbox, &|message| self.message_forms(message)[at])
+        };
+        let hash = |id| self.outbox_hash(id);
+        self.forms(&self.outbox(outbox).derived, permuted, hash)
+    }
+
+    fn view_forms(&self, view: Id) -> Forms<'a> {
+        let permuted = |_, to: &Permutation| self.code.permuted(Part::View(view), to);
+        let hash = |id| self.view_hash(id);
+        self.forms(&self.view(view).derived, permuted, hash)
+    }
+}

@@ -1,0 +1,67 @@
+//! The permutations of interchangeable processes.
+
+use std::sync::atomic::AtomicUsize;
+
+use itertools::Itertools;
+use quorate::protocol::{Permutation, ProcessId, ProcessSet};
+
+use super::Id;
+use crate::PROCESSES_MAX;
+use crate::interned::Memo;
+
+/// The interchangeable processes of a system.
+pub struct Symmetry {
+    /// Sets of processes that are interchangeable among themselves.
+    pub interchangeable: Vec<ProcessSet>,
+    /// Every permutation of them, with its inverse. The first is the identity.
+    pub permutations: Vec<(Permutation, Permutation)>,
+    /// The list of the permutations that sort processes of these ranks.
+    pub sorting: Memo<Ranks, Id>,
+    /// The number of states in the orbits that were counted.
+    pub states: AtomicUsize,
+    /// The names of the liveness properties, which are not checked on orbits.
+    pub left_out: Vec<&'static str>,
+}
+
+/// The rank of each process by signature, among those that it is interchangeable with.
+pub type Ranks = [u8; PROCESSES_MAX as usize];
+
+impl Symmetry {
+    pub fn new(
+        interchangeable: Vec<ProcessSet>,
+        processes: usize,
+        left_out: Vec<&'static str>,
+    ) -> Self {
+        let identity: Vec<ProcessId> = (0..).map(ProcessId).take(processes).collect();
+        let arrangements = interchangeable.iter().map(|alike| {
+            let alike: Vec<ProcessId> = alike.iter().collect();
+            let count = alike.len();
+            alike.into_iter().permutations(count)
+        });
+        let permutations = arrangements.multi_cartesian_product().map(|arranged| {
+            let mut to = identity.clone();
+            for (alike, arranged) in interchangeable.iter().zip(arranged) {
+                for (from, process) in alike.iter().zip(arranged) {
+                    to[from.index()] = process;
+                }
+            }
+            let permutation = Permutation::new(to);
+            let inverse = permutation.inverse();
+            (permutation, inverse)
+        });
+        Self {
+            permutations: permutations.collect(),
+            interchangeable,
+            sorting: Memo::default(),
+            states: AtomicUsize::new(0),
+            left_out,
+        }
+    }
+
+    /// The indexes of all permutations but the identity, from one that a content hash chooses.
+    pub fn others(&self, content_hash: u128) -> impl Iterator<Item = usize> + use<> {
+        let others = self.permutations.len() - 1;
+        let first = content_hash % others.max(1) as u128;
+        (0..others).map(move |next| 1 + (first as usize + next) % others)
+    }
+}

@@ -1,0 +1,187 @@
+//! Canonical forms that replace ballots or terms, by tables.
+//!
+//! Each part has a set of numbers. The union of these sets chooses a renaming, and the renaming
+//! maps each part to another. All three steps are looked up.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::cache::{Cache, key};
+use super::derived::Derived;
+pub use super::number_tables::Number;
+use super::state::{Counters, parts, parts_mut};
+use super::{Id, IdSystem, Part};
+use crate::interned::content_hash;
+
+/// The new value of each number. A number that is missing keeps its value.
+pub type Renaming = BTreeMap<Number, u64>;
+
+/// [`crate::Numbering`] on ids.
+pub trait NumberCode {
+    /// The numbers in a process or a message.
+    fn numbers(&self, part: Part) -> BTreeSet<Number>;
+
+    /// A process or a message with other numbers.
+    fn renamed(&self, part: Part, renaming: &Renaming) -> Id;
+
+    /// The renaming of a state with these numbers.
+    fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
+}
+
+/// A state of a class.
+#[derive(Clone, Copy, Debug)]
+pub enum Form {
+    Canonical,
+    /// One with higher numbers, whose steps are compared with those of the canonical form.
+    Raised,
+}
+
+/// One thread's shortcuts through the tables of numbers.
+#[derive(Default)]
+pub struct NumberCache {
+    /// The hash of the set of numbers in each part, or 0 if it is not known yet.
+    in_processes: Vec<u128>,
+    in_outboxes: Vec<u128>,
+    /// The canonical renaming, by the sum of those hashes.
+    renamings: Cache<Id>,
+    renamed: Cache<Id>,
+}
+
+#[inline]
+fn recall(known: &mut Vec<u128>, id: Id, compute: impl FnOnce() -> u128) -> u128 {
+    let at = id as usize;
+    if known.get(at).is_none_or(|hash| *hash == 0) {
+        known.resize(known.len().max(at + 1), 0);
+        known[at] = compute();
+    }
+    known[at]
+}
+
+/// A system with the code that finds and replaces its numbers.
+#[derive(Clone, Copy)]
+pub struct Renumberer<'a> {
+    pub system: &'a IdSystem<'a>,
+    pub code: &'a dyn NumberCode,
+}
+
+impl Renumberer<'_> {
+    /// Replaces the numbers of a state to get another form of it.
+    pub fn to_form(self, form: Form, state: &mut [Id]) {
+        self.rename(state, self.renaming(form, state));
+    }
+
+    /// Writes the canonical form of a state, with the help of one thread's cache.
+    pub fn write_canonical(self, cache: &mut NumberCache, state: &[Id], canonical: &mut [Id]) {
+        let (processes, outboxes) = parts(state);
+        let counters = Counters::read(state);
+        let mut sum = u128::from(counters.crashes) << 1 | u128::from(counters.stable);
+        for &id in processes {
+            let numbers = || self.set_hash(self.in_part(Part::Process(id)));
+            sum = sum.wrapping_add(recall(&mut cache.in_processes, id, numbers));
+        }
+        for &id in outboxes {
+            let numbers = || self.set_hash(self.in_outbox(id));
+            sum = sum.wrapping_add(recall(&mut cache.in_outboxes, id, numbers));
+        }
+        let sets = [sum as u64, (sum >> 64) as u64 | 1];
+        let renaming = (cache.renamings).recall(sets, || self.renaming(Form::Canonical, state));
+        canonical.copy_from_slice(state);
+        let (processes, outboxes) = parts_mut(canonical);
+        for id in processes {
+            let compute = || self.renamed(Part::Process(*id), *id, renaming);
+            *id = cache.renamed.recall(key(*id, renaming, 0), compute);
+        }
+        for id in outboxes {
+            let compute = || self.renamed_outbox(*id, renaming);
+            *id = cache.renamed.recall(key(*id, renaming, 1), compute);
+        }
+    }
+
+    fn set_hash(self, set: Id) -> u128 {
+        content_hash(&self.system.tables.numbers.sets.get(set).numbers)
+    }
+
+    /// The renaming that gives a form of a state.
+    fn renaming(self, form: Form, state: &[Id]) -> Id {
+        let tables = &self.system.tables.numbers;
+        let (set, counters) = (tables.sets.get(self.numbers(state)), Counters::read(state));
+        let key = u32::from_le_bytes([counters.crashes, counters.stable.into(), form as u8, 0]);
+        set.renamings.derive(Derived::Renamed, key, || {
+            tables.renaming(self.code.renaming(form, &set.numbers, counters))
+        })
+    }
+
+    /// Replaces the numbers of a state by the renaming that `choose` makes of them.
+    pub fn by(self, choose: &dyn Fn(&[Number]) -> Renaming, state: &mut [Id]) {
+        let tables = &self.system.tables.numbers;
+        let renaming = choose(&tables.sets.get(self.numbers(state)).numbers);
+        self.rename(state, tables.renaming(renaming));
+    }
+
+    /// The set of all numbers in a state.
+    fn numbers(self, state: &[Id]) -> Id {
+        let (processes, outboxes) = parts(state);
+        let processes = processes.iter().map(|id| self.in_part(Part::Process(*id)));
+        let sets = processes.chain(outboxes.iter().map(|id| self.in_outbox(*id)));
+        let all = sets.reduce(|all, set| self.system.tables.numbers.union(all, set));
+        all.expect("a system has a process")
+    }
+
+    fn rename(self, state: &mut [Id], renaming: Id) {
+        let (processes, outboxes) = parts_mut(state);
+        for process in processes {
+            *process = self.renamed(Part::Process(*process), *process, renaming);
+        }
+        for outbox in outboxes {
+            *outbox = self.renamed_outbox(*outbox, renaming);
+        }
+    }
+
+    fn renamed_outbox(self, outbox: Id, renaming: Id) -> Id {
+        let numbers = &self.system.tables.numbers;
+        let Some(renaming) = numbers.restricted(renaming, self.in_outbox(outbox)) else {
+            return outbox;
+        };
+        let message = |id| self.renamed(Part::Message(id), id, renaming);
+        let compute = || self.system.map_outbox(outbox, &message);
+        (self.system.outbox(outbox).derived).derive(Derived::Renamed, renaming, compute)
+    }
+
+    #[inline]
+    fn derive(self, part: Part, kind: Derived, argument: Id, compute: impl FnOnce() -> Id) -> Id {
+        let tables = self.system.tables;
+        let row = match part {
+            Part::Process(id) => &self.system.process(id).derived,
+            Part::Message(id) => &tables.message(id).derived,
+            Part::View(id) => &self.system.view(id).derived,
+        };
+        row.derive(kind, argument, compute)
+    }
+
+    #[inline]
+    fn in_part(self, part: Part) -> Id {
+        let compute = || self.system.tables.numbers.set(self.code.numbers(part));
+        self.derive(part, Derived::Numbers, 0, compute)
+    }
+
+    #[inline]
+    fn in_outbox(self, outbox: Id) -> Id {
+        let (numbers, outbox) = (&self.system.tables.numbers, self.system.outbox(outbox));
+        outbox.derived.derive(Derived::Numbers, 0, || {
+            let sets = (outbox.in_flight.iter()).map(|sent| self.in_part(Part::Message(sent.id)));
+            sets.fold(numbers.set([]), |all, set| numbers.union(all, set))
+        })
+    }
+
+    /// The part with this id under a renaming.
+    #[inline]
+    fn renamed(self, part: Part, id: Id, renaming: Id) -> Id {
+        let numbers = &self.system.tables.numbers;
+        let Some(renaming) = numbers.restricted(renaming, self.in_part(part)) else {
+            return id;
+        };
+        self.derive(part, Derived::Renamed, renaming, || {
+            let changes = numbers.renamings.get(renaming).changes.iter();
+            self.code.renamed(part, &changes.copied().collect())
+        })
+    }
+}

@@ -1,0 +1,130 @@
+//! The row of one part in a transition table: a small map that threads share without a lock.
+
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+const VACANT: u32 = 0;
+/// The key of a slot whose value is being written.
+const BUSY: u32 = u32::MAX;
+/// How many slots of a level a key may occupy. If all are taken, it goes to the next level.
+const WINDOW: usize = 4;
+/// Each level has so many times the slots of the level before it.
+const GROWTH: usize = 4;
+
+/// An insert-only map from keys other than 0 and `u32::MAX` to `WORDS` numbers. Its first level
+/// has `INLINE` slots, a power of two.
+///
+/// A value is a function of its key. If two threads insert a key at once, it may be stored twice.
+pub struct Row<const WORDS: usize, const INLINE: usize> {
+    slots: [Slot<WORDS>; INLINE],
+    more: OnceLock<Level<WORDS>>,
+}
+
+struct Level<const WORDS: usize> {
+    slots: Box<[Slot<WORDS>]>,
+    more: Box<OnceLock<Self>>,
+}
+
+struct Slot<const WORDS: usize> {
+    key: AtomicU32,
+    value: [AtomicU32; WORDS],
+}
+
+impl<const WORDS: usize> Slot<WORDS> {
+    fn vacant() -> Self {
+        Self {
+            key: AtomicU32::new(VACANT),
+            value: [const { AtomicU32::new(0) }; WORDS],
+        }
+    }
+
+    #[inline]
+    fn value(&self) -> [u32; WORDS] {
+        std::array::from_fn(|word| self.value[word].load(Ordering::Relaxed))
+    }
+
+    /// Stores a pair if the slot is vacant. Returns whether the slot has the key afterwards.
+    fn take(&self, key: u32, value: [u32; WORDS]) -> bool {
+        let relaxed = Ordering::Relaxed;
+        if let Err(other) = self.key.compare_exchange(VACANT, BUSY, relaxed, relaxed) {
+            return other == key;
+        }
+        for (word, number) in self.value.iter().zip(value) {
+            word.store(number, relaxed);
+        }
+        self.key.store(key, Ordering::Release);
+        true
+    }
+}
+
+/// The slots of a level that a key may occupy, in order.
+#[inline]
+fn window<T>(slots: &[T], key: u32) -> impl Iterator<Item = &T> {
+    let first = (u64::from(key).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 34) as usize;
+    (first..first + WINDOW).map(|at| &slots[at & (slots.len() - 1)])
+}
+
+impl<const WORDS: usize, const INLINE: usize> Default for Row<WORDS, INLINE> {
+    fn default() -> Self {
+        Self {
+            slots: std::array::from_fn(|_| Slot::vacant()),
+            more: OnceLock::new(),
+        }
+    }
+}
+
+impl<const WORDS: usize, const INLINE: usize> Row<WORDS, INLINE> {
+    /// The value of a key: stored, or else computed and stored now.
+    #[inline]
+    pub fn recall(&self, key: u32, compute: impl FnOnce() -> [u32; WORDS]) -> [u32; WORDS] {
+        match self.get(key) {
+            Some(value) => value,
+            None => self.learn(key, compute),
+        }
+    }
+
+    #[inline]
+    fn get(&self, key: u32) -> Option<[u32; WORDS]> {
+        let (mut slots, mut more) = (&self.slots[..], &self.more);
+        loop {
+            for slot in window(slots, key) {
+                match slot.key.load(Ordering::Acquire) {
+                    known if known == key => return Some(slot.value()),
+                    VACANT => return None,
+                    _ => {}
+                }
+            }
+            let level = more.get()?;
+            (slots, more) = (&level.slots, &level.more);
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn learn(&self, key: u32, compute: impl FnOnce() -> [u32; WORDS]) -> [u32; WORDS] {
+        let value = compute();
+        self.insert(key, value);
+        value
+    }
+
+    fn insert(&self, key: u32, value: [u32; WORDS]) {
+        let (mut slots, mut more) = (&self.slots[..], &self.more);
+        while !window(slots, key).any(|slot| slot.take(key, value)) {
+            let level = more.get_or_init(|| Level {
+                slots: (0..slots.len() * GROWTH).map(|_| Slot::vacant()).collect(),
+                more: Box::default(),
+            });
+            (slots, more) = (&level.slots, &level.more);
+        }
+    }
+
+    /// All pairs, in no particular order.
+    pub fn pairs(&self) -> impl Iterator<Item = (u32, [u32; WORDS])> {
+        let levels = std::iter::successors(self.more.get(), |level| level.more.get());
+        let slots = (self.slots.iter()).chain(levels.flat_map(|level| &level.slots));
+        slots.filter_map(|slot| match slot.key.load(Ordering::Acquire) {
+            VACANT | BUSY => None,
+            key => Some((key, slot.value())),
+        })
+    }
+}

@@ -1,0 +1,145 @@
+//! Removes spent and lost messages from states. `crate::forgetting` says when that is sound.
+
+use quorate::protocol::ProcessId;
+
+use super::cache::{Slots, spread};
+use super::index::ID_BITS;
+use super::state::{VIEW, parts, parts_mut};
+use super::{Id, IdSystem, Message, Party, Scratch};
+
+/// The messages that a step can have made spent. Spentness depends only on the sender, the
+/// receiver and the view, and a step changes at most one process.
+#[derive(Clone, Copy)]
+pub(super) enum Touched {
+    All,
+    /// Those from and to a process that changed.
+    Process(ProcessId),
+    /// Those from a process that only sent.
+    Outbox(ProcessId),
+}
+
+/// The processes and the view of a state.
+type Nodes<'a> = (&'a [Id], Id);
+
+impl IdSystem<'_> {
+    /// Removes the touched messages that are spent or always lost.
+    #[inline]
+    pub(super) fn forget(&self, state: &mut [Id], touched: Touched, scratch: &mut Scratch) {
+        if !self.tables.forgetting.is_on {
+            return;
+        }
+        let view = state[VIEW];
+        let (processes, outboxes) = parts_mut(state);
+        let mut sweep = |outbox: &mut Id, receiver| {
+            *outbox = self.sweep((processes, view), *outbox, receiver, scratch);
+        };
+        match touched {
+            Touched::All => outboxes.iter_mut().for_each(|outbox| sweep(outbox, None)),
+            Touched::Outbox(id) => sweep(&mut outboxes[id.index()], None),
+            Touched::Process(id) => {
+                for (sender, outbox) in outboxes.iter_mut().enumerate() {
+                    if sender == id.index() {
+                        sweep(outbox, None);
+                    } else if self.outbox(*outbox).receivers >> (id.0 % 64) & 1 == 1 {
+                        sweep(outbox, Some(id));
+                    }
+                }
+            }
+        }
+    }
+
+    /// An outbox without its spent and lost messages: all of them, or those to one receiver.
+    #[inline(always)]
+    fn sweep(
+        &self,
+        nodes: Nodes<'_>,
+        mut id: Id,
+        receiver: Option<ProcessId>,
+        scratch: &mut Scratch,
+    ) -> Id {
+        let (outbox, forgetting) = (self.outbox(id), self.tables.forgetting);
+        let forgets_spent = forgetting.rules > 0 && !forgetting.keeps_spent;
+        for &message in &outbox.in_flight {
+            if receiver.is_none_or(|receiver| receiver == message.to)
+                && (outbox.has_lost && self.tables.message(message.id).is_lost
+                    || forgets_spent && self.is_spent_among(nodes, message, scratch))
+            {
+                id = self.without(id, message);
+            }
+        }
+        id
+    }
+
+    /// Whether all three conditions of some rule hold of a message.
+    pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
+        self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)
+    }
+
+    #[inline(always)]
+    fn is_spent_among(
+        &self,
+        (processes, view): Nodes<'_>,
+        message: Message,
+        scratch: &mut Scratch,
+    ) -> bool {
+        let mut past = |party, part| self.past(message.id, party, part, scratch);
+        let mut rules = past(Party::Receiver, processes[message.to.index()]);
+        if rules != 0 {
+            rules &= past(Party::Sender, processes[message.from.index()]);
+        }
+        if rules != 0 && self.tables.forgetting.by_view {
+            rules &= past(Party::View, view);
+        }
+        rules != 0
+    }
+
+    /// A bit for each rule whose condition on a part holds.
+    #[inline(always)]
+    fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
+        let cached = scratch.past.get(message, party, part);
+        cached.unwrap_or_else(|| self.learn_past(message, party, part, scratch))
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn learn_past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
+        let mut rules = [0];
+        self.code.past(message, party, &[part], &mut rules);
+        scratch.past.insert(message, party, part, rules[0]);
+        rules[0]
+    }
+}
+
+/// A direct-mapped cache of [`Code::past`](super::Code::past). A slot is one word, and the slots of
+/// a part are adjacent, because a step asks about several messages of one process.
+#[derive(Default)]
+pub(super) struct PastCache(Slots<u64>);
+
+impl PastCache {
+    /// The bits of a slot that hold rules. A result with higher rules is not cached.
+    const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
+
+    /// The key of a slot, which is not zero, and its hash.
+    #[inline]
+    fn key(message: Id, party: Party, part: Id) -> (u64, usize) {
+        let row = u64::from(part) << 2 | (party as u64 + 1);
+        (
+            row << ID_BITS | u64::from(message),
+            spread(row) + message as usize,
+        )
+    }
+
+    #[inline]
+    fn get(&self, message: Id, party: Party, part: Id) -> Option<u64> {
+        let (key, hash) = Self::key(message, party, part);
+        let slot = self.0.get(hash)?;
+        (slot >> Self::RULE_BITS == key).then_some(slot % (1 << Self::RULE_BITS))
+    }
+
+    fn insert(&mut self, message: Id, party: Party, part: Id, rules: u64) {
+        if rules >> Self::RULE_BITS == 0 {
+            let (key, hash) = Self::key(message, party, part);
+            self.0.set(hash, key << Self::RULE_BITS | rules);
+        }
+    }
+}

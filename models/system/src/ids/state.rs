@@ -1,0 +1,160 @@
+//! A state as a slice of ids: the view, two words of [`Counters`], the processes, the outboxes.
+
+use std::hash::{Hash, Hasher};
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use smallvec::SmallVec;
+
+use super::tables::Tables;
+use super::{Id, IdSystem};
+
+/// The position of the view.
+pub const VIEW: usize = 0;
+/// The position of the first process.
+const PARTS: usize = 3;
+
+/// An owned state.
+pub type State = SmallVec<[Id; 16]>;
+
+/// The number of words in a state of so many processes.
+pub fn width(processes: usize) -> usize {
+    PARTS + 2 * processes
+}
+
+/// The processes and the outboxes of a state.
+#[inline]
+pub fn parts(state: &[Id]) -> (&[Id], &[Id]) {
+    state[PARTS..].split_at((state.len() - PARTS) / 2)
+}
+
+/// See [`parts`].
+#[inline]
+pub fn parts_mut(state: &mut [Id]) -> (&mut [Id], &mut [Id]) {
+    let processes = (state.len() - PARTS) / 2;
+    state[PARTS..].split_at_mut(processes)
+}
+
+/// The beginning of a state. The processes and the outboxes are pushed next.
+pub fn without_parts(view: Id, counters: Counters) -> State {
+    let mut state = State::from_slice(&[view, 0, 0]);
+    counters.write(&mut state);
+    state
+}
+
+/// The fields of [`crate::SystemState`] that are no parts.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Counters {
+    pub crashes: u8,
+    pub drops: u8,
+    pub partitions: u8,
+    pub stable: bool,
+    /// A bit for each process. Only systems of at most 16 processes have partitions.
+    pub cut: u16,
+    pub campaigned: Option<ProcessId>,
+}
+
+impl Counters {
+    #[inline]
+    pub fn read(state: &[Id]) -> Self {
+        let [crashes, drops, partitions, stable] = state[1].to_le_bytes();
+        Self {
+            crashes,
+            drops,
+            partitions,
+            stable: stable != 0,
+            cut: state[2] as u16,
+            campaigned: ((state[2] >> 16) as u16).checked_sub(1).map(ProcessId),
+        }
+    }
+
+    #[inline]
+    pub fn write(self, state: &mut [Id]) {
+        let bytes = [
+            self.crashes,
+            self.drops,
+            self.partitions,
+            self.stable.into(),
+        ];
+        let campaigned = self.campaigned.map_or(0, |id| u32::from(id.0) + 1);
+        state[1] = u32::from_le_bytes(bytes);
+        state[2] = campaigned << 16 | u32::from(self.cut);
+    }
+
+    /// Changes the counters of a state.
+    #[inline]
+    pub fn update(state: &mut [Id], change: impl FnOnce(&mut Self)) {
+        let mut counters = Self::read(state);
+        change(&mut counters);
+        counters.write(state);
+    }
+
+    /// Whether the partition blocks messages from one process to another.
+    #[inline]
+    pub fn is_cut(self, one_way: bool, from: ProcessId, to: ProcessId) -> bool {
+        let is_beyond = |id: ProcessId| id.0 < 16 && self.cut >> id.0 & 1 == 1;
+        self.cut != 0
+            && match one_way {
+                false => is_beyond(from) != is_beyond(to),
+                true => !is_beyond(from) && is_beyond(to),
+            }
+    }
+}
+
+/// One side of a partition as bits.
+pub fn cut_bits(cut: ProcessSet) -> u16 {
+    let bit = |id: ProcessId| 1_u16.checked_shl(id.0.into());
+    let bits = cut.iter().map(bit).sum::<Option<u16>>();
+    bits.expect("only systems of at most 16 processes have partitions")
+}
+
+/// One side of a partition as a set.
+pub fn cut_set(bits: u16) -> ProcessSet {
+    let members = (0..16 - bits.leading_zeros() as u16).filter(|id| bits >> id & 1 == 1);
+    members.map(ProcessId).collect()
+}
+
+/// The content hashes of a state's processes, outboxes and view, in this order.
+pub fn part_hashes(tables: &Tables, state: &[Id]) -> impl Iterator<Item = u128> {
+    let (processes, outboxes) = parts(state);
+    let processes = processes.iter().map(|id| tables.process(*id).hash);
+    let outboxes = outboxes.iter().map(|id| tables.outbox(*id).hash);
+    (processes.chain(outboxes)).chain([tables.view(state[VIEW]).hash])
+}
+
+/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does. A state therefore
+/// has one fingerprint, with types or without.
+#[inline]
+pub fn hash_parts<H: Hasher>(
+    hasher: &mut H,
+    processes: impl ExactSizeIterator<Item = u128>,
+    outboxes: impl ExactSizeIterator<Item = u128>,
+    view: u128,
+    counters: Counters,
+) {
+    hasher.write_usize(processes.len());
+    processes.for_each(|hash| hasher.write_u128(hash));
+    hasher.write_usize(outboxes.len());
+    outboxes.for_each(|hash| hasher.write_u128(hash));
+    hasher.write_u128(view);
+    (counters.crashes, counters.drops, counters.partitions).hash(hasher);
+    hasher.write_u64(counters.cut.into());
+    (counters.stable, counters.campaigned).hash(hasher);
+}
+
+/// A state that hashes by its contents.
+pub struct Contents<'a>(pub &'a IdSystem<'a>, pub &'a [Id]);
+
+impl Hash for Contents<'_> {
+    #[inline]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Self(system, state) = *self;
+        let (processes, outboxes) = parts(state);
+        hash_parts(
+            hasher,
+            processes.iter().map(|id| system.process_hash(*id)),
+            outboxes.iter().map(|id| system.outbox_hash(*id)),
+            system.view_hash(state[VIEW]),
+            Counters::read(state),
+        );
+    }
+}

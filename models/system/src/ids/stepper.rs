@@ -1,0 +1,233 @@
+//! The search on ids: one [`IdStepper`] for each thread.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use quorate_checker::quotient::{Representative, is_sampled};
+use quorate_checker::stepper::{ClassName, Fingerprint, Plane, Stepper, Successors, fingerprint};
+use quorate_checker::{Exploration, Fairness, FingerprintBits, Property, Settings, explore_with};
+
+use super::cache::Cache;
+use super::directory::Directory;
+use super::judge::{Judge, action_key};
+use super::model::{Canonicaliser, Class, IdModel, IdState, Reduction, Unreduced};
+use super::renumbering::Form;
+use super::state::{Contents, State, width};
+use super::{Action, Id, IdSystem, Scratch};
+
+/// Visits every state of a model. `properties` are the first of its subject's properties, and
+/// `fairness` the first of its assumptions.
+pub fn search<'a>(
+    model: &IdModel<'a>,
+    properties: &[Property<IdModel<'a>>],
+    fairness: &[Fairness<IdModel<'a>>],
+    settings: &Settings<'_>,
+) -> Exploration<IdModel<'a>> {
+    let subject = model.model.0;
+    let stepper = || IdStepper {
+        judge: Judge::new(subject, properties.len(), settings.caches_properties),
+        directory: Directory::new(),
+        steps: Steps {
+            model: model.model,
+            assumptions: fairness.len(),
+            scratch: Scratch::default(),
+            classes: Cache::default(),
+            actions: Vec::new(),
+        },
+        state_width: width(subject.system().tables.process_count),
+        is_reduced: subject.reduction() != Reduction::None,
+        candidates: Vec::new(),
+        used: 0,
+    };
+    explore_with(model, properties, fairness, &settings.options, &stepper)
+}
+
+/// A stored state is its ids, followed by those of its canonical form if there is a reduction.
+struct IdStepper<'a> {
+    judge: Judge<'a>,
+    directory: Directory<'a>,
+    steps: Steps<'a>,
+    state_width: usize,
+    is_reduced: bool,
+    candidates: Vec<Id>,
+    /// How many words of `candidates` are in use.
+    used: usize,
+}
+
+/// Generates steps.
+struct Steps<'a> {
+    model: Unreduced<'a>,
+    /// The number of fairness assumptions.
+    assumptions: usize,
+    scratch: Scratch,
+    classes: Cache<Option<ClassName>>,
+    actions: Vec<Action>,
+}
+
+#[inline]
+fn class_in(stored: &[Id], state_width: usize) -> Class<'_> {
+    Class {
+        state: &stored[..state_width],
+        canonical: &stored[stored.len() - state_width..],
+    }
+}
+
+impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
+    type Word = Id;
+
+    fn width(&self) -> usize {
+        self.state_width << usize::from(self.is_reduced)
+    }
+
+    fn look_for(&mut self, properties: &[usize]) {
+        self.judge.look_for(properties);
+    }
+
+    fn propose(&mut self, state: Representative<IdState>) -> usize {
+        let candidate = self.used;
+        self.candidates.truncate(candidate);
+        self.candidates.extend_from_slice(&state.ids);
+        if self.is_reduced {
+            self.candidates.extend_from_slice(&state.canonical().ids);
+        }
+        self.used = self.candidates.len();
+        candidate
+    }
+
+    fn mark(&mut self, state: &[Id], planes: &[Plane], containing: &mut Vec<usize>) {
+        let system = self.steps.system(&self.directory);
+        (self.judge).mark(
+            &system,
+            class_in(state, self.state_width),
+            planes,
+            containing,
+        );
+    }
+
+    fn expand(&mut self, stored: &[Id], successors: &mut Successors<'_>) {
+        let (width, system) = (self.width(), &self.steps.system(&self.directory));
+        let forms = self
+            .is_reduced
+            .then(|| Canonicaliser::of(self.steps.model.0));
+        let from = class_in(stored, self.state_width);
+        let actions = self.steps.take_actions(system, from.state);
+        let needed = self.used + actions.len() * width;
+        if self.candidates.len() < needed {
+            self.candidates.resize(needed, 0);
+        }
+        for &action in &actions {
+            successors.begin_action();
+            let candidate = &mut self.candidates[self.used..][..width];
+            let (next, canonical) = candidate.split_at_mut(self.state_width);
+            if !system.step(from.state, action, next, &mut self.steps.scratch) {
+                continue;
+            }
+            if let Some(forms) = &forms {
+                forms.write(system, next, canonical, Some(&mut self.steps.scratch));
+            }
+            let to = class_in(candidate, self.state_width);
+            let fingerprint = successors.fingerprint(&Contents(system, to.canonical));
+            let witness = |property| successors.witness(property, fingerprint);
+            self.judge.step((from, action, to), witness);
+            if self.is_reduced && to.canonical == from.canonical {
+                successors.stutter();
+            } else {
+                successors.step(self.used, fingerprint, || self.steps.class(action));
+                self.used += width;
+            }
+        }
+        self.steps.actions = actions;
+    }
+
+    fn keep(
+        &mut self,
+        candidate: usize,
+        parent: Option<&[Id]>,
+        frontier: &mut Vec<Id>,
+        witnessed: &mut Vec<usize>,
+    ) {
+        let stored = &self.candidates[candidate..][..self.width()];
+        let class = class_in(stored, self.state_width);
+        let parent = parent.map(|parent| class_in(parent, self.state_width));
+        let system = &self.steps.system(&self.directory);
+        let has_same_steps = || self.steps.are_same_in(system, class);
+        self.judge
+            .state(system, class, parent, has_same_steps, witnessed);
+        frontier.extend_from_slice(stored);
+    }
+
+    fn clear(&mut self) {
+        self.used = 0;
+        self.directory.update(self.steps.model.0.system().tables);
+    }
+}
+
+impl<'a> Steps<'a> {
+    fn system<'b>(&self, directory: &'b Directory<'a>) -> IdSystem<'b> {
+        IdSystem {
+            directory,
+            ..self.model.0.system()
+        }
+    }
+
+    /// The enabled actions, in the buffer `self.actions`, which the caller puts back.
+    fn take_actions(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Vec<Action> {
+        let mut actions = std::mem::take(&mut self.actions);
+        actions.clear();
+        system.actions(state, &mut self.scratch, &mut actions);
+        actions
+    }
+
+    #[inline]
+    fn class(&mut self, action: Action) -> Option<ClassName> {
+        let compute = || self.model.class(self.assumptions, action);
+        self.classes.recall(action_key(action), compute)
+    }
+
+    /// Whether a class is sure to pass `Quotient::same_steps`. If not, that property decides.
+    fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
+        if !is_sampled(&Contents(system, class.canonical)) {
+            return true;
+        }
+        let forms = Canonicaliser::of(self.model.0);
+        if forms.reduction != Reduction::Numbers {
+            return false;
+        }
+        let mut raised = State::from_slice(class.canonical);
+        forms.renumberer(system).to_form(Form::Raised, &mut raised);
+        let mut lowered = raised.clone();
+        forms
+            .renumberer(system)
+            .to_form(Form::Canonical, &mut lowered);
+        let compare = || {
+            let expected = self.all_from(system, &forms, class.canonical);
+            let mut others = [class.state, &raised[..]].into_iter();
+            others.all(|other| {
+                other == class.canonical || self.all_from(system, &forms, other) == expected
+            })
+        };
+        *lowered == *class.canonical && catch_unwind(AssertUnwindSafe(compare)).unwrap_or(false)
+    }
+
+    /// The set of the steps from a state, each as its fairness class and the class of its target.
+    fn all_from(
+        &mut self,
+        system: &IdSystem<'_>,
+        forms: &Canonicaliser<'_>,
+        state: &[Id],
+    ) -> Vec<(Option<ClassName>, Fingerprint)> {
+        let actions = self.take_actions(system, state);
+        let (mut next, mut canonical) = (State::from_slice(state), State::from_slice(state));
+        let mut steps = Vec::with_capacity(actions.len());
+        for &action in &actions {
+            if system.step(state, action, &mut next, &mut self.scratch) {
+                forms.write(system, &next, &mut canonical, Some(&mut self.scratch));
+                let target = fingerprint(&canonical, FingerprintBits::Bits128);
+                steps.push((self.class(action), target));
+            }
+        }
+        self.actions = actions;
+        steps.sort_unstable();
+        steps.dedup();
+        steps
+    }
+}

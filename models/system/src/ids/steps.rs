@@ -1,0 +1,354 @@
+//! The actions of the environment, and their effects.
+
+use quorate::protocol::ProcessId;
+
+use super::derived::Derived;
+use super::spent::Touched;
+use super::state::{self, Counters, State, VIEW, cut_bits, parts, parts_mut};
+use super::{Action, Id, IdSystem, Input, Message, News, Note, Scratch, link};
+use crate::{FullLinks, NetworkKind, cuts, one_way_cuts};
+
+impl IdSystem<'_> {
+    /// The state in which all processes have started.
+    pub fn initial(&self, view: Id, scratch: &mut Scratch) -> State {
+        let tables = self.tables;
+        let mut state = state::without_parts(view, Counters::default());
+        state.extend(tables.process_ids().map(|id| self.code.blank(id)));
+        state.extend(tables.process_ids().map(|_| tables.intern_outbox(&[])));
+        for id in tables.process_ids() {
+            self.step_process(&mut state, id, Input::Start, scratch);
+        }
+        self.forget(&mut state, Touched::All, scratch);
+        self.push_out(&mut state, None, scratch);
+        state
+    }
+
+    /// Adds the enabled actions. Explorer addresses depend on their order.
+    pub fn actions(&self, state: &[Id], scratch: &mut Scratch, actions: &mut Vec<Action>) {
+        self.inputs(state, actions);
+        self.timeouts(state, scratch, actions);
+        self.faults(state, actions);
+    }
+
+    /// The enabled actions.
+    pub fn enabled(&self, state: &[Id]) -> Vec<Action> {
+        let mut actions = Vec::with_capacity(16);
+        self.actions(state, &mut Scratch::default(), &mut actions);
+        actions
+    }
+
+    /// Adds the requests, the deliveries and the flushes.
+    pub(super) fn inputs(&self, state: &[Id], actions: &mut Vec<Action>) {
+        let environment = &self.tables.environment;
+        let (counters, (processes, outboxes)) = (Counters::read(state), parts(state));
+        let takes_input = |id: ProcessId| self.process(processes[id.index()]).takes_input;
+        for &(process, request) in &self.view(state[VIEW]).requests {
+            if takes_input(process) {
+                actions.push(Action::Submit(process, request));
+            }
+        }
+        for &outbox in outboxes {
+            let in_flight = &self.outbox(outbox).in_flight;
+            for message in link::deliverable(in_flight, environment.network) {
+                let is_cut = counters.is_cut(environment.one_way, message.from, message.to);
+                if !is_cut && takes_input(message.to) {
+                    actions.push(Action::Deliver(message));
+                }
+            }
+        }
+        for &process in processes {
+            let process = self.process(process);
+            if process.has_pending {
+                actions.push(Action::Flush(process.id));
+            }
+        }
+    }
+
+    /// Adds drops, crashes, recoveries, partitions, healing and stabilisation.
+    fn faults(&self, state: &[Id], actions: &mut Vec<Action>) {
+        let environment = &self.tables.environment;
+        let (counters, (processes, outboxes)) = (Counters::read(state), parts(state));
+        if counters.drops < environment.drops && !counters.stable {
+            for &outbox in outboxes {
+                let in_flight = &self.outbox(outbox).in_flight;
+                actions.extend(link::deliverable(in_flight, environment.network).map(Action::Drop));
+            }
+        }
+        let down = processes.iter().filter(|id| !self.process(**id).is_up);
+        let may_crash = counters.crashes < environment.crashes
+            && !counters.stable
+            && down.count() < usize::from(environment.down_max);
+        for (&process, &outbox) in processes.iter().zip(outboxes) {
+            let process = self.process(process);
+            if process.is_up && may_crash {
+                let losses = self.crash_losses(outbox).iter();
+                actions.extend(losses.map(|&lost| Action::Crash(process.id, lost)));
+            } else if !process.is_up && environment.recovery {
+                actions.push(Action::Recover(process.id));
+            }
+        }
+        if counters.cut != 0 {
+            if environment.heals {
+                actions.push(Action::Heal);
+            }
+        } else if counters.partitions < environment.partitions && !counters.stable {
+            let partition = |cut| Action::Partition(cut_bits(cut));
+            match environment.one_way {
+                false => actions.extend(cuts(processes.len()).map(partition)),
+                true => actions.extend(one_way_cuts(processes.len()).map(partition)),
+            }
+        }
+        if environment.stabilises && !counters.stable {
+            actions.push(Action::Stabilise);
+        }
+    }
+
+    /// Takes an enabled action, and writes the next state. Returns `false` if the action is no
+    /// step: it changes nothing, or a full link holds it up.
+    #[inline]
+    pub fn step(
+        &self,
+        state: &[Id],
+        action: Action,
+        next: &mut [Id],
+        scratch: &mut Scratch,
+    ) -> bool {
+        self.apply(state, action, next, scratch) && !self.overflows(next)
+    }
+
+    /// The state after an enabled action, if that is a [step](Self::step).
+    pub fn after(&self, state: &[Id], action: Action, scratch: &mut Scratch) -> Option<State> {
+        let mut next = State::from_slice(state);
+        self.step(state, action, &mut next, scratch).then_some(next)
+    }
+
+    /// As [`IdSystem::after`], with what happened on the way.
+    pub fn explain(&self, state: &[Id], action: Action) -> Option<(State, Vec<Note>)> {
+        let mut scratch = Scratch::recording();
+        let next = self.after(state, action, &mut scratch)?;
+        Some((next, scratch.notes.unwrap_or_default()))
+    }
+
+    /// Whether a full link holds up an action.
+    pub fn is_held_up(&self, state: &[Id]) -> bool {
+        let (mut scratch, mut next) = (Scratch::default(), State::from_slice(state));
+        self.enabled(state).into_iter().any(|action| {
+            self.apply(state, action, &mut next, &mut scratch) && self.overflows(&next)
+        })
+    }
+
+    /// The first state, in breadth-first order, that `is_wanted` accepts, without requests and
+    /// partitions. `None` if there is none among the nearest thousand.
+    pub fn when(&self, start: State, is_wanted: &dyn Fn(&[Id]) -> bool) -> Option<State> {
+        let (mut scratch, mut reached) = (Scratch::default(), vec![start]);
+        for index in 0..1000 {
+            let state = reached.get(index)?.clone();
+            if is_wanted(&state) {
+                return Some(state);
+            }
+            let mut actions = self.enabled(&state);
+            actions.retain(|action| !matches!(action, Action::Submit(..) | Action::Partition(_)));
+            for action in actions {
+                let next = self.after(&state, action, &mut scratch);
+                reached.extend(next.filter(|next| !reached.contains(next)));
+            }
+        }
+        None
+    }
+
+    /// Takes an action, however full the links get. Returns whether it changes the state.
+    fn apply(&self, state: &[Id], action: Action, next: &mut [Id], scratch: &mut Scratch) -> bool {
+        if let Action::Deliver(message) = action
+            && self.is_ignored(state, message)
+        {
+            return false;
+        }
+        next.copy_from_slice(state);
+        if let Some((id, input)) = self.apply_to_environment(next, action, scratch) {
+            self.step_process(next, id, input, scratch);
+            let ((processes, outboxes), (after, sent)) = (parts(state), parts(next));
+            let touched = if self.tables.forgetting.by_view && next[VIEW] != state[VIEW] {
+                Some(Touched::All)
+            } else if after[id.index()] != processes[id.index()] {
+                Some(Touched::Process(id))
+            } else {
+                (sent[id.index()] != outboxes[id.index()]).then_some(Touched::Outbox(id))
+            };
+            if let Some(touched) = touched {
+                self.forget(next, touched, scratch);
+                self.push_out(next, Some(id), scratch);
+            }
+        }
+        next.iter()
+            .zip(state)
+            .any(|(after, before)| after != before)
+    }
+
+    /// Whether a delivery leaves the state as it is. On a set network most do, so this is checked
+    /// before the state is copied.
+    #[inline]
+    fn is_ignored(&self, state: &[Id], message: Message) -> bool {
+        self.tables.environment.network == NetworkKind::Set && {
+            let (to, (processes, outboxes)) = (message.to.index(), parts(state));
+            let outcome = self.outcome(processes[to], Input::Receive(message.id));
+            outcome.process == processes[to]
+                && outcome.outputs.is_none()
+                && (outcome.sent)
+                    .is_none_or(|sent| self.with_sent(outboxes[to], sent) == outboxes[to])
+        }
+    }
+
+    /// An outbox after a list of messages is sent.
+    #[inline(always)]
+    fn with_sent(&self, outbox: Id, sent: Id) -> Id {
+        self.outbox_after(outbox, Derived::Sent, sent, |in_flight| {
+            self.send_all(in_flight, sent);
+        })
+    }
+
+    /// Sends a list of messages. Returns for each whether the network accepted it.
+    fn send_all(&self, in_flight: &mut Vec<Message>, sent: Id) -> Vec<bool> {
+        let sent = self.tables.list(sent).iter();
+        sent.map(|message| self.send(in_flight, *message)).collect()
+    }
+
+    /// The effect of an action outside the processes. Returns the input that it gives to one.
+    #[inline]
+    fn apply_to_environment(
+        &self,
+        state: &mut [Id],
+        action: Action,
+        scratch: &mut Scratch,
+    ) -> Option<(ProcessId, Input)> {
+        let tables = self.tables;
+        match action {
+            Action::Deliver(message) => {
+                if tables.environment.network != NetworkKind::Set {
+                    let outbox = &mut parts_mut(state).1[message.from.index()];
+                    *outbox = self.without(*outbox, message);
+                }
+                return Some((message.to, Input::Receive(message.id)));
+            }
+            Action::Timeout(id, timer) => {
+                self.note_campaign(state, id, timer);
+                return Some((id, Input::Timeout(timer)));
+            }
+            Action::Submit(id, request) => {
+                state[VIEW] = self.view_after(state[VIEW], News::Submitted(request));
+                return Some((id, Input::Submit(request)));
+            }
+            Action::Flush(id) => return Some((id, Input::Flush)),
+            Action::Crash(id, lost) => {
+                let outbox = &mut parts_mut(state).1[id.index()];
+                *outbox = self.outbox_after(*outbox, Derived::Crashed, lost, |in_flight| {
+                    link::remove_last(in_flight, &tables.messages_of(tables.list(lost)));
+                });
+                Counters::update(state, |counters| counters.crashes += 1);
+                return Some((id, Input::Crash));
+            }
+            Action::Recover(id) => return Some((id, Input::Start)),
+            Action::Drop(message) => {
+                let outbox = &mut parts_mut(state).1[message.from.index()];
+                *outbox = self.without(*outbox, message);
+                Counters::update(state, |counters| counters.drops += 1);
+            }
+            Action::Partition(cut) => {
+                Counters::update(state, |counters| {
+                    counters.cut = cut;
+                    counters.partitions += 1;
+                });
+                scratch.note(Note::Partitioned(cut));
+            }
+            Action::Heal => heal(state, scratch),
+            Action::Stabilise => {
+                heal(state, scratch);
+                Counters::update(state, |counters| counters.stable = true);
+                scratch.note(Note::Stabilised);
+            }
+        }
+        None
+    }
+
+    /// Steps a process. Its messages reach its outbox, and its outputs the view.
+    #[inline(always)]
+    fn step_process(&self, state: &mut [Id], id: ProcessId, input: Input, scratch: &mut Scratch) {
+        let (processes, outboxes) = parts_mut(state);
+        let (process, outbox) = (&mut processes[id.index()], &mut outboxes[id.index()]);
+        let outcome = self.outcome(*process, input);
+        if let Some(notes) = &mut scratch.notes {
+            notes.push(self.note_of_step(*process, input, *outbox));
+        }
+        *process = outcome.process;
+        if let Some(sent) = outcome.sent {
+            *outbox = self.with_sent(*outbox, sent);
+        }
+        if let Some(outputs) = outcome.outputs {
+            state[VIEW] = self.view_after(state[VIEW], News::Outputs(outputs));
+        }
+    }
+
+    #[cold]
+    fn note_of_step(&self, process: Id, input: Input, outbox: Id) -> Note {
+        let mut in_flight = self.outbox(outbox).in_flight.to_vec();
+        let sent = self.outcome(process, input).sent;
+        let accepted = sent.map(|sent| self.send_all(&mut in_flight, sent));
+        Note::Step(process, input, accepted.unwrap_or_default())
+    }
+
+    /// Whether a link has too many messages, and that holds up the step that led here.
+    #[inline]
+    fn overflows(&self, state: &[Id]) -> bool {
+        let mut outboxes = parts(state).1.iter();
+        self.tables.environment.full_links == FullLinks::HoldUp
+            && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
+    }
+
+    /// Removes the oldest messages of full links, if the environment says so. This comes after
+    /// forgetting, so that spent messages displace no others.
+    #[inline(always)]
+    fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
+        let (tables, link_max) = (self.tables, self.tables.environment.link_max);
+        if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
+            return;
+        }
+        // Only sending fills a link, but a message that becomes spent moves to the other capacity.
+        let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
+            Some(actor) => actor.index()..actor.index() + 1,
+            None => 0..tables.process_count,
+        };
+        for sender in senders {
+            let outbox = parts(state).1[sender];
+            if self.outbox(outbox).is_overfull {
+                parts_mut(state).1[sender] = self.pushed_out(state, outbox, scratch);
+            }
+        }
+    }
+
+    /// An outbox without the messages that do not fit their links.
+    fn pushed_out(&self, state: &[Id], outbox: Id, scratch: &mut Scratch) -> Id {
+        let (tables, outbox) = (self.tables, self.outbox(outbox));
+        let (link_max, keeps_spent) = (tables.environment.link_max, tables.forgetting.keeps_spent);
+        let is_table_enough = !keeps_spent && scratch.notes.is_none();
+        let mut compute = || {
+            let (kept, lost) = link::push_out(&outbox.in_flight, link_max, |message| {
+                keeps_spent && self.is_spent(state, message, scratch)
+            });
+            for message in lost {
+                scratch.note(Note::PushedOut(message.id));
+            }
+            tables.intern_outbox(&kept)
+        };
+        match is_table_enough {
+            true => outbox.derived.derive(Derived::PushedOut, 0, compute),
+            false => compute(),
+        }
+    }
+}
+
+/// Ends the partition, if there is one.
+fn heal(state: &mut [Id], scratch: &mut Scratch) {
+    if Counters::read(state).cut != 0 {
+        Counters::update(state, |counters| counters.cut = 0);
+        scratch.note(Note::Healed);
+    }
+}

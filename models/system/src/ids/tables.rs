@@ -1,0 +1,385 @@
+//! The record of each id, and the rows that say what becomes of it.
+
+use std::hash::{Hash, Hasher};
+use std::sync::OnceLock;
+
+use quorate::protocol::{ProcessId, TimerKind};
+use smallvec::SmallVec;
+
+use super::derived::Derived;
+use super::index::{ID_BITS, Records};
+use super::number_tables::NumberTables;
+use super::permutations::Symmetry;
+use super::row::Row;
+use super::{Id, IdSystem, Input, Message, News, Outcome, link};
+use crate::Environment;
+use crate::interned::content_hash;
+
+/// Stands for `None` in a row.
+const NONE: Id = Id::MAX;
+
+/// All that a system knows without its types. It is freed with the system.
+pub struct Tables {
+    pub environment: Environment,
+    pub process_count: usize,
+    pub forgetting: Forgetting,
+    pub symmetry: Option<Symmetry>,
+    pub numbers: NumberTables,
+    pub processes: boxcar::Vec<ProcessRecord>,
+    pub views: boxcar::Vec<ViewRecord>,
+    pub messages: boxcar::Vec<MessageRecord>,
+    pub outboxes: Records<OutboxRecord>,
+    lists: Records<Box<[Id]>>,
+}
+
+/// Which messages are removed from states.
+#[derive(Clone, Copy)]
+pub struct Forgetting {
+    /// [`crate::Application::forgets`].
+    pub is_on: bool,
+    /// [`crate::Application::spent_rules`].
+    pub rules: usize,
+    /// [`crate::Application::SPENDS_BY_VIEW`].
+    pub by_view: bool,
+    /// Whether spent messages stay in flight: see [`crate::System::whole`].
+    pub keeps_spent: bool,
+}
+
+/// One state of one process, with its disk.
+#[repr(C)]
+pub struct ProcessRecord {
+    pub hash: u128,
+    pub id: ProcessId,
+    pub is_up: bool,
+    /// Whether it is up and needs no flush before its next input.
+    pub takes_input: bool,
+    pub has_pending: bool,
+    /// Whether a recovery would find what the process believes to be durable.
+    pub reads_back: bool,
+    /// The timers that are set.
+    pub timers: Box<[Timer]>,
+    /// The [`Outcome`] of each [`Input`].
+    pub steps: Row<3, 8>,
+    /// The kind of each timer. Only accurate timers need it.
+    pub timer_kinds: OnceLock<Box<[TimerKind]>>,
+    pub derived: Row<1, 4>,
+}
+
+/// A timer that is set.
+#[derive(Clone, Copy)]
+pub struct Timer {
+    pub id: Id,
+    /// [`crate::Application::permits`].
+    pub is_permitted: bool,
+    /// [`crate::Application::may_withhold`].
+    pub may_be_withheld: bool,
+}
+
+/// A view of the application.
+pub struct ViewRecord {
+    pub hash: u128,
+    /// The requests that may be made, each with its receiver.
+    pub requests: Box<[(ProcessId, Id)]>,
+    pub derived: Row<1, 4>,
+}
+
+/// A message.
+pub struct MessageRecord {
+    pub hash: u128,
+    pub message: Message,
+    /// [`crate::Application::is_lost`].
+    pub is_lost: bool,
+    pub derived: Row<1, 4>,
+}
+
+/// The messages that one process has in flight.
+#[repr(C)]
+pub struct OutboxRecord {
+    pub hash: u128,
+    /// A bit for each receiver of a message, by its id modulo 64.
+    pub receivers: u64,
+    pub in_flight: SmallVec<[Message; 4]>,
+    /// Whether a link has more messages than the environment allows.
+    pub is_overfull: bool,
+    /// Whether the network always loses one of the messages.
+    pub has_lost: bool,
+    pub derived: Row<1, 8>,
+}
+
+impl Input {
+    #[inline]
+    fn key(self) -> u32 {
+        let (kind, id) = match self {
+            Self::Receive(message) => (1, message),
+            Self::Timeout(timer) => (2, timer),
+            Self::Submit(request) => (3, request),
+            Self::Start => (4, 0),
+            Self::Flush => (5, 0),
+            Self::Crash => (6, 0),
+        };
+        kind << ID_BITS | id
+    }
+
+    fn of_key(key: u32) -> Self {
+        let id = key % (1 << ID_BITS);
+        match key >> ID_BITS {
+            1 => Self::Receive(id),
+            2 => Self::Timeout(id),
+            3 => Self::Submit(id),
+            4 => Self::Start,
+            5 => Self::Flush,
+            _ => Self::Crash,
+        }
+    }
+}
+
+impl Outcome {
+    #[inline]
+    fn of_words([process, sent, outputs]: [u32; 3]) -> Self {
+        Self {
+            process,
+            sent: (sent != NONE).then_some(sent),
+            outputs: (outputs != NONE).then_some(outputs),
+        }
+    }
+}
+
+impl ProcessRecord {
+    /// `pending` is the number of pending records, or `None` if the process is down.
+    pub fn new(
+        (hash, id): (u128, ProcessId),
+        pending: Option<usize>,
+        reads_back: bool,
+        timers: Vec<Timer>,
+        environment: &Environment,
+    ) -> Self {
+        Self {
+            hash,
+            id,
+            is_up: pending.is_some(),
+            takes_input: pending.is_some_and(|count| count < environment.pending_max.into()),
+            has_pending: pending > Some(0),
+            reads_back,
+            timers: timers.into(),
+            steps: Row::default(),
+            timer_kinds: OnceLock::new(),
+            derived: Row::default(),
+        }
+    }
+
+    /// The steps that were computed so far.
+    pub fn known_steps(&self) -> Vec<(Input, Outcome)> {
+        let steps = self.steps.pairs();
+        let steps = steps.map(|(key, words)| (Input::of_key(key), Outcome::of_words(words)));
+        steps.collect()
+    }
+}
+
+impl ViewRecord {
+    pub fn new(hash: u128, requests: &[(ProcessId, Id)]) -> Self {
+        Self {
+            hash,
+            requests: requests.into(),
+            derived: Row::default(),
+        }
+    }
+
+    /// The changes that were computed so far, each with the view after it.
+    pub fn known_steps(&self) -> Vec<(News, Id)> {
+        let steps = self.derived.pairs().filter_map(|(key, [after])| {
+            let id = key % (1 << ID_BITS);
+            match key >> ID_BITS {
+                kind if kind == Derived::Submitted as u32 => Some((News::Submitted(id), after)),
+                kind if kind == Derived::Outputs as u32 => Some((News::Outputs(id), after)),
+                _ => None,
+            }
+        });
+        steps.collect()
+    }
+}
+
+/// Messages that hash as a typed [`crate::Outbox`] does.
+struct OutboxContents<'a>(&'a Tables, &'a [Message]);
+
+impl Hash for OutboxContents<'_> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        hasher.write_usize(self.1.len());
+        for message in self.1 {
+            hasher.write_u128(self.0.message(message.id).hash);
+        }
+    }
+}
+
+impl Tables {
+    pub fn new(environment: Environment, process_count: usize, forgetting: Forgetting) -> Self {
+        assert!(
+            forgetting.rules <= 64,
+            "an application has at most 64 rules for spent messages"
+        );
+        Self {
+            environment,
+            process_count,
+            forgetting,
+            symmetry: None,
+            numbers: NumberTables::default(),
+            processes: boxcar::Vec::new(),
+            views: boxcar::Vec::new(),
+            messages: boxcar::Vec::new(),
+            outboxes: Records::default(),
+            lists: Records::default(),
+        }
+    }
+
+    /// The ids of the system's processes.
+    pub fn process_ids(&self) -> impl Iterator<Item = ProcessId> + use<> {
+        let count = u16::try_from(self.process_count).expect("ids are 16 bits");
+        (0..count).map(ProcessId)
+    }
+
+    /// The name of each process.
+    pub fn names(&self, name: &dyn Fn(ProcessId) -> String) -> Vec<String> {
+        self.process_ids().map(name).collect()
+    }
+
+    #[inline]
+    pub fn process(&self, id: Id) -> &ProcessRecord {
+        &self.processes[id as usize]
+    }
+
+    #[inline]
+    pub fn view(&self, id: Id) -> &ViewRecord {
+        &self.views[id as usize]
+    }
+
+    #[inline]
+    pub fn message(&self, id: Id) -> &MessageRecord {
+        &self.messages[id as usize]
+    }
+
+    #[inline]
+    pub fn outbox(&self, id: Id) -> &OutboxRecord {
+        self.outboxes.get(id)
+    }
+
+    #[inline]
+    pub fn list(&self, id: Id) -> &[Id] {
+        self.lists.get(id)
+    }
+
+    /// All process states so far, in the order of their content hashes.
+    pub fn all_processes(&self) -> Vec<Id> {
+        let mut all: Vec<Id> = (0..self.processes.count() as Id).collect();
+        all.sort_unstable_by_key(|id| self.process(*id).hash);
+        all
+    }
+
+    /// All views so far, in the order of their content hashes.
+    pub fn all_views(&self) -> Vec<Id> {
+        let mut all: Vec<Id> = (0..self.views.count() as Id).collect();
+        all.sort_unstable_by_key(|id| self.view(*id).hash);
+        all
+    }
+
+    pub fn intern_list(&self, ids: &[Id]) -> Id {
+        self.lists.intern(ids, |list| list, || ids.into())
+    }
+
+    /// The messages with these ids.
+    pub fn messages_of(&self, ids: &[Id]) -> Vec<Message> {
+        ids.iter().map(|id| self.message(*id).message).collect()
+    }
+
+    /// The outbox of these messages, which are in canonical order.
+    pub fn intern_outbox(&self, in_flight: &[Message]) -> Id {
+        let link_max = usize::from(self.environment.link_max);
+        let record = || OutboxRecord {
+            hash: content_hash(&OutboxContents(self, in_flight)),
+            receivers: (in_flight.iter()).fold(0, |bits, sent| bits | 1 << (sent.to.0 % 64)),
+            in_flight: SmallVec::from_slice(in_flight),
+            is_overfull: link_max > 0 && link::links(in_flight).any(|link| link.len() > link_max),
+            has_lost: (in_flight.iter()).any(|message| self.message(message.id).is_lost),
+            derived: Row::default(),
+        };
+        (self.outboxes).intern(in_flight, |outbox| &outbox.in_flight, record)
+    }
+}
+
+impl IdSystem<'_> {
+    /// An outbox after a change, which is a function of `kind` and `argument`.
+    #[inline]
+    pub fn outbox_after(
+        &self,
+        outbox: Id,
+        kind: Derived,
+        argument: Id,
+        change: impl FnOnce(&mut Vec<Message>),
+    ) -> Id {
+        let outbox = self.outbox(outbox);
+        outbox.derived.derive(kind, argument, || {
+            let mut in_flight = outbox.in_flight.to_vec();
+            change(&mut in_flight);
+            self.tables.intern_outbox(&in_flight)
+        })
+    }
+
+    /// An outbox without the oldest copy of a message.
+    #[inline]
+    pub fn without(&self, outbox: Id, message: Message) -> Id {
+        self.outbox_after(outbox, Derived::Removed, message.id, |in_flight| {
+            link::remove(in_flight, message);
+        })
+    }
+
+    /// The lists of messages that a crash of an outbox's sender may lose.
+    pub fn crash_losses(&self, outbox: Id) -> &[Id] {
+        let outbox = self.outbox(outbox);
+        self.tables
+            .list(outbox.derived.derive(Derived::CrashLosses, 0, || {
+                let losses = link::crash_losses(&outbox.in_flight, self.tables.environment.network);
+                let lists = losses.iter().map(|lost| {
+                    let ids: Vec<Id> = lost.iter().map(|message| message.id).collect();
+                    self.tables.intern_list(&ids)
+                });
+                self.tables.intern_list(&lists.collect::<Vec<Id>>())
+            }))
+    }
+
+    /// The outcome of a step of a process.
+    #[inline(always)]
+    pub fn outcome(&self, process: Id, input: Input) -> Outcome {
+        Outcome::of_words(self.process(process).steps.recall(input.key(), || {
+            let outcome = self.code.step(process, input);
+            let [sent, outputs] = [outcome.sent, outcome.outputs].map(|id| id.unwrap_or(NONE));
+            [outcome.process, sent, outputs]
+        }))
+    }
+
+    /// A view after a request or outputs.
+    #[inline]
+    pub fn view_after(&self, view: Id, news: News) -> Id {
+        let (kind, argument) = match news {
+            News::Submitted(request) => (Derived::Submitted, request),
+            News::Outputs(outputs) => (Derived::Outputs, outputs),
+        };
+        let row = &self.view(view).derived;
+        row.derive(kind, argument, || self.code.view_after(view, news))
+    }
+
+    /// Adds a message to those in flight: see [`link::send`].
+    pub fn send(&self, in_flight: &mut Vec<Message>, message: Id) -> bool {
+        let message = self.tables.message(message).message;
+        let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
+        link::send(in_flight, &self.tables.environment, message, by_value)
+    }
+
+    /// An outbox in which each message is replaced.
+    pub fn map_outbox(&self, outbox: Id, replace: &dyn Fn(Id) -> Id) -> Id {
+        let tables = self.tables;
+        let old = tables.outbox(outbox).in_flight.iter();
+        let new = old.map(|message| tables.message(replace(message.id)).message);
+        let mut in_flight: Vec<Message> = new.collect();
+        let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
+        link::sort(&mut in_flight, tables.environment.network, by_value);
+        tables.intern_outbox(&in_flight)
+    }
+}

@@ -1,0 +1,222 @@
+//! When timers fire.
+//!
+//! *Asynchronous* timers may fire whenever they are set: nothing is known about delays, so a process cannot
+//! tell one that is down from one that is slow.
+//!
+//! *Accurate* timers fire only at *quiescence*: where no delivery to a live process and no flush would change
+//! anything. That is so where delays are bounded, and every timer is longer than all that is on its way when
+//! it is set, with all that comes of it, can take. What waits at a cut of the network is not on its way:
+//! nobody knows how long the cut will stay, so no timer is longer than that. Three kinds of timers are held to
+//! more than that:
+//!
+//! * One that [suspects](TimerKind::Suspects) a process fires only if that process is down, or cannot be heard
+//!   because of a cut. That nobody who is up and can be reached is silent for so long is assumed: at quiescence
+//!   everything sent to and fro has arrived, but whoever still waits itself says nothing. Who is down and who is cut off are equally silent, and nobody can tell which it is. Without
+//!   partitions this is a perfect failure detector, which synchronous systems have (Chandra, Toueg:
+//!   *Unreliable failure detectors for reliable distributed systems*, JACM 43(2), 1996); with them it is
+//!   wrong about whoever is up across the cut.
+//! * One that [heartbeats](TimerKind::Heartbeat) of another process restart does not fire while that process is up and can
+//!   be heard.
+//! * One that begins a [campaign](TimerKind::Campaigns) fires at one process at a time, and at each live one in
+//!   its turn. Time-outs of random length do that: in the long run somebody's is shorter than all others' by
+//!   more than a campaign takes, and everybody's is some time. Without it campaigns can thwart each other for
+//!   ever. Whose turn it is goes round: to the next, among those at which such a timer may fire, after the
+//!   last to campaign. Or else there is an oracle that names one leader to all, Ω (Chandra, Hadzilacos, Toueg:
+//!   *The weakest failure detector for solving consensus*, JACM 43(4), 1996): it fires at the first process that is
+//!   up, and at no other ([`Campaigns`]).
+//!
+//! In between, it may be that only campaigns begin at any moment, and all other timers are accurate
+//! ([`Timers::CampaignsAsynchronous`]): what is said again is then said again where it was lost. That leaves out runs,
+//! and a model that it makes smaller says so.
+//!
+//! Both hold from the start in a synchronous system ([`Timers::Accurate`]), in which processes still fail,
+//! messages are still lost and the network may still part. In a system that *stabilises* they hold from some
+//! moment on, which nobody is told, and from then on nothing fails, either, and there is no cut: partial
+//! synchrony (Dwork, Lynch, Stockmeyer: *Consensus in the presence of partial synchrony*, JACM 35(2), 1988).
+//! Before that moment it is asynchronous, so what terminates here terminates however long it was not.
+
+use quorate::protocol::{ProcessId, TimerKind};
+use smallvec::SmallVec;
+
+use super::state::{Counters, parts};
+use super::tables::{ProcessRecord, Timer};
+use super::{Action, Id, IdSystem, Scratch};
+use crate::{Campaigns, Timers};
+
+/// A timer that is set.
+#[derive(Clone, Copy)]
+struct SetTimer {
+    /// The state of its process.
+    process: Id,
+    /// Its index among the timers of that state.
+    index: u16,
+    owner: ProcessId,
+    timer: Timer,
+}
+
+type SetTimers = SmallVec<[SetTimer; 8]>;
+
+impl IdSystem<'_> {
+    /// Whether timers are accurate now.
+    pub fn has_accurate_timers(&self, stable: bool) -> bool {
+        self.tables.environment.timers == Timers::Accurate || stable
+    }
+
+    /// Adds the timers that may fire. `actions` has the deliveries and flushes that are enabled.
+    pub(super) fn timeouts(&self, state: &[Id], scratch: &mut Scratch, actions: &mut Vec<Action>) {
+        let mode = match self.has_accurate_timers(Counters::read(state).stable) {
+            true => Timers::Accurate,
+            false => self.tables.environment.timers,
+        };
+        let is_quiescent = match mode {
+            Timers::Never => return,
+            Timers::Asynchronous => false,
+            Timers::CampaignsAsynchronous | Timers::Accurate => {
+                self.is_quiescent(state, actions, scratch)
+            }
+        };
+        if mode == Timers::Accurate && !is_quiescent {
+            return;
+        }
+        let mut timers = SetTimers::new();
+        self.armed(state, |set| {
+            if mode == Timers::Asynchronous
+                || mode == Timers::CampaignsAsynchronous && self.kind(set).campaigns()
+                || is_quiescent && self.is_justified(state, set)
+            {
+                timers.push(set);
+            }
+        });
+        if timers.iter().any(|set| set.timer.may_be_withheld) {
+            self.withhold(state, &mut timers);
+        }
+        if mode == Timers::Accurate {
+            let turn = self.next_to_campaign(state, &timers);
+            timers.retain(|set| !self.kind(*set).campaigns() || Some(set.owner) == turn);
+        }
+        for set in &timers {
+            actions.push(Action::Timeout(set.owner, set.timer.id));
+        }
+    }
+
+    /// Visits the timers that are set and permitted at processes that take input.
+    #[inline]
+    fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
+        for &process in parts(state).0 {
+            let record = self.process(process);
+            for set in set_timers(process, record) {
+                if record.takes_input && set.timer.is_permitted {
+                    visit(set);
+                }
+            }
+        }
+    }
+
+    #[inline]
+    fn kind(&self, set: SetTimer) -> TimerKind {
+        let record = self.process(set.process);
+        let kinds = record.timer_kinds.get_or_init(|| {
+            let kind = |timer: &Timer| self.code.timer_kind(set.process, timer.id);
+            record.timers.iter().map(kind).collect()
+        });
+        kinds[usize::from(set.index)]
+    }
+
+    /// Removes the timers that a bound of the model withholds in this state.
+    fn withhold(&self, state: &[Id], timers: &mut SetTimers) {
+        let asked = timers.iter().filter(|set| set.timer.may_be_withheld);
+        let asked: SmallVec<[_; 8]> = asked.map(|set| (set.owner, set.timer.id)).collect();
+        let mut withheld: SmallVec<[bool; 8]> = SmallVec::from_elem(false, asked.len());
+        self.code.withholds(state, &asked, &mut withheld);
+        let mut withheld = withheld.iter();
+        timers.retain(|set| !set.timer.may_be_withheld || withheld.next() == Some(&false));
+    }
+
+    /// The process that may campaign while timers are accurate, given the timers that may fire.
+    fn next_to_campaign(&self, state: &[Id], timers: &[SetTimer]) -> Option<ProcessId> {
+        match self.tables.environment.campaigns {
+            Campaigns::InTurn => {
+                let last = Counters::read(state).campaigned;
+                let candidates = timers.iter().filter(|set| self.kind(**set).campaigns());
+                (candidates.map(|set| set.owner)).min_by_key(|id| (Some(*id) <= last, *id))
+            }
+            Campaigns::Leader => {
+                let mut processes = parts(state).0.iter().map(|id| self.process(*id));
+                processes.find_map(|process| process.is_up.then_some(process.id))
+            }
+        }
+    }
+
+    /// Whether none of these actions is a flush, or a delivery that is a step.
+    fn is_quiescent(&self, state: &[Id], actions: &[Action], scratch: &mut Scratch) -> bool {
+        if matches!(actions.last(), Some(Action::Flush(_))) {
+            return false;
+        }
+        let mut trial = std::mem::take(&mut scratch.trial);
+        trial.resize(state.len(), 0);
+        let mut deliveries = (actions.iter()).filter(|action| matches!(action, Action::Deliver(_)));
+        let is_busy = deliveries.any(|action| self.step(state, *action, &mut trial, scratch));
+        scratch.trial = trial;
+        !is_busy
+    }
+
+    /// Whether a process could campaign if [`crate::Application::permits`] did not forbid it.
+    pub fn withholds_campaign(&self, state: &[Id]) -> bool {
+        let is_accurate = self.has_accurate_timers(Counters::read(state).stable);
+        let processes = parts(state).0.iter();
+        let mut timers = processes.flat_map(|id| set_timers(*id, self.process(*id)));
+        let is_withheld = timers.any(|set| {
+            !set.timer.is_permitted
+                && self.kind(set).campaigns()
+                && (!is_accurate || self.is_justified(state, set))
+        });
+        is_withheld && {
+            let mut actions = Vec::new();
+            self.inputs(state, &mut actions);
+            !is_accurate || self.is_quiescent(state, &actions, &mut Scratch::default())
+        }
+    }
+
+    /// Whether a timer suspects no process that is up and reachable, and no heartbeat restarts it.
+    fn is_justified(&self, state: &[Id], set: SetTimer) -> bool {
+        let counters = Counters::read(state);
+        let is_cut = |from| counters.is_cut(self.tables.environment.one_way, from, set.owner);
+        let kind = self.kind(set);
+        if let TimerKind::Suspects(suspect) = kind {
+            return !self.process(parts(state).0[suspect.index()]).is_up || is_cut(suspect);
+        }
+        let mut is_restarted = false;
+        self.armed(state, |other| {
+            is_restarted |=
+                other.owner != set.owner && !is_cut(other.owner) && self.kind(other).restarts(kind);
+        });
+        !is_restarted
+    }
+
+    /// Notes which process campaigned last, if the timer begins a campaign and the order matters.
+    #[inline]
+    pub(super) fn note_campaign(&self, state: &mut [Id], id: ProcessId, timer: Id) {
+        if self.has_accurate_timers(Counters::read(state).stable)
+            && self.tables.environment.campaigns == Campaigns::InTurn
+        {
+            let process = parts(state).0[id.index()];
+            let mut timers = set_timers(process, self.process(process));
+            if timers.any(|set| set.timer.id == timer && self.kind(set).campaigns()) {
+                Counters::update(state, |counters| counters.campaigned = Some(id));
+            }
+        }
+    }
+}
+
+/// The timers that are set at a process.
+#[inline]
+fn set_timers(process: Id, record: &ProcessRecord) -> impl Iterator<Item = SetTimer> {
+    (0..)
+        .zip(&record.timers)
+        .map(move |(index, timer)| SetTimer {
+            process,
+            index,
+            owner: record.id,
+            timer: *timer,
+        })
+}

@@ -1,0 +1,201 @@
+//! What happened in a step, in words: for counterexamples and the Explorer.
+
+use derive_where::derive_where;
+use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf, Release};
+use quorate_checker::Run;
+use quorate_checker::report::{RunReport, StepReport};
+use quorate_checker::words::words;
+use stateright::Model;
+
+use super::ids::model::IdRun;
+use super::ids::{self, Id};
+use super::text::{Narrator, PendingText, ProcessText, StateText};
+use super::{Action, Application, Envelope, Process, System, SystemState};
+
+/// Something that happened on the way to the next state.
+#[derive_where(Clone, Debug)]
+pub enum Event<P: Protocol> {
+    /// A process wrote a record: forced, or lazy.
+    Wrote(ProcessId, RecordOf<P>, bool),
+    /// A record became durable.
+    Durable(ProcessId, RecordOf<P>),
+    /// A record was not durable yet when its process crashed, and is gone with all that waited for it.
+    Lost(ProcessId, RecordOf<P>),
+    /// A message went out; or it was lost at once, because enough copies of it were in flight.
+    Sent(Envelope<P::Message>, bool),
+    /// A message was lost, because it was the oldest of enough on its link when another was sent.
+    PushedOut(Envelope<P::Message>),
+    /// The application was told.
+    Told(ProcessId, P::Output),
+    /// These can no longer be reached by the others, nor reach them.
+    Partitioned(ProcessSet),
+    /// All can reach each other again.
+    Healed,
+    /// Faults came to an end, and timers became accurate.
+    Stabilised,
+}
+
+/// A list of [`Event`]s, or none. To get the events of a step, call [`System::explain`].
+#[derive_where(Debug)]
+pub struct Journal<P: Protocol>(Option<Vec<Event<P>>>);
+
+impl<P: Protocol> Journal<P> {
+    /// A journal that keeps nothing.
+    pub fn off() -> Self {
+        Self(None)
+    }
+
+    /// A journal that keeps everything.
+    pub fn recording() -> Self {
+        Self(Some(Vec::new()))
+    }
+
+    /// The events that were kept, in order.
+    pub fn into_events(self) -> Vec<Event<P>> {
+        self.0.unwrap_or_default()
+    }
+}
+
+/// A release that is held back, in words.
+pub(super) fn release<P: Protocol>(
+    release: &Release<P>,
+    name: &dyn Fn(ProcessId) -> String,
+) -> String {
+    match release {
+        Release::Send { to, message } => format!("{} to {}", words(message), name(*to)),
+        Release::Emit(output) => format!("the output {}", words(output)),
+        Release::Durable(position) => format!("the report that {position} is durable"),
+    }
+}
+
+impl<P: Protocol> Process<P> {
+    /// The records that are not durable yet, in words. Processes have these names.
+    pub(super) fn pending_text(&self, names: &[String]) -> Vec<PendingText> {
+        let mut texts = Vec::new();
+        for pending in self.pending() {
+            let mut releases = Vec::new();
+            for held in &pending.releases {
+                releases.push(release(held, &|id| names[id.index()].clone()));
+            }
+            texts.push(PendingText {
+                forced: pending.forced,
+                record: words(&pending.record),
+                releases,
+            });
+        }
+        texts
+    }
+
+    fn text(&self, names: &[String]) -> ProcessText {
+        ProcessText {
+            id: self.id,
+            contents: self.state().map(words).ok_or_else(|| words(&self.durable)),
+            pending: self.pending_text(names),
+        }
+    }
+}
+
+/// The events of a step in sentences.
+pub(super) fn sentences<P: Protocol>(narrator: &Narrator<'_>, events: &[Event<P>]) -> Vec<String> {
+    let sentence = |event: &Event<P>| narrator.event(&event.text());
+    events.iter().map(sentence).collect()
+}
+
+/// The sentence of an action, and the sentences of its events.
+type StepText = (String, Vec<String>);
+
+/// A run for people.
+fn report(
+    run: &IdRun,
+    step: &dyn Fn(&[Id], ids::Action) -> StepText,
+    beliefs: &dyn Fn(&[Id]) -> String,
+) -> RunReport {
+    let lines = |state| beliefs(state).lines().map(str::to_owned).collect();
+    let mut at = &run.initial[..];
+    let steps = run.steps.iter().map(|(action, next)| {
+        let (action, events) = step(std::mem::replace(&mut at, next), *action);
+        StepReport {
+            action,
+            events,
+            state: lines(next),
+        }
+    });
+    RunReport {
+        steps: steps.collect(),
+        initial: lines(&run.initial),
+        cycle: run.cycle,
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    pub(super) fn narrator(&self) -> Narrator<'_> {
+        Narrator {
+            names: self.names(),
+            environment: self.environment(),
+        }
+    }
+
+    /// An action as a sentence.
+    pub fn sentence(&self, action: &Action<P>) -> String {
+        self.narrator().sentence(&action.text())
+    }
+
+    /// A run for people: who did what, what came of it, what was lost, and what each process believes then.
+    pub fn describe_run(&self, run: &Run<Self>) -> RunReport {
+        self.describe_ids(&self.ids_of_run(run, |state| state))
+    }
+
+    /// A run on ids. `of_system` finds the system's state in a state of the run.
+    pub(super) fn ids_of_run<M: Model<Action = Action<P>>>(
+        &self,
+        run: &Run<M>,
+        of_system: fn(&M::State) -> &SystemState<P, A>,
+    ) -> IdRun {
+        let mut steps = Vec::new();
+        for (action, next) in &run.steps {
+            steps.push((self.id_of_action(*action), self.ids_of(of_system(next))));
+        }
+        IdRun {
+            initial: self.ids_of(of_system(&run.initial)),
+            steps,
+            cycle: run.cycle,
+        }
+    }
+
+    pub(super) fn describe_ids(&self, run: &IdRun) -> RunReport {
+        let narrator = self.narrator();
+        let step = |state: &[Id], action| {
+            let (_, events) = self.explain_ids(state, action).unwrap_or_default();
+            let sentence = narrator.sentence(&self.action(action).text());
+            (sentence, sentences(&narrator, &events))
+        };
+        report(run, &step, &|state| self.beliefs(&self.typed(state)))
+    }
+
+    /// The events of a step, and the state after it, as text.
+    pub fn describe(&self, events: &[Event<P>], next: &SystemState<P, A>) -> String {
+        match events.is_empty() {
+            true => self.beliefs(next),
+            false => sentences(&self.narrator(), events).join("\n") + "\n\n" + &self.beliefs(next),
+        }
+    }
+
+    /// An event as a sentence.
+    pub fn event(&self, event: &Event<P>) -> String {
+        self.narrator().event(&event.text())
+    }
+
+    /// A state for people: what each process believes, what is in flight, what the application knows.
+    pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
+        let (narrator, mut processes) = (self.narrator(), Vec::new());
+        for process in &state.processes {
+            processes.push(process.text(&narrator.names));
+        }
+        narrator.beliefs(&StateText {
+            processes,
+            links: state.network.links_in_words(),
+            view: words(&state.view),
+            counters: state.counters(),
+        })
+    }
+}
