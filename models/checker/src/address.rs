@@ -36,7 +36,7 @@ pub struct RunNumbers {
     pub initial: usize,
     /// Each action's.
     pub actions: Vec<usize>,
-    /// Of a run that goes on for ever: how many steps come before its cycle.
+    /// For an infinite run, the number of steps before its cycle.
     pub cycle: Option<usize>,
 }
 

@@ -63,7 +63,7 @@ impl Site {
         printed.map_err(ServeError::Output)
     }
 
-    /// Serves a model here for ever. Others can be opened beside it: those of `models`.
+    /// Serves a model until the process ends. The user can also open those of `models`.
     pub fn serve(self, first: Opened, models: &'static [&'static dyn Entry]) -> ! {
         Server::new(models, first).run(self.http)
     }
