@@ -17,6 +17,38 @@ pub(crate) fn has_time(deadline: Instant) -> bool {
     Instant::now() + ATTEMPT_MIN < deadline
 }
 
+/// How well a failed attempt explains why a request has failed.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(crate) enum Clue {
+    /// The node is down, which a cluster tolerates.
+    Unreachable,
+    /// The node is up, but has not answered or is not the leader.
+    Unanswered,
+    /// The node has given a reason.
+    Reason,
+}
+
+/// The latest failure at each node. A client tries the nodes in turn, so the very last failure is
+/// often not the cause.
+#[derive(Debug, Default)]
+pub(crate) struct Failures(Vec<(ProcessId, Clue, String)>);
+
+impl Failures {
+    pub(crate) fn record(&mut self, node: ProcessId, clue: Clue, why: String) {
+        self.0.retain(|(other, ..)| *other != node);
+        self.0.push((node, clue, why));
+    }
+
+    /// The failure that explains most, or the latest of several.
+    pub(crate) fn cause(self) -> String {
+        match self.0.into_iter().max_by_key(|(_, clue, _)| *clue) {
+            Some((node, Clue::Reason, why)) => format!("node {}: {why}", node.0),
+            Some((.., why)) => why,
+            None => String::new(),
+        }
+    }
+}
+
 /// The attempts of one request.
 #[derive(Debug)]
 pub(crate) struct Backoff {

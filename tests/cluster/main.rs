@@ -10,8 +10,12 @@ mod faults;
 mod history;
 mod node;
 mod objects;
+mod output;
 mod place;
 mod processes;
+#[path = "../commands/programs.rs"]
+#[expect(dead_code, reason = "the tests of commands use the rest")]
+mod programs;
 mod promises;
 mod python;
 mod snapshots;
@@ -166,6 +170,26 @@ fn main() {
     let lacks_python = !python::is_installed() && std::env::var_os("CI").is_none();
     trials
         .push(Trial::test("a client in Python is served", python).with_ignored_flag(lacks_python));
+    let lacks_promtool = output::promtool().is_none() && std::env::var_os("CI").is_none();
+    let outputs: [(&str, fn(), bool); 2] = [
+        (
+            "control characters are escaped on a terminal and not in a pipe (needs Python)",
+            output::control_characters_are_escaped_on_a_terminal_and_not_in_a_pipe,
+            lacks_python,
+        ),
+        (
+            "promtool accepts the metrics (needs promtool)",
+            output::promtool_accepts_the_metrics,
+            lacks_promtool,
+        ),
+    ];
+    for (name, test, is_ignored) in outputs {
+        let run = move || {
+            test();
+            Ok(())
+        };
+        trials.push(Trial::test(name, run).with_ignored_flag(is_ignored));
+    }
     // Reported as ignored where network namespaces are not allowed.
     let has_namespaces = Namespaces::new().is_ok();
     for (name, sender) in [

@@ -1,5 +1,6 @@
 //! `examples/client.py`, a client that knows the wire by its documentation alone.
 
+use std::path::Path;
 use std::process::Command;
 
 use crate::node::Bug;
@@ -15,8 +16,23 @@ pub fn is_installed() -> bool {
     output.is_ok_and(|output| output.status.success())
 }
 
-/// The client writes and reads while one node after the other is restarted.
+/// Runs the current client, and the released one from its fixture.
 pub async fn is_served() -> Result<(), String> {
+    let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let archive = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../tests/fixtures/9b648b5.tar.gz"
+    );
+    let mut tar = Command::new("tar");
+    tar.args(["-xzf", archive, "./client.py"])
+        .current_dir(&directory);
+    assert!(tar.status().is_ok_and(|status| status.success()));
+    serves(&directory.path().join("client.py")).await?;
+    serves(Path::new(CLIENT)).await
+}
+
+/// The client writes and reads while one node after the other is restarted.
+async fn serves(script: &Path) -> Result<(), String> {
     let mut processes = start(Bug::None, u64::MAX).await;
     let nodes: Vec<_> = processes
         .addresses
@@ -30,7 +46,7 @@ pub async fn is_served() -> Result<(), String> {
     let client = |arguments: &[&str]| {
         let mut command = Command::new("python3");
         command
-            .arg(CLIENT)
+            .arg(script)
             .args(arguments)
             .env("QUORATE_CONFIG", &file);
         let output = command.output().map_err(|error| error.to_string())?;

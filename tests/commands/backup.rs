@@ -2,8 +2,9 @@
 
 use std::fs::{self, File};
 use std::io::BufReader;
+use std::net::TcpListener;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -190,4 +191,46 @@ fn a_node_that_holds_something_else_is_found_and_one_that_is_down_is_named() {
         matches!(&down[..], [line] if line.contains("\"node\":2")),
         "{told}"
     );
+}
+
+#[test]
+fn an_interrupted_backup_leaves_nothing_that_blocks_the_next() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let file = cluster.data().join("backups/daily");
+    let directory = file.parent().unwrap();
+    fs::create_dir(directory).unwrap();
+    let backup = ["backup", "--to", file.to_str().unwrap()];
+    // In the node's place, a listener that never answers.
+    let listener = TcpListener::bind(cluster.addresses()[0]).unwrap();
+    let mut command = quorate(backup);
+    command.arg("--config").arg(cluster.file());
+    let interrupted = Running::start(command);
+    let connection = listener.accept().unwrap();
+    drop((interrupted, connection, listener));
+    assert_eq!(fs::read_dir(directory).unwrap().count(), 0);
+    // As an earlier version would have left it.
+    fs::write(&file, "").unwrap();
+    let _node = cluster.start(0);
+    cluster.prints(0, backup);
+    let written = fs::read(&file).unwrap();
+    cluster.prints(0, ["put", "key", "value"]);
+    cluster.prints(1, backup);
+    assert_eq!(fs::read(&file).unwrap(), written);
+    assert_eq!(fs::read_dir(directory).unwrap().count(), 1);
+}
+
+#[test]
+fn a_backup_can_be_piped_into_restore() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let _node = cluster.start(0);
+    cluster.prints(0, ["put", "key", "value"]);
+    let mut backup = quorate(["backup", "--to", "-", "--config"]);
+    backup.arg(cluster.file()).current_dir(cluster.data());
+    let mut backup = backup.stdout(Stdio::piped()).spawn().unwrap();
+    let new = cluster.data().join("new");
+    let mut restore = restore(Path::new("-"), &new);
+    let restored = restore.stdin(backup.stdout.take().unwrap()).status();
+    assert!(backup.wait().unwrap().success() && restored.unwrap().success());
+    let _running = run(&new);
+    assert_eq!(ask(&["get", "key"], &new).stdout, b"value\n");
 }

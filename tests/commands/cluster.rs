@@ -59,7 +59,7 @@ impl Cluster {
     }
 
     /// `quorate cluster`.
-    fn command(&self) -> Command {
+    pub fn command(&self) -> Command {
         let mut command = quorate(["cluster", "--metrics", "--directory"]);
         command.arg(self.data());
         command.args(["--port", &self.port.to_string()]);
@@ -79,28 +79,48 @@ impl Cluster {
         running
     }
 
+    /// Makes a cluster with these flags and no preallocated space, and stops it.
+    pub fn made(flags: &[&str]) -> Self {
+        let cluster = Self::new();
+        let mut command = cluster.command();
+        command.args(flags).args(["--room-bytes", "0"]);
+        let mut running = Running::start(command);
+        running.says("nodes serve, at");
+        running.stop();
+        cluster
+    }
+
+    /// Replaces text in the cluster's file.
+    pub fn edit(&self, from: &str, to: &str) {
+        let text = fs::read_to_string(self.file()).unwrap();
+        assert!(text.contains(from), "{text}");
+        fs::write(self.file(), text.replace(from, to)).unwrap();
+    }
+
+    /// The directory of a node.
+    pub fn node(&self, node: usize) -> PathBuf {
+        self.data().join(format!("node-{node}"))
+    }
+
+    /// Starts a node, and waits until it serves.
+    pub fn start(&self, node: usize) -> Running {
+        let mut running = Running::start(self.serve(node));
+        running.says("serving");
+        running
+    }
+
     /// A command that starts one of its nodes.
     pub fn serve(&self, node: usize) -> Command {
-        serve(
-            &self.file(),
-            node,
-            &self.data().join(format!("node-{node}")),
-        )
+        serve(&self.file(), node, &self.node(node))
     }
 
     /// All nodes, each started by itself.
     pub fn serve_all(&self) -> Vec<Running> {
-        (0..3)
-            .map(|node| {
-                let mut running = Running::start(self.serve(node));
-                running.says("serving");
-                running
-            })
-            .collect()
+        (0..3).map(|node| self.start(node)).collect()
     }
 
     /// A node's answer to Prometheus.
-    fn prometheus(&self, node: u16, path: &str) -> String {
+    pub fn prometheus(&self, node: u16, path: &str) -> String {
         let mut stream = TcpStream::connect(("127.0.0.1", self.port + 3 + node)).unwrap();
         let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
         stream.write_all(request.as_bytes()).unwrap();
@@ -207,6 +227,7 @@ fn a_node_that_stops_or_fails_does_not_wait_for_the_end_of_its_input() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
 fn nodes_of_a_cluster_that_are_killed_are_restarted() {
     let cluster = Cluster::new();
     let mut running = cluster.run();
@@ -737,10 +758,10 @@ fn a_cluster_does_not_start_a_node_whose_data_is_gone_as_a_new_one() {
     let bytes = fs::metadata(gone.join("quorate.redb")).unwrap().len();
     assert!(bytes < 1 << 20, "{bytes} without room");
     fs::remove_dir_all(&gone).unwrap();
-    fails(
-        cluster.command(),
-        "there is no data, though this node has run before",
-    );
+    let mut running = Running::start(cluster.command());
+    running.says("there is no data, though this node has run before");
+    cluster.prints(0, ["put", "key", "value"]);
+    running.stop();
     assert!(!gone.exists());
 }
 

@@ -3,9 +3,13 @@
 mod backup;
 mod cluster;
 mod data;
+mod data_loss;
 mod disk;
+mod fixtures;
 mod ledger;
+mod load;
 mod objects;
+mod operations;
 
 mod programs;
 #[path = "../cluster/promises.rs"]
@@ -14,3 +18,4 @@ mod registers;
 mod status;
 mod surroundings;
 mod transfer;
+mod upgrade;

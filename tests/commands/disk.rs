@@ -1,9 +1,10 @@
 //! A disk that is nearly full, or too small.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 
 use crate::cluster::Cluster;
-use crate::programs::{Running, fails, quorate};
+use crate::programs::{Running, eventually, fails, quorate};
 
 /// From the next start on, the disks of a cluster are nearly full. Returns the text of its file as it was.
 fn fill_disks(cluster: &Cluster) -> String {
@@ -89,4 +90,48 @@ fn more_than_the_machine_has_is_refused_at_once() {
     let mut running = Running::start(cluster);
     running.says("3 nodes serve");
     running.stop();
+}
+
+/// Writes twelve values of 1 MiB, applies `before_deleting`, deletes all values but one, and waits
+/// until each node's file has shrunk.
+fn deletes_give_space_back(cluster: &Cluster, before_deleting: impl Fn()) {
+    let occupied = |node| {
+        let file = cluster.node(node).join("quorate.redb");
+        fs::metadata(file).unwrap().blocks() * 512
+    };
+    let value = cluster.data().join("value");
+    fs::write(&value, vec![b'x'; 1 << 20]).unwrap();
+    let keys = Vec::from_iter((0..12).map(|key: u8| key.to_string()));
+    let mut running = cluster.run();
+    for key in &keys {
+        cluster.prints(0, ["put", key, "--from", value.to_str().unwrap()]);
+    }
+    eventually(|| (0..3).all(|node| occupied(node) > 12 << 20));
+    running.stop();
+    before_deleting();
+    let mut running = cluster.run();
+    cluster.prints(0, ["cas", "absent"]);
+    for key in &keys[1..] {
+        cluster.prints(0, ["delete", key]);
+    }
+    eventually(|| (0..3).all(|node| occupied(node) < 6 << 20));
+    running.stop();
+    let _running = cluster.run();
+    assert_eq!(
+        cluster.prints(0, ["range"]),
+        format!("0\t{}\n", "x".repeat(1 << 20))
+    );
+}
+
+#[test]
+fn on_a_nearly_full_disk_a_cluster_starts_deletes_keys_and_returns_their_space() {
+    let cluster = Cluster::made(&[]);
+    deletes_give_space_back(&cluster, || drop(fill_disks(&cluster)));
+}
+
+#[test]
+fn deleting_most_keys_returns_their_space_without_a_nearly_full_disk() {
+    let cluster = Cluster::made(&[]);
+    cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 1000000");
+    deletes_give_space_back(&cluster, || {});
 }

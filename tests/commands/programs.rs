@@ -13,9 +13,30 @@ use rustix::process::{Pid, Signal, kill_process};
 /// The longest wait for something that must happen. Then the test fails, and does not hang.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
+/// The path of the program under test.
+pub const CURRENT: &str = env!("CARGO_BIN_EXE_quorate");
+
+/// Repeats a question until the answer is yes.
+#[track_caller]
+pub fn eventually(mut is_so: impl FnMut() -> bool) {
+    let deadline = Instant::now() + PATIENCE;
+    while !is_so() {
+        assert!(Instant::now() < deadline, "waited in vain");
+        std::thread::park_timeout(Duration::from_millis(10));
+    }
+}
+
 /// A command of `quorate`.
 pub fn quorate<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    command_of(Path::new(CURRENT), arguments)
+}
+
+/// A command of this version of `quorate`.
+pub fn command_of<A: AsRef<OsStr>>(
+    program: &Path,
+    arguments: impl IntoIterator<Item = A>,
+) -> Command {
+    let mut command = Command::new(program);
     command.args(arguments).env_remove("RUST_LOG");
     command
 }
@@ -92,7 +113,12 @@ impl Running {
 
 /// A command that starts a node.
 pub fn serve(file: &Path, node: usize, directory: &Path) -> Command {
-    let mut command = quorate(["serve", "--config"]);
+    serve_with(Path::new(CURRENT), file, node, directory)
+}
+
+/// A command that starts a node with this version of `quorate`.
+pub fn serve_with(program: &Path, file: &Path, node: usize, directory: &Path) -> Command {
+    let mut command = command_of(program, ["serve", "--config"]);
     command.arg(file).args(["--node", &node.to_string()]);
     command.arg("--directory").arg(directory);
     command

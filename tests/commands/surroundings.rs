@@ -28,15 +28,6 @@ use crate::programs::{Running, in_shell, quorate};
 /// Longer than anything takes that is awaited.
 const LONG: Duration = Duration::from_secs(60);
 
-/// A cluster that was made with these flags, and does not run.
-fn made(flags: &[&str]) -> Cluster {
-    let cluster = Cluster::new();
-    cluster
-        .run_with(&[flags, &["--room-bytes", "0"]].concat())
-        .stop();
-    cluster
-}
-
 /// Starts a node that may open too few files for the places that it is to have.
 fn with_few_files(cluster: &Cluster, node: usize) -> Running {
     let mut running = Running::start(in_shell("ulimit -n 128", &cluster.serve(node)));
@@ -45,7 +36,7 @@ fn with_few_files(cluster: &Cluster, node: usize) -> Running {
 }
 
 /// Clients that take all places that are left, at all nodes.
-async fn crowd(cluster: &Cluster, protocol: &str) -> Vec<Connection> {
+pub async fn crowd(cluster: &Cluster, protocol: &str) -> Vec<Connection> {
     let hello = Hello {
         cluster: cluster.name(),
         protocol: protocol.to_owned(),
@@ -67,7 +58,7 @@ async fn crowd(cluster: &Cluster, protocol: &str) -> Vec<Connection> {
 
 #[tokio::test]
 async fn with_all_places_taken_nodes_restart_elect_and_replicate() {
-    let cluster = made(&[]);
+    let cluster = Cluster::made(&[]);
     let mut nodes = [0, 1, 2].map(|node| with_few_files(&cluster, node));
     let operator = Client::new(&cluster.name(), cluster.addresses(), LONG).with_turn(LONG);
     // The leader and the index of its own entry, once all nodes have committed that, behind this index.
@@ -98,7 +89,7 @@ async fn with_all_places_taken_nodes_restart_elect_and_replicate() {
 
 #[tokio::test]
 async fn with_all_places_taken_nodes_of_replicated_objects_tell_their_status() {
-    let cluster = made(&["--protocol", "primary-backup"]);
+    let cluster = Cluster::made(&["--protocol", "primary-backup"]);
     let _nodes = [0, 1, 2].map(|node| with_few_files(&cluster, node));
     let _crowd = crowd(&cluster, PRIMARY_BACKUP_REGISTERS).await;
     cluster.prints(0, ["status"]);
@@ -107,7 +98,7 @@ async fn with_all_places_taken_nodes_of_replicated_objects_tell_their_status() {
 #[tokio::test]
 #[ignore = "slow: .ci/nightly runs it"]
 async fn twenty_thousand_clients_over_few_connections_are_served_or_told_why_not() {
-    let cluster = made(&[]);
+    let cluster = Cluster::made(&[]);
     let _nodes = cluster.serve_all();
     let client = || Client::new(&cluster.name(), cluster.addresses(), LONG).with_turn(LONG);
     let connections: [_; 8] = std::array::from_fn(|_| Arc::new(client()));
@@ -133,7 +124,7 @@ async fn twenty_thousand_clients_over_few_connections_are_served_or_told_why_not
 #[tokio::test]
 #[ignore = "slow: .ci/nightly runs it"]
 async fn clients_that_together_write_more_than_a_node_has_room_for_are_all_served() {
-    let cluster = made(&[]);
+    let cluster = Cluster::made(&[]);
     let _nodes = cluster.serve_all();
     let value = Bytes::from(vec![0; VALUE_MAX]);
     let puts = std::iter::repeat_n(value, 300).map(|value| {
@@ -148,7 +139,7 @@ async fn clients_that_together_write_more_than_a_node_has_room_for_are_all_serve
 #[tokio::test]
 #[ignore = "slow: .ci/nightly runs it"]
 async fn many_large_values_at_once_are_all_chosen() {
-    let cluster = made(&["--protocol", "paxos"]);
+    let cluster = Cluster::made(&["--protocol", "paxos"]);
     let _nodes = cluster.serve_all();
     let writes = (0..200).map(async |number| {
         let client = registers::Client::new(&cluster.name(), cluster.addresses(), 5 * LONG);
@@ -161,7 +152,7 @@ async fn many_large_values_at_once_are_all_chosen() {
 /// Nothing tells such a stranger from many clients, so that it does end the sessions that were idle for longest.
 #[tokio::test]
 async fn a_client_is_served_after_a_stranger_with_many_ids_has_ended_its_session() {
-    let cluster = made(&[]);
+    let cluster = Cluster::made(&[]);
     let _nodes = cluster.serve_all();
     let client = Client::new(&cluster.name(), cluster.addresses(), LONG).with_turn(LONG);
     let client = Arc::new(client);
@@ -201,7 +192,7 @@ fn snapshots_under_load_can_be_measured() {
 
 #[test]
 fn a_storm_of_strangers_leaves_a_few_lines_a_second_in_the_log() {
-    let cluster = made(&[]);
+    let cluster = Cluster::made(&[]);
     let mut node = Running::start(cluster.serve(0));
     node.says("serving");
     let begin = Instant::now();
@@ -225,7 +216,7 @@ fn a_storm_of_strangers_leaves_a_few_lines_a_second_in_the_log() {
 
 #[test]
 fn a_trace_that_cannot_be_written_is_reported_and_the_node_serves_on() {
-    let cluster = made(&[]);
+    let cluster = Cluster::made(&[]);
     let _other = Running::start(cluster.serve(1));
     let mut traced = cluster.serve(0);
     traced.args(["--trace", "/dev/full"]);
@@ -247,7 +238,7 @@ async fn a_script_learns_the_ports_of_a_cluster_which_serves_no_client_of_anothe
     let client = |name: &str| Client::new(name, nodes.clone(), LONG).with_turn(LONG);
     let own = client(told["cluster"].as_str().unwrap());
     assert_eq!(own.get("key".into()).await, Ok(None));
-    let refused = client(&made(&[]).name())
+    let refused = client(&Cluster::made(&[]).name())
         .status(ProcessId(0))
         .await
         .unwrap_err();
@@ -257,7 +248,7 @@ async fn a_script_learns_the_ports_of_a_cluster_which_serves_no_client_of_anothe
 
 #[test]
 fn extreme_time_outs_and_keys_get_true_answers() {
-    let cluster = made(&[]);
+    let cluster = Cluster::made(&[]);
     let nodes = cluster.serve_all();
     cluster.prints(2, ["get", "key", "--timeout", "1e19"]);
     let longest = "k".repeat(KEY_MAX);

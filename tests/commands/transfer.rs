@@ -11,7 +11,9 @@ use rustix::process::Signal;
 use tokio::sync::mpsc;
 
 use crate::cluster::Cluster;
+use crate::load::Writers;
 use crate::programs::{Running, serve};
+use crate::status::led_by_the_second;
 
 /// An election timeout of ten minutes, in milliseconds: without a transfer, no such node would campaign.
 pub const NEVER: u32 = 600_000;
@@ -110,4 +112,28 @@ async fn a_leader_that_is_told_to_stop_hands_over_first_and_every_write_is_answe
     for writer in writers {
         writer.await.unwrap();
     }
+}
+
+#[test]
+fn under_write_load_every_successful_transfer_changes_the_leader() {
+    let (cluster, _nodes) = led_by_the_first(NEVER);
+    // Away from node 0, which alone would give up a slow transfer.
+    let mut leader = cluster.prints(0, ["transfer-leadership", "--to", "1"]);
+    let writers = Writers::start(&cluster);
+    for _ in 0..20 {
+        let output = cluster.ask(["transfer-leadership"]);
+        if output.status.success() {
+            let next = String::from_utf8(output.stdout).unwrap();
+            assert_ne!(next, leader);
+            leader = next;
+        }
+    }
+    assert!(!writers.finish().is_empty());
+}
+
+#[test]
+fn a_leader_without_a_quorum_does_not_confirm_a_transfer_to_itself() {
+    let (cluster, mut nodes) = led_by_the_second(NEVER);
+    drop((nodes.remove(2), nodes.remove(0)));
+    cluster.prints(3, ["transfer-leadership", "--to", "1", "--timeout", "1"]);
 }

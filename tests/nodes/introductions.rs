@@ -202,3 +202,22 @@ fn it_does_not_if_nodes_run_once_a_majority_knows_each_other() {
     let lost = checker.discovery("a majority has the write");
     println!("{}", lost.expect("a write is lost"));
 }
+
+#[test]
+fn running_nodes_refuse_each_other_if_their_clusters_differ_in_size() {
+    let hello = |speaker, nodes| Hello {
+        cluster: "test".to_owned(),
+        protocol: "any".to_owned(),
+        speaker,
+        disks: (0..nodes)
+            .map(|node| (ProcessId(node), serde_json::from_str("\"disk\"").unwrap()))
+            .collect(),
+    };
+    let own = hello(Speaker::Node(ProcessId(0)), 3);
+    let error = own
+        .check(&hello(Speaker::Node(ProcessId(1)), 2))
+        .unwrap_err();
+    assert!(error.to_string().contains("2 nodes, not 3"), "{error}");
+    own.check(&hello(Speaker::NewNode(ProcessId(1)), 1))
+        .unwrap();
+}

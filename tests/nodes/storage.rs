@@ -14,10 +14,10 @@ use quorate_node::storage::{
     Batch, Disk, Error, ForgetfulDisk, Identity, Refused, Store, Survives, Writer, size,
 };
 
-const ONE: ProcessId = ProcessId(0);
+pub const ONE: ProcessId = ProcessId(0);
 const TWO: ProcessId = ProcessId(7);
 
-fn identity() -> Identity {
+pub fn identity() -> Identity {
     Identity {
         cluster: "test".to_owned(),
         node: 3,
@@ -32,7 +32,7 @@ fn record(number: u64) -> Record {
     }
 }
 
-fn batch(process: ProcessId, numbers: impl IntoIterator<Item = u64>) -> Batch {
+pub fn batch(process: ProcessId, numbers: impl IntoIterator<Item = u64>) -> Batch {
     let mut batch = Batch::new();
     for number in numbers {
         let appended = batch.append::<TwoPhaseCommit>(process, &record(number));

@@ -8,9 +8,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::time::Instant;
 
-use super::service::{Answer, Operation, Refusal, Status};
+use super::operations::{Answer, Operation, Refusal, Status};
 use super::{Backup, Chunk, Command, PROTOCOL, Query, Reply};
-use crate::backoff::{Backoff, has_time};
+use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::pending::FULL;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
@@ -232,6 +232,7 @@ impl Client {
         deadline: Instant,
     ) -> Result<(ProcessId, Answer), Failed> {
         let mut is_unknown = false;
+        let mut failures = Failures::default();
         let mut backoff = Backoff::until(deadline);
         loop {
             let node = ProcessId(self.next.load(Ordering::Relaxed));
@@ -252,9 +253,13 @@ impl Client {
                         Refusal::TooLong { .. } | Refusal::NotTransferred | Refusal::DiskNearlyFull
                     )
                 );
+            failures.record(node, trouble.clue(), trouble.to_string());
             // What cannot be answered any more is not asked.
             if is_final || !has_time(deadline) {
-                let why = trouble.to_string();
+                let why = match is_final {
+                    true => trouble.to_string(),
+                    false => failures.cause(),
+                };
                 return Err(Failed {
                     is_unknown,
                     has_ended,
@@ -385,6 +390,14 @@ enum Trouble {
 }
 
 impl Trouble {
+    fn clue(&self) -> Clue {
+        match self {
+            Self::NoAnswer(why) => why.clue(),
+            Self::Refused(Refusal::NotLeader { .. } | Refusal::Deposed { .. }) => Clue::Unanswered,
+            Self::Refused(_) => Clue::Reason,
+        }
+    }
+
     /// Whether the node has too many requests, or clients.
     fn is_overload(&self) -> bool {
         match self {
@@ -420,7 +433,7 @@ impl Display for Trouble {
             Self::Refused(Refusal::DiskNearlyFull) => {
                 write!(
                     f,
-                    "the leader's disk is nearly full: free some space, or transfer leadership"
+                    "the leader's disk is nearly full: delete keys, free other space, or transfer leadership"
                 )
             }
             Self::Refused(Refusal::NoBackup) => {

@@ -101,6 +101,11 @@ impl Map {
         self.count == 0
     }
 
+    /// The size of all keys and values, in bytes. This visits every page.
+    pub(super) fn bytes(&self) -> u64 {
+        self.pages.values().map(|page| page.bytes() as u64).sum()
+    }
+
     /// The page into which a key belongs.
     fn page(&self, key: &[u8]) -> Option<&Page> {
         let mut pages = self.pages.range(..=First::from(key));

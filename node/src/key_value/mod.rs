@@ -14,14 +14,18 @@ use quorate::raft::Raft;
 mod backup;
 mod client;
 mod map;
+mod migration;
+mod operations;
 mod packed;
 mod page;
+mod reclaim;
 mod service;
 
 pub use backup::{Backup, BackupError, Summary};
 pub use client::{Client, Session};
 pub use map::{Chunk, Map};
-pub use service::{Answer, KeyValue, KeyValueSettings, Operation, Refusal, Role, Status};
+pub use operations::{Answer, Operation, Refusal, Role, Status};
+pub use service::{KeyValue, KeyValueSettings};
 
 /// The protocol that the nodes run.
 pub type Protocol = Raft<Map>;

@@ -6,156 +6,21 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
-use serde::{Deserialize, Serialize};
 
 use super::backup::BackupSource;
-use super::{Chunk, Command, KEY_MAX, Map, Query, Reply, Summary, VALUE_MAX};
+use super::reclaim::Reclaim;
+use super::{
+    Answer, Command, KEY_MAX, Map, Operation, Query, Refusal, Role, Status, VALUE_MAX, migration,
+};
 use crate::cleaner::drop_in_background;
 use crate::runtime::Service;
-use crate::storage::DiskSpace;
+use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{self, Caller, Outbox};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{
-    self, ClientId, Durable, Entry, Extensions, Index, Message, Origin, Output, Proposal, Record,
-    Request, Role as RaftRole, State, StateMachine, Term, Ticket, Timer,
+    self, Durable, Entry, Extensions, Index, Message, Origin, Output, Proposal, Record, Request,
+    Role as RaftRole, State, StateMachine, Term, Ticket, Timer,
 };
-
-/// A request of a client.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub enum Operation {
-    /// To open a session. Answered by [`Answer::Opened`].
-    Open {
-        /// The client.
-        client: ClientId,
-    },
-    /// To change the map. Answered by [`Answer::Replied`].
-    Execute {
-        /// The session, and the number of the command in it.
-        origin: Origin,
-        /// The command.
-        command: Command,
-    },
-    /// To read. Answered by [`Answer::Replied`].
-    Read(Query),
-    /// How this node is: it answers whether it leads or not, with [`Answer::Status`].
-    Status,
-    /// To transfer leadership. Answered by [`Answer::Leads`].
-    TransferLeadership {
-        /// The target. `None`: the first node that has the whole log.
-        to: Option<ProcessId>,
-    },
-    /// To begin a backup: a copy of the map as it is at one index, with all writes that were acknowledged before. Answered by
-    /// [`Answer::Backup`].
-    BeginBackup {
-        /// The number of the backup, which the client has drawn.
-        backup: u64,
-    },
-    /// To copy a part of a backup. Answered by [`Answer::Part`].
-    CopyPart {
-        /// The number of the backup.
-        backup: u64,
-        /// The number of the part, from 0.
-        part: u64,
-    },
-    /// To compare the maps of nodes. Answered by [`Answer::Hashes`].
-    Hashes,
-}
-
-/// A node's answer to a client.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub enum Answer {
-    /// A session, by its name.
-    Opened(Index),
-    /// The map's reply.
-    Replied(Reply),
-    /// How the node is.
-    Status(Status),
-    /// The leader after a leadership transfer.
-    Leads(ProcessId),
-    /// A backup has begun.
-    Backup {
-        /// The contents, in short.
-        summary: Summary,
-        /// The number of parts.
-        parts: u64,
-    },
-    /// A part of a backup.
-    Part(Chunk),
-    /// The [hash](Map::pairs_hash) of the map after each of the latest turns, with the index of the last entry that was applied then.
-    Hashes(Vec<(Index, u64)>),
-}
-
-/// Why a node does not do what it is asked.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub enum Refusal {
-    /// It does not lead. It is not done.
-    NotLeader {
-        /// The leader, if the node knows one.
-        leader: Option<ProcessId>,
-    },
-    /// It has led when it was asked, and does no more. Whether it is done is not known.
-    Deposed {
-        /// The leader, if the node knows one.
-        leader: Option<ProcessId>,
-    },
-    /// Too much is under way. It is not done.
-    Full,
-    /// The session has ended, or never was. It is not done; of the same command asked earlier that is not known.
-    Ended,
-    /// A key or value is too long. It is not done.
-    TooLong {
-        /// Of how many bytes a key may be.
-        key_max: u64,
-        /// Of how many bytes a value may be.
-        value_max: u64,
-    },
-    /// The leadership transfer has failed: there is no such node, or it was not elected in time.
-    NotTransferred,
-    /// The node does not have this backup, or not any more.
-    NoBackup,
-    /// The leader's disk is nearly full. The request has no effect.
-    DiskNearlyFull,
-}
-
-/// How a node is.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Status {
-    /// The node.
-    pub node: ProcessId,
-    /// The node's role in its term.
-    pub role: Role,
-    /// The latest term that it has seen.
-    pub term: Term,
-    /// The leader, if the node knows one.
-    pub leader: Option<ProcessId>,
-    /// The index up to which it has committed, and applied.
-    pub commit: Index,
-    /// The last index in its log.
-    pub last: Index,
-    /// The index up to which a snapshot has taken the log's place.
-    pub snapshot: Index,
-    /// How many keys there are.
-    pub keys: u64,
-    /// If it leads, up to where the others' logs are known to agree.
-    pub matched: Vec<(ProcessId, Index)>,
-    /// If it leads, the others that have lost entries which they had acknowledged: their disks are older copies.
-    pub forgetful: Vec<ProcessId>,
-    /// Whether the node's disk is nearly full. A leader then accepts no writes.
-    pub is_disk_low: bool,
-}
-
-/// The role of a node in its term.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub enum Role {
-    /// It follows.
-    Follower,
-    /// It would lead.
-    Candidate,
-    /// It leads.
-    Leader,
-    /// It leads in its term, but no quorum has responded for an election timeout: another node may lead already, in a later term.
-    LeaderWithoutQuorum,
-}
 
 /// How a node times, and when it compacts.
 #[derive(Clone, Debug)]
@@ -202,12 +67,23 @@ const REJECTIONS: u32 = 3;
 
 /// The number of turns whose hashes a node remembers.
 const HASHES_MAX: usize = 1 << 10;
+
+/// The reason why a client waits for the server's output.
+#[derive(Clone, Copy, Debug)]
+enum Purpose {
+    /// The output is the answer.
+    Reply,
+    /// The backup with this number begins after a linearizable read.
+    Backup(u64),
+    /// A linearizable read confirms that this node is still the leader.
+    Leadership,
+}
+
 /// A client that waits.
 #[derive(Clone, Debug)]
 struct WaitingClient {
     caller: Caller,
-    /// The number of the backup that begins when the read is answered for which the client waits.
-    backup: Option<u64>,
+    purpose: Purpose,
     since: Instant,
     latency: Histogram,
 }
@@ -248,6 +124,7 @@ pub struct KeyValue {
     by_transfer: Vec<WaitingClient>,
     departure: Departure,
     disk: DiskSpace,
+    reclaim: Reclaim,
     /// The clients whose backup begins in this turn.
     begun_backups: Vec<(u64, WaitingClient)>,
     backup: Option<BackupSource>,
@@ -342,6 +219,7 @@ impl KeyValue {
             by_transfer: Vec::new(),
             departure: Departure::None,
             disk: DiskSpace::default(),
+            reclaim: Reclaim::new(),
             begun_backups: Vec::new(),
             backup: None,
             hashes: VecDeque::new(),
@@ -358,7 +236,7 @@ impl KeyValue {
         }
     }
 
-    /// The same; while this disk is nearly full, the node accepts no writes if it leads. As a follower it goes on, so that reads are served and a
+    /// The same; while this disk is nearly full, the node accepts no writes except deletes if it leads. As a follower it goes on, so that reads are served and a
     /// leader is elected.
     #[must_use]
     pub fn with_disk(self, disk: DiskSpace) -> Self {
@@ -418,6 +296,14 @@ impl KeyValue {
         }
     }
 
+    /// Submits a linearizable read whose value does not matter.
+    fn read_for(&mut self, purpose: Purpose, waiting: WaitingClient) {
+        let ticket = fastrand::u64(..);
+        let key = bytes::Bytes::new();
+        self.reads.push((ticket, Query::Get { key }));
+        (self.by_ticket).insert(ticket, WaitingClient { purpose, ..waiting });
+    }
+
     /// Takes the client that waits for this command.
     fn take_waiting(&mut self, origin: Origin) -> Option<WaitingClient> {
         self.by_origin.remove(&origin).map(|(waiting, _)| waiting)
@@ -468,6 +354,18 @@ impl KeyValue {
     }
 }
 
+/// Whether a nearly full disk refuses the operation. Deletes, and the sessions that they need, must
+/// stay possible, because they are the way to get space back.
+fn stores_a_value(operation: &Operation) -> bool {
+    matches!(
+        operation,
+        Operation::Execute {
+            command: Command::Put { .. } | Command::CompareAndSwap { new: Some(_), .. },
+            ..
+        }
+    )
+}
+
 /// Whether keys and values are short enough.
 fn fits(operation: &Operation) -> bool {
     let is_value =
@@ -512,7 +410,7 @@ where
         let operation = request.query;
         let waiting = WaitingClient {
             caller: Caller::new(client, request.number),
-            backup: None,
+            purpose: Purpose::Reply,
             since: Instant::now(),
             latency: self.metrics.latency.clone(),
         };
@@ -520,11 +418,7 @@ where
             let (key_max, value_max) = (KEY_MAX as u64, VALUE_MAX as u64);
             return waiting.answer(Err(Refusal::TooLong { key_max, value_max }));
         }
-        let is_write = matches!(
-            operation,
-            Operation::Open { .. } | Operation::Execute { .. }
-        );
-        if is_write && self.disk.is_low() && self.leads.is_some() {
+        if stores_a_value(&operation) && self.disk.is_low() && self.leads.is_some() {
             return waiting.answer(Err(Refusal::DiskNearlyFull));
         }
         match operation {
@@ -553,14 +447,8 @@ where
                 self.reads.push((ticket, query));
                 self.by_ticket.insert(ticket, waiting);
             }
-            Operation::BeginBackup { backup } => {
-                // A linearizable read: the backup has all writes that were acknowledged before.
-                let ticket = fastrand::u64(..);
-                let key = bytes::Bytes::new();
-                self.reads.push((ticket, Query::Get { key }));
-                let backup = Some(backup);
-                (self.by_ticket).insert(ticket, WaitingClient { backup, ..waiting });
-            }
+            // The backup has all writes that were acknowledged before.
+            Operation::BeginBackup { backup } => self.read_for(Purpose::Backup(backup), waiting),
             Operation::CopyPart { backup, part } => {
                 let source = self.backup.as_mut();
                 let source = source.filter(|source| source.number == backup);
@@ -574,13 +462,19 @@ where
                 waiting.answer(Ok(Answer::Hashes(hashes)));
             }
             Operation::Status => waiting.answer(Ok(Answer::Status(self.status(state)))),
-            Operation::TransferLeadership { to } => {
-                if to == Some(self.me) && state.leader(self.me) == to {
-                    return waiting.answer(Ok(Answer::Leads(self.me)));
+            Operation::TransferLeadership { to } => match state.leader(self.me) {
+                // The server's own refusal may wait for a sync. Meanwhile `turned` would take the
+                // unchanged leader for the result of a transfer.
+                leader if leader != Some(self.me) => {
+                    waiting.answer(Err(Refusal::NotLeader { leader }));
                 }
-                self.transfers.push(to);
-                self.by_transfer.push(waiting);
-            }
+                // A deposed leader may not know yet that it is.
+                leader if leader == to => self.read_for(Purpose::Leadership, waiting),
+                _ => {
+                    self.transfers.push(to);
+                    self.by_transfer.push(waiting);
+                }
+            },
         }
     }
 
@@ -652,9 +546,10 @@ where
             }
         };
         if let Some(waiting) = waiting {
-            match waiting.backup {
-                Some(backup) => self.begun_backups.push((backup, waiting)),
-                None => waiting.answer(result),
+            match waiting.purpose {
+                Purpose::Reply => waiting.answer(result),
+                Purpose::Backup(backup) => self.begun_backups.push((backup, waiting)),
+                Purpose::Leadership => waiting.answer(Ok(Answer::Leads(self.me))),
             }
         }
     }
@@ -696,7 +591,9 @@ where
             drop_in_background(log);
         }
         self.uncompacted.update(state);
-        let is_due = self.uncompacted.bytes >= self.compact_after;
+        let log_bytes = self.uncompacted.bytes;
+        (self.reclaim).update(state, log_bytes, &self.disk, self.settings.snapshot_bytes);
+        let is_due = log_bytes >= self.compact_after || self.reclaim.needs_snapshot(state);
         if is_due && self.compaction == Compaction::None {
             self.compact_after = self.settings.compact_after();
             self.compaction = Compaction::Begins;
@@ -727,6 +624,18 @@ where
 
     fn prepared(&mut self) {
         self.compaction = Compaction::Ends;
+    }
+
+    fn requests_shrink(&mut self, state: &State<Map>) -> bool {
+        self.reclaim.take_shrink(state)
+    }
+
+    fn is_ready(&self, state: &State<Map>) -> bool {
+        state.leader(self.me).is_some()
+    }
+
+    fn migrate(&self, log: Version1Log) -> Result<Vec<Record<Map>>, storage::Error> {
+        Ok(migration::convert(log.decode()?))
     }
 
     /// A leader transfers leadership first, and stays until it knows the new leader, to which it redirects clients.

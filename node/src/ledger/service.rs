@@ -10,12 +10,13 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::pending::PendingRequests;
 use crate::runtime::Service;
-use crate::storage::DiskSpace;
+use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{self, Caller, Outbox};
 use quorate::atomic_commit::{Decision, TransactionId};
 use quorate::ledger::{
     Amount, AtomicCommit, Change, Ledger, Obstacle, Output, Request, Role, State, Timer,
 };
+use quorate::protocol::RecordOf;
 use quorate::{three_phase_commit, two_phase_commit};
 
 /// Bytes of the longest name of an account.
@@ -284,6 +285,11 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
                 tracing::debug!(%transaction, ?decision, "decided");
             }
         }
+    }
+
+    /// The records have the same encoding and meaning as in version 1.
+    fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<Ledger<P>>>, storage::Error> {
+        log.decode()
     }
 
     fn leave(&mut self, _: &State<P::State>) -> bool {

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use tokio::time::Instant;
 
 use super::service::{Answer, NAME_MAX, Name, Operation, PROTOCOL, Status, VALUE_MAX};
-use crate::backoff::{Backoff, has_time};
+use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
@@ -95,29 +95,31 @@ impl Client {
     async fn ask(&self, operation: &Operation) -> Result<Answer, CallError> {
         let deadline = Instant::now() + self.patience;
         let mut is_unknown = false;
+        let mut failures = Failures::default();
         let mut full_disks = HashSet::new();
         let mut backoff = Backoff::until(deadline);
         loop {
             let node = ProcessId(self.next.load(Ordering::Relaxed) % self.calls.count());
             let ask = |deadline| self.calls.ask(node, operation, deadline);
-            let (why, is_overload) = match backoff.attempt(node, TURN, ask).await {
-                Ok(Answer::Full) => (FULL.to_owned(), true),
+            let (why, clue, is_overload) = match backoff.attempt(node, TURN, ask).await {
+                Ok(Answer::Full) => (FULL.to_owned(), Clue::Reason, true),
                 // Another node may have room.
                 Ok(Answer::DiskNearlyFull) => {
                     full_disks.insert(node);
-                    (DISK_NEARLY_FULL.to_owned(), false)
+                    (DISK_NEARLY_FULL.to_owned(), Clue::Reason, false)
                 }
                 Ok(answer) => return Ok(answer),
                 Err(why) => {
                     is_unknown |= NoAnswer::is_unknown(&why);
-                    (why.to_string(), why.is_overload())
+                    (why.to_string(), why.clue(), why.is_overload())
                 }
             };
+            failures.record(node, clue, why);
             let next = (node.0 + 1) % self.calls.count();
             self.next.store(next, Ordering::Relaxed);
             let are_full = full_disks.len() == usize::from(self.calls.count());
             if are_full || !has_time(deadline) {
-                return Err(CallError::new(is_unknown, why));
+                return Err(CallError::new(is_unknown, failures.cause()));
             }
             backoff.pause(is_overload).await;
         }

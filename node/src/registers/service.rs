@@ -9,9 +9,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::pending::PendingRequests;
 use crate::runtime;
-use crate::storage::DiskSpace;
+use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{self, Caller, Outbox};
 use quorate::paxos::{self, Rules};
+use quorate::protocol::RecordOf;
 use quorate::registers::{Register, Registers, State, Timer};
 use quorate::replication::{self, Output, Request};
 
@@ -173,6 +174,14 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
     fn tell(&mut self, Output { ticket, response }: Output<Option<Bytes>>) {
         let value = response.value().flatten();
         self.pending.answer(ticket, Answer::Holds(value));
+    }
+
+    /// The records have the same encoding and meaning as in version 1.
+    fn migrate(
+        &self,
+        log: Version1Log,
+    ) -> Result<Vec<RecordOf<Registers<Name, Bytes, R>>>, storage::Error> {
+        log.decode()
     }
 
     fn leave(&mut self, _: &State<Name, Bytes>) -> bool {

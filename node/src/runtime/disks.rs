@@ -12,7 +12,7 @@ use quorate::protocol::ProcessId;
 ///
 /// # Errors
 ///
-/// If the store fails.
+/// If the store fails, or belongs to a cluster with another number of nodes.
 pub async fn disks(
     store: &Store,
     me: ProcessId,
@@ -22,6 +22,14 @@ pub async fn disks(
     settings: &TransportSettings,
 ) -> Result<Disks, Error> {
     if let Some(known) = store.disks()? {
+        let nodes = peers.len() + 1;
+        if known.len() != nodes {
+            return Err(Error::OtherSetting {
+                setting: "nodes".to_owned(),
+                kept: known.len().to_string(),
+                given: nodes.to_string(),
+            });
+        }
         return Ok(known);
     }
     tracing::info!(

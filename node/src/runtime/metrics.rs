@@ -1,6 +1,10 @@
 //! What a node counts and measures, for Prometheus: through the `metrics` facade, which does nothing unless somebody listens.
 
+use std::sync::atomic::Ordering;
+
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
+
+use crate::transport::Counters;
 
 /// The counters and measurements of a node.
 pub(super) struct Metrics {
@@ -12,8 +16,9 @@ pub(super) struct Metrics {
     pub(super) records: Histogram,
     pub(super) sync_seconds: Histogram,
     pub(super) pending: Gauge,
-    pub(super) messages_sent: Gauge,
-    pub(super) messages_dropped: Gauge,
+    /// Each counter with the gauge that has its released name.
+    messages_sent: (Counter, Gauge),
+    messages_dropped: (Counter, Gauge),
 }
 
 impl Metrics {
@@ -27,8 +32,26 @@ impl Metrics {
             records: histogram!("quorate_batch_records"),
             sync_seconds: histogram!("quorate_sync_seconds"),
             pending: gauge!("quorate_records_pending"),
-            messages_sent: gauge!("quorate_messages_sent"),
-            messages_dropped: gauge!("quorate_messages_dropped"),
+            messages_sent: (
+                counter!("quorate_messages_sent_total"),
+                gauge!("quorate_messages_sent"),
+            ),
+            messages_dropped: (
+                counter!("quorate_messages_dropped_total"),
+                gauge!("quorate_messages_dropped"),
+            ),
+        }
+    }
+
+    /// Copies the transport's counts.
+    pub(super) fn count_messages(&self, counters: &Counters) {
+        for ((counter, gauge), count) in [
+            (&self.messages_sent, &counters.sent),
+            (&self.messages_dropped, &counters.dropped),
+        ] {
+            let count = count.load(Ordering::Relaxed);
+            counter.absolute(count);
+            gauge.set(count as f64);
         }
     }
 }

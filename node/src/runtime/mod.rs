@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
+use crate::storage::{self, Version1Log};
 use crate::transport::Outbox;
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 
@@ -25,6 +26,7 @@ mod log;
 mod metrics;
 mod node;
 mod process;
+mod readiness;
 mod timers;
 mod trace;
 
@@ -32,6 +34,7 @@ pub use disks::disks;
 pub use error::Error;
 pub use node::{Node, NodeSettings};
 pub use process::{Given, Host, Log, Process};
+pub use readiness::Readiness;
 pub use timers::Timers;
 pub use trace::Trace;
 
@@ -65,6 +68,26 @@ pub trait Service<P: Protocol>: Send + 'static {
 
     /// The record that [`Service::prepare`] has returned is on the disk.
     fn prepared(&mut self) {}
+
+    /// Whether the node should [shrink](storage::Blobs::shrink) its file once the records so far are
+    /// durable. Asked after each iteration of the event loop.
+    fn requests_shrink(&mut self, _state: &P::State) -> bool {
+        false
+    }
+
+    /// Whether the node can expect to serve a client now. See [`Readiness`].
+    fn is_ready(&self, _state: &P::State) -> bool {
+        true
+    }
+
+    /// Converts a log of record version 1 before the process starts.
+    ///
+    /// # Errors
+    ///
+    /// If the log cannot be decoded. The default refuses every such log.
+    fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<P>>, storage::Error> {
+        Err(log.refusal())
+    }
 
     /// The node was told to stop. Returns whether the service is ready to. The node asks in each turn, and stops after a second at the latest.
     fn leave(&mut self, state: &P::State) -> bool;

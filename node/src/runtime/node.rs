@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use tokio::net::TcpListener;
@@ -12,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
-use super::{Error, Host, Log, Process, Service, Trace};
+use super::{Error, Host, Log, Process, Readiness, Service, Trace};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
 use crate::transport::{Address, Hello, Inboxes, ReplyTo, Transport, TransportSettings};
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
@@ -112,6 +111,39 @@ where
     ///
     /// If its disk fails: then it stops by itself.
     pub async fn run(self, stop: CancellationToken) -> Result<(), Error> {
+        self.run_reporting(stop, &Readiness::default()).await
+    }
+
+    /// Like [`Node::run`], and keeps `readiness` up to date.
+    ///
+    /// # Errors
+    ///
+    /// If the disk fails, or the store is damaged or removed.
+    pub async fn run_reporting(
+        self,
+        stop: CancellationToken,
+        readiness: &Readiness,
+    ) -> Result<(), Error> {
+        let integrity = self.store.integrity();
+        let result = tokio::select! {
+            biased;
+            result = self.recover_and_run(stop, readiness) => result,
+            error = integrity.failure() => Err(error.into()),
+        };
+        readiness.set(false);
+        // After one thread has found damage, the others see only that the engine has stopped.
+        result.map_err(|error| integrity.check().err().map_or(error, Error::from))
+    }
+
+    async fn recover_and_run(
+        mut self,
+        stop: CancellationToken,
+        readiness: &Readiness,
+    ) -> Result<(), Error> {
+        let service = &self.service;
+        if (self.store).migrate::<P>(self.me, |log| service.migrate(log))? {
+            tracing::info!(version = storage::VERSION, "migrated the records");
+        }
         let mut durable = P::Durable::default();
         let mut blobs = Vec::new();
         for (record, blob) in self.store.read_log::<P>(self.me)? {
@@ -157,6 +189,7 @@ where
             },
             obsolete: Vec::new(),
             replaced_by: None,
+            shrinks: false,
             process,
             surroundings,
             writer: Writer::new(self.store, BATCHES_MAX),
@@ -170,7 +203,9 @@ where
             settings: self.settings,
             metrics: Metrics::new(),
         };
-        turns.run(messages, requests, written, stop).await
+        turns
+            .run(messages, requests, written, stop, readiness)
+            .await
     }
 }
 
@@ -233,6 +268,8 @@ struct Turns<P: Protocol, S> {
     obsolete: Vec<Blob<RecordOf<P>>>,
     /// The number of the batch that replaces the log, until it is durable.
     replaced_by: Option<u64>,
+    /// Whether the file is to shrink once the log has been replaced durably.
+    shrinks: bool,
     writer: Writer,
     to_written: UnboundedSender<Written>,
     /// The number of records in the next batch.
@@ -257,6 +294,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         mut requests: Receiver<(ReplyTo, S::Request)>,
         mut written: UnboundedReceiver<Written>,
         stop: CancellationToken,
+        readiness: &Readiness,
     ) -> Result<(), Error> {
         let (mut received, mut asked, mut done) = (Vec::new(), Vec::new(), Vec::new());
         let alarm = sleep_until(Instant::now().into());
@@ -264,6 +302,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         self.end_turn()?;
         let mut leaves_by = None;
         loop {
+            let is_ready = self.surroundings.service.is_ready(self.process.state());
+            readiness.set(is_ready && leaves_by.is_none());
             let next_alarm = self.next_alarm();
             match next_alarm {
                 // It may go off early: then a turn has nothing to do, and it is set anew.
@@ -383,11 +423,14 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         self.write()?;
         self.metrics.pending.set(self.process.pending() as f64);
         let counters = self.surroundings.transport.counters();
-        let count = |counter: &std::sync::atomic::AtomicU64| counter.load(Ordering::Relaxed) as f64;
-        self.metrics.messages_sent.set(count(&counters.sent));
-        self.metrics.messages_dropped.set(count(&counters.dropped));
+        self.metrics.count_messages(counters);
         let service = &mut self.surroundings.service;
         service.turned(self.process.state());
+        self.shrinks |= service.requests_shrink(self.process.state());
+        if self.shrinks && self.replaced_by.is_none() && !self.process.has_more() {
+            self.shrinks = false;
+            self.log.blobs.shrink();
+        }
         if let Some((record, durable)) = service.prepare(self.process.state()) {
             // The records so far come before the reserved places.
             self.give()?;

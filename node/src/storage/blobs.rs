@@ -9,9 +9,9 @@ use std::fmt::{self, Debug};
 use std::io;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, PoisonError, RwLock};
 use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
@@ -23,7 +23,7 @@ use redb::{
 };
 use serde::Serialize;
 
-use super::{BEGINS, Error, PIECE, RECORDS, Reader, Store, record};
+use super::{BEGINS, Error, PIECE, RECORDS, Reader, Store, record, shared};
 use crate::cleaner::drop_in_background;
 
 /// By blob, and by the number of the piece.
@@ -100,6 +100,7 @@ enum Job<R> {
     Checkpoint(Blob<R>, ProcessId, Fold<R>),
     /// Delete these blobs, and all records that were replaced durably.
     Delete(Vec<BlobId>),
+    Shrink,
 }
 
 impl<R: Data> Blobs<R> {
@@ -124,16 +125,21 @@ impl<R: Data> Blobs<R> {
             }
         };
         let writer = Worker::start("blobs", move |job: Job<R>| match job {
-            Job::Write(blob, record) => report(&blob, &|| write(&database, &blob, &record, &paced)),
+            Job::Write(blob, record) => {
+                report(&blob, &|| write(&shared(&database), &blob, &record, &paced));
+            }
             Job::Checkpoint(blob, process, fold) => report(&blob, &|| {
+                let database = shared(&database);
                 write(&database, &blob, &fold(&database, process, &blob)?, &paced)
             }),
             Job::Delete(blobs) => {
+                let database = shared(&database);
                 note(delete_replaced(&database, &paced));
                 for blob in blobs {
                     note(delete(&database, blob, &paced));
                 }
             }
+            Job::Shrink => note(shrink(&database)),
         });
         writer.send(Job::Delete(store.obsolete.clone()));
         let known = known.into_iter().map(|(id, record)| (id, Some(record)));
@@ -225,6 +231,12 @@ impl<R: Data> Blobs<R> {
         self.writer.send(Job::Delete(ids.collect()));
         drop_in_background(blobs);
     }
+
+    /// Returns the file's free pages to the file system, after the deletions that are queued.
+    /// This includes the preallocated space. The log's writes wait meanwhile.
+    pub fn shrink(&self) {
+        self.writer.send(Job::Shrink);
+    }
 }
 
 impl<R> Drop for Blobs<R> {
@@ -234,6 +246,14 @@ impl<R> Drop for Blobs<R> {
         }
         self.pace.0.store(false, Ordering::Relaxed);
     }
+}
+
+fn shrink(database: &RwLock<Database>) -> Result<(), Error> {
+    let begin = Instant::now();
+    let mut database = database.write().unwrap_or_else(PoisonError::into_inner);
+    database.compact()?;
+    tracing::info!(took = ?begin.elapsed(), "returned free space to the file system");
+    Ok(())
 }
 
 fn note(deleted: Result<(), Error>) {

@@ -1,6 +1,6 @@
 //! The file of a store, and the directory that it is in.
 
-use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
+use std::fs::{self, DirBuilder, DirEntry, File, OpenOptions, TryLockError};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::Path;
@@ -9,7 +9,10 @@ use redb::backends::FileBackend;
 
 use super::Error;
 
-const FILE: &str = "quorate.redb";
+/// The name of a store's file in its directory.
+pub const FILE_NAME: &str = "quorate.redb";
+/// The name of the file with the store's high-water mark. See [`Error::LostCommit`].
+pub const MARK_FILE_NAME: &str = "quorate.mark";
 /// The name of the file until the store is complete.
 const UNFINISHED: &str = "quorate.redb.unfinished";
 
@@ -23,12 +26,19 @@ pub fn create_directory(path: &Path) -> io::Result<()> {
     builder.recursive(true).mode(0o700).create(path)
 }
 
+/// Whether this is the directory `lost+found`, which even a fresh mount point has.
+pub fn is_lost_and_found(entry: &DirEntry) -> bool {
+    entry.file_name() == "lost+found" && entry.file_type().is_ok_and(|kind| kind.is_dir())
+}
+
 /// The file of a store that is being made. What was left of an attempt that came to no end is overwritten: nothing was ever
 /// promised on it.
 pub(super) fn create(directory: &Path) -> Result<FileBackend, Error> {
     create_directory(directory)?;
     for entry in fs::read_dir(directory)? {
-        if entry?.file_name() != UNFINISHED {
+        let entry = entry?;
+        let name = entry.file_name();
+        if name != UNFINISHED && name != MARK_FILE_NAME && !is_lost_and_found(&entry) {
             return Err(Error::NotEmpty);
         }
     }
@@ -53,7 +63,7 @@ pub(super) fn abandon(directory: &Path) -> Result<(), Error> {
 
 /// Gives the file of a store its name, durably.
 pub(super) fn finish(directory: &Path) -> Result<(), Error> {
-    fs::rename(directory.join(UNFINISHED), directory.join(FILE))?;
+    fs::rename(directory.join(UNFINISHED), directory.join(FILE_NAME))?;
     File::open(directory)?.sync_all()?;
     if let Some(parent) = directory.canonicalize()?.parent() {
         File::open(parent)?.sync_all()?;
@@ -64,7 +74,11 @@ pub(super) fn finish(directory: &Path) -> Result<(), Error> {
 /// The file of a store that there is.
 pub(super) fn open(directory: &Path) -> Result<FileBackend, Error> {
     let mut options = OpenOptions::new();
-    match options.read(true).write(true).open(directory.join(FILE)) {
+    match options
+        .read(true)
+        .write(true)
+        .open(directory.join(FILE_NAME))
+    {
         Ok(file) => backend(file),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             match directory.join(UNFINISHED).try_exists()? {

@@ -6,8 +6,6 @@ use super::{Identity, VERSION};
 use quorate::protocol::ProcessId;
 use thiserror::Error;
 
-const FROM_ANOTHER: &str = "do not start this node on it: leave the node out; to have all nodes again, restore a backup into a new cluster";
-
 /// Why a store is not opened, or nothing is written. Where there is a cause, the text has it.
 #[derive(Debug, Error)]
 #[non_exhaustive]
@@ -18,9 +16,7 @@ pub enum Error {
     )]
     NotEmpty,
     /// There is no store where a node is said to have one.
-    #[error(
-        "there is no data, though this node has run before: give the directory that it had; if that is lost, {FROM_ANOTHER}"
-    )]
+    #[error("there is no data, though this node has run before: give the directory that it had")]
     Empty,
     /// There is one that was never finished.
     #[error(
@@ -56,6 +52,18 @@ pub enum Error {
         "the cluster's file names the data of other nodes than when this node first ran: give it the same file"
     )]
     OtherDisks,
+    /// A setting that safety depends on differs from the one that the store has kept.
+    #[error(
+        "this data belongs to a cluster with {setting} = {kept}, not {given}: undo the change, because it could lose acknowledged writes or weaken consistency"
+    )]
+    OtherSetting {
+        /// The name of the setting.
+        setting: String,
+        /// The value that the store has kept.
+        kept: String,
+        /// The value that contradicts it.
+        given: String,
+    },
     /// Another version has laid it out.
     #[error(
         "the data is laid out by format {found}, and this program knows only {}: run the version that has written it",
@@ -78,7 +86,7 @@ pub enum Error {
         found: u8,
     },
     /// A record is not what this version writes.
-    #[error("record {number} of process {process:?} cannot be read: {FROM_ANOTHER}")]
+    #[error("record {number} of process {process:?} cannot be read")]
     Unreadable {
         /// The process whose record it is.
         process: ProcessId,
@@ -87,7 +95,7 @@ pub enum Error {
     },
     /// A record, or a piece of it, is not there, though a later one is.
     #[error(
-        "record {number} of process {process:?} is not there, or not all of it, and what was written later is: {FROM_ANOTHER}"
+        "record {number} of process {process:?} is not there, or not all of it, and what was written later is"
     )]
     Missing {
         /// The process whose record it is.
@@ -96,8 +104,17 @@ pub enum Error {
         number: u64,
     },
     /// Durable data is missing or damaged.
-    #[error("the data is damaged ({0}): {FROM_ANOTHER}")]
+    #[error("the data is damaged ({0})")]
     Damaged(String),
+    /// The store is behind its high-water mark: its last commit is damaged, or the file is an older
+    /// copy. The store opens without that commit once [`MARK_FILE_NAME`](super::MARK_FILE_NAME) is deleted.
+    #[error(
+        "the data is damaged or an older copy: it lacks a commit that was synced and may have been acknowledged"
+    )]
+    LostCommit,
+    /// The file of an open store is no longer in its directory.
+    #[error("the file was removed, moved or replaced while the node was running")]
+    Removed,
     /// The disk has less free space than is to be preallocated.
     #[error(
         "the disk has {free} free bytes, and {room} are to be preallocated: free some space, or preallocate less"
@@ -126,6 +143,22 @@ pub enum Error {
     /// The storage engine has failed.
     #[error("the storage engine has failed: {0}")]
     Engine(redb::Error),
+}
+
+impl Error {
+    /// Whether the node's data is missing or damaged. Such a node must not rejoin its cluster,
+    /// because it may have forgotten votes, promises or acknowledged writes.
+    pub fn is_data_loss(&self) -> bool {
+        matches!(
+            self,
+            Self::Empty
+                | Self::Unreadable { .. }
+                | Self::Missing { .. }
+                | Self::Damaged(_)
+                | Self::LostCommit
+                | Self::Removed
+        )
+    }
 }
 
 fn disk_failure(error: &io::Error) -> String {
@@ -175,4 +208,4 @@ macro_rules! from_redb {
     )*};
 }
 
-from_redb! { CommitError DatabaseError StorageError TableError TransactionError }
+from_redb! { CommitError CompactionError DatabaseError StorageError TableError TransactionError }

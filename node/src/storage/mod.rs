@@ -16,7 +16,10 @@
 //! as one that lies. An identity is not enough where a disk was replaced, for the new one has the same. So each store has an
 //! [`Incarnation`] as well, and a node keeps those of all nodes ([`Store::keep_disks`]).
 //!
-//! Damage, and versions that are not known, are refused too: see [`Error`]. After an error nothing more is written: a sync that
+//! A store also keeps the cluster's [`FixedSettings`], and refuses other values.
+//!
+//! Damage is detected when the store is opened, and whenever a page is read later. Versions that are not known are refused too: see
+//! [`Error`]. Records of version 1 are [migrated](Store::migrate). After an error nothing more is written: a sync that
 //! has failed says nothing about what is on disk, and to try it again says no more.
 //!
 //! # On disk
@@ -27,6 +30,8 @@
 //! a checkpoint: a version, and a list of records. When a log is
 //! replaced, the table `begins` has the number of its new first record, and earlier ones are deleted in the background.
 //!
+//! A second, small file holds the high-water mark, which reveals the loss of the last commit.
+//!
 //! A new store can set room aside: the file system then has no blocks to find, and none to note, while records are written,
 //! and a disk that is too small is found out at once.
 //!
@@ -34,31 +39,42 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use redb::{Builder, Database, ReadableDatabase, ReadableTable, Table, TableDefinition};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use batch::Write;
+use integrity::{Integrity, VerifiedDisk};
+use mark::{Mark, Progress};
 use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
 use reader::Reader;
 use record::Reference;
 
+mod batch;
 mod blobs;
 mod directory;
 mod error;
 mod forgetful;
+mod integrity;
+mod mark;
+mod migration;
 mod reader;
 mod record;
+mod settings;
 mod space;
 mod writer;
 
+pub use batch::Batch;
 pub use blobs::{Blob, BlobId, Blobs};
-pub use directory::create_directory;
+pub use directory::{FILE_NAME, MARK_FILE_NAME, create_directory, is_lost_and_found};
 pub use error::Error;
 pub use forgetful::{ForgetfulDisk, Survives};
+pub use migration::Version1Log;
 pub use record::VERSION;
 pub use redb::StorageBackend as Disk;
+pub use settings::FixedSettings;
 pub use space::{DiskSpace, free_bytes};
 pub use writer::{Refused, Writer};
 
@@ -146,151 +162,14 @@ pub fn size<D: DiskState>(
     in_log.map(record::size).sum()
 }
 
-/// Writes that become durable together, or not at all.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Batch(Vec<(ProcessId, Write)>);
-
-#[derive(Clone, Debug, Eq, PartialEq)]
-enum Write {
-    Append(Vec<u8>),
-    /// These records replace all others, which are deleted.
-    Replace(Vec<Vec<u8>>),
-    /// These records replace all others, which stay in the store until [`Blobs::delete`].
-    Begin(Vec<Vec<u8>>),
-    /// Places for this many records.
-    Reserve(u64),
-    /// These records take the reserved places, and replace all records before them, which stay in the store likewise.
-    Fill(Vec<Vec<u8>>),
-}
-
-impl Batch {
-    /// Nothing.
-    pub fn new() -> Self {
-        Self::default()
-    }
-
-    /// Puts a record at the end of a process's log.
-    ///
-    /// # Errors
-    ///
-    /// If it cannot be encoded.
-    pub fn append<P: Protocol>(
-        &mut self,
-        process: ProcessId,
-        record: &RecordOf<P>,
-    ) -> Result<(), Error> {
-        let write = Write::Append(record::encode(record)?);
-        self.0.push((process, write));
-        Ok(())
-    }
-
-    /// Puts these records in the place of a process's log: the fewest whose fold is the same.
-    ///
-    /// # Errors
-    ///
-    /// If one cannot be encoded.
-    pub fn replace<P: Protocol>(
-        &mut self,
-        process: ProcessId,
-        durable: &P::Durable,
-    ) -> Result<(), Error> {
-        let records = durable.records();
-        let encoded = records.iter().map(record::encode).collect::<Result<_, _>>();
-        self.put_in_place(process, Write::Replace(encoded?));
-        Ok(())
-    }
-
-    /// The same, for a log with blobs: it refers to each record for which `blob` returns one. The records that are replaced stay in the store until
-    /// [`Blobs::delete`], because it takes long to delete many.
-    ///
-    /// # Errors
-    ///
-    /// If one cannot be encoded.
-    pub fn replace_by<P: Protocol>(
-        &mut self,
-        process: ProcessId,
-        durable: &P::Durable,
-        blob: impl FnMut(&RecordOf<P>) -> Option<BlobId>,
-    ) -> Result<(), Error> {
-        let records = encode_with_blobs(&durable.records(), blob)?;
-        self.put_in_place(process, Write::Begin(records));
-        Ok(())
-    }
-
-    /// Reserves places for records at the end of a process's log, for [`Batch::fill`]. [`Batch::replace`] and [`Batch::replace_by`] remove them.
-    pub fn reserve(&mut self, process: ProcessId, records: usize) {
-        self.0.push((process, Write::Reserve(records as u64)));
-    }
-
-    /// Puts records into the places that were reserved last. They replace all records before these places, as in [`Batch::replace_by`]. Those behind
-    /// stay as they are.
-    ///
-    /// # Errors
-    ///
-    /// If one cannot be encoded.
-    pub fn fill<P: Protocol>(
-        &mut self,
-        process: ProcessId,
-        records: &[RecordOf<P>],
-        blob: impl FnMut(&RecordOf<P>) -> Option<BlobId>,
-    ) -> Result<(), Error> {
-        let records = encode_with_blobs(records, blob)?;
-        self.0.push((process, Write::Fill(records)));
-        Ok(())
-    }
-
-    /// The same for a durable [checkpoint](Blobs::checkpoint), which takes one place.
-    pub fn fill_with_checkpoint(&mut self, process: ProcessId, checkpoint: BlobId) {
-        let reference = Reference::Checkpoint(checkpoint).encode();
-        self.0.push((process, Write::Fill(vec![reference])));
-    }
-
-    /// Puts this write in the place of all others of the process.
-    fn put_in_place(&mut self, process: ProcessId, write: Write) {
-        // What the process has written in this batch goes with the rest.
-        self.0.retain(|(writer, _)| *writer != process);
-        self.0.push((process, write));
-    }
-
-    /// Puts what another has behind what this has.
-    pub fn extend(&mut self, other: Self) {
-        self.0.extend(other.0);
-    }
-
-    /// How many bytes the records in it have.
-    pub fn bytes(&self) -> usize {
-        let bytes = |write: &Write| match write {
-            Write::Append(record) => record.len(),
-            Write::Reserve(_) => 0,
-            Write::Replace(records) | Write::Begin(records) | Write::Fill(records) => {
-                records.iter().map(Vec::len).sum()
-            }
-        };
-        self.0.iter().map(|(_, write)| bytes(write)).sum()
-    }
-
-    /// Whether nothing is written.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-}
-
-/// Encodes records, or refers to those for which `blob` returns a blob.
-fn encode_with_blobs<R: Serialize>(
-    records: &[R],
-    mut blob: impl FnMut(&R) -> Option<BlobId>,
-) -> Result<Vec<Vec<u8>>, Error> {
-    let encoded = records.iter().map(|record| match blob(record) {
-        Some(blob) => Ok(Reference::Record(blob).encode()),
-        None => record::encode(record),
-    });
-    encoded.collect()
-}
-
 /// The disk of a node.
 #[derive(Debug)]
 pub struct Store {
-    database: Arc<Database>,
+    /// A transaction holds the read lock. Only shrinking the file takes the write lock.
+    database: Arc<RwLock<Database>>,
+    integrity: Integrity,
+    /// `None` for a store without a directory.
+    mark: Option<Mark>,
     /// The number of each process's next record.
     next: BTreeMap<u16, u64>,
     /// The number of the first place that was reserved last, by process.
@@ -318,14 +197,18 @@ impl Store {
             directory::abandon(directory)?;
             return Err(Error::NoRoom { room, free });
         }
-        let created = Self::create_on(disk, identity, room);
-        match &created {
-            Ok(_) => directory::finish(directory)?,
-            Err(Error::InUse) => {}
-            // What it takes up, of a disk that is full perhaps, is of no use.
-            Err(_) => directory::abandon(directory)?,
-        }
-        created
+        let mut store = match Self::create_on(disk, identity, room) {
+            Ok(store) => store,
+            Err(Error::InUse) => return Err(Error::InUse),
+            Err(error) => {
+                // What it takes up, of a disk that is full perhaps, is of no use.
+                directory::abandon(directory)?;
+                return Err(error);
+            }
+        };
+        directory::finish(directory)?;
+        store.attach(directory)?;
+        Ok(store)
     }
 
     /// The store of a node that has run before.
@@ -334,7 +217,37 @@ impl Store {
     ///
     /// If there is none, or it is another's, or it is damaged, or in use.
     pub fn open(directory: &Path, identity: &Identity) -> Result<(Self, Recovery), Error> {
-        Self::open_on(directory::open(directory)?, identity)
+        let (mut store, records) = Self::load(directory::open(directory)?, identity)?;
+        // Before anything is written, so that the next attempt is refused too.
+        if let Some(incarnation) = store.read_identity(INCARNATION_KEY)?
+            && mark::read(directory, &incarnation) > Some(store.progress())
+        {
+            return Err(Error::LostCommit);
+        }
+        let recovery = store.begin_run(records)?;
+        store.attach(directory)?;
+        Ok((store, recovery))
+    }
+
+    /// Binds the store to its directory: each write then checks the file and advances the mark.
+    fn attach(&mut self, directory: &Path) -> Result<(), Error> {
+        self.integrity.watch_file(directory)?;
+        let mut mark = Mark::new(directory, &self.incarnation()?);
+        mark.write(self.progress());
+        self.mark = Some(mark);
+        Ok(())
+    }
+
+    fn progress(&self) -> Progress {
+        Progress {
+            opened: self.opened,
+            records: self.next.values().sum(),
+        }
+    }
+
+    /// A handle that reports damage, or the removal of the file, while others own the store.
+    pub(crate) fn integrity(&self) -> Integrity {
+        self.integrity.clone()
     }
 
     /// A new node's store, on a disk that is empty, with so many bytes of room, roughly, set aside.
@@ -346,6 +259,7 @@ impl Store {
         if disk.len()? != 0 {
             return Err(Error::NotEmpty);
         }
+        let (disk, integrity) = VerifiedDisk::new(disk);
         let database = builder().create_with_backend(disk)?;
         set_aside(&database, room)?;
         let transaction = database.begin_write()?;
@@ -362,7 +276,9 @@ impl Store {
             next_blob: 0,
             obsolete: Vec::new(),
             checkpoints: Vec::new(),
-            database: Arc::new(database),
+            database: Arc::new(RwLock::new(database)),
+            integrity,
+            mark: None,
             next: BTreeMap::new(),
             reserved: BTreeMap::new(),
             has_failed: false,
@@ -376,14 +292,23 @@ impl Store {
     ///
     /// If there is none, or it is another's, or it is damaged, or in use.
     pub fn open_on(disk: impl Disk, identity: &Identity) -> Result<(Self, Recovery), Error> {
+        let (mut store, records) = Self::load(disk, identity)?;
+        let recovery = store.begin_run(records)?;
+        Ok((store, recovery))
+    }
+
+    /// Verifies a store, and finds the ends of its logs. Also returns the number of its records.
+    fn load(disk: impl Disk, identity: &Identity) -> Result<(Self, u64), Error> {
         if disk.len()? == 0 {
             return Err(Error::Empty);
         }
         let mut builder = builder();
         // All of it is read anyway. This way what is damaged is refused, and not taken for a file that was closed.
         builder.set_check_integrity_on_open(true);
+        let (disk, integrity) = VerifiedDisk::new(disk);
         let database = builder.create_with_backend(disk)?;
         check_identity(&database, identity)?;
+        migration::add_missing_tables(&database)?;
         let begin = blobs::begins(&database)?;
         let mut next = BTreeMap::new();
         let (mut records, mut pieces) = (0, 0);
@@ -416,6 +341,7 @@ impl Store {
             }
             pieces += 1;
         }
+        let opened = number(&transaction.open_table(IDENTITY)?, OPENED_KEY)?.unwrap_or(0);
         drop(transaction);
         // A log may have been replaced by no records.
         for (process, begin) in &begin {
@@ -426,22 +352,39 @@ impl Store {
         let is_obsolete = |blob: &BlobId| referred.iter().all(|other| other.blob() != *blob);
         let obsolete = blobs.into_iter().filter(is_obsolete).collect();
         referred.retain(|reference| matches!(reference, Reference::Checkpoint(_)));
-        let (was_interrupted, opened) = open_for_writing(&database)?;
-        let recovery = Recovery {
-            was_interrupted,
-            records,
-        };
         let store = Self {
             next_blob,
             obsolete,
             checkpoints: referred.into_iter().map(Reference::blob).collect(),
-            database: Arc::new(database),
+            database: Arc::new(RwLock::new(database)),
+            integrity,
+            mark: None,
             next,
             reserved: BTreeMap::new(),
             has_failed: false,
             opened,
         };
-        Ok((store, recovery))
+        Ok((store, records))
+    }
+
+    /// Records durably that the store is open, and counts this run.
+    fn begin_run(&mut self, records: u64) -> Result<Recovery, Error> {
+        self.opened += 1;
+        let transaction = shared(&self.database).begin_write()?;
+        let was_closed = {
+            let mut table = transaction.open_table(IDENTITY)?;
+            table.insert(OPENED_KEY, &self.opened.to_le_bytes()[..])?;
+            // A store of an earlier version has none.
+            if table.get(INCARNATION_KEY)?.is_none() {
+                insert(&mut table, INCARNATION_KEY, &Incarnation::draw())?;
+            }
+            table.remove(CLOSED_KEY)?.is_some()
+        };
+        transaction.commit()?;
+        Ok(Recovery {
+            was_interrupted: !was_closed,
+            records,
+        })
     }
 
     /// The incarnation of this store.
@@ -475,13 +418,19 @@ impl Store {
         if self.disks()?.is_some_and(|at_first| at_first != *disks) {
             return Err(Error::OtherDisks);
         }
-        let transaction = self.database.begin_write()?;
-        insert(&mut transaction.open_table(IDENTITY)?, DISKS_KEY, disks)?;
+        self.write_identity(DISKS_KEY, disks)
+    }
+
+    fn write_identity(&self, key: &str, value: &impl Serialize) -> Result<(), Error> {
+        let database = shared(&self.database);
+        let transaction = database.begin_write()?;
+        insert(&mut transaction.open_table(IDENTITY)?, key, value)?;
         Ok(transaction.commit()?)
     }
 
     fn read_identity<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>, Error> {
-        let transaction = self.database.begin_read()?;
+        let database = shared(&self.database);
+        let transaction = database.begin_read()?;
         let bytes = transaction.open_table(IDENTITY)?.get(key)?;
         let value = bytes.map(|bytes| postcard::from_bytes(bytes.value()));
         let value = value.transpose();
@@ -510,7 +459,8 @@ impl Store {
     /// If it cannot be read, or was not written by this version.
     pub fn read_log<P: Protocol>(&self, process: ProcessId) -> Result<Vec<ReadRecord<P>>, Error> {
         let mut records = Vec::new();
-        Reader::new(self.database.begin_read()?, process)?.visit(|record, blob| {
+        let database = shared(&self.database);
+        Reader::new(database.begin_read()?, process)?.visit(|record, blob| {
             records.push((record, blob));
             Ok(())
         })?;
@@ -523,7 +473,8 @@ impl Store {
     ///
     /// If it cannot be read.
     pub fn bytes(&self, process: ProcessId) -> Result<usize, Error> {
-        Reader::new(self.database.begin_read()?, process)?.bytes()
+        let database = shared(&self.database);
+        Reader::new(database.begin_read()?, process)?.bytes()
     }
 
     /// Writes a batch: it is durable when this returns.
@@ -535,8 +486,14 @@ impl Store {
         if self.has_failed {
             return Err(Error::Stopped);
         }
-        let written = self.commit(batch);
+        let committed = self.commit(batch);
+        // After the sync: a file that was removed meanwhile has not kept the batch.
+        let written = self.integrity.check().and(committed);
         self.has_failed = written.is_err();
+        let progress = self.progress();
+        if let (Ok(()), Some(mark)) = (&written, &mut self.mark) {
+            mark.write(progress);
+        }
         written
     }
 
@@ -549,7 +506,8 @@ impl Store {
         if self.has_failed {
             return Err(Error::Stopped);
         }
-        let transaction = self.database.begin_write()?;
+        let database = shared(&self.database);
+        let transaction = database.begin_write()?;
         transaction
             .open_table(IDENTITY)?
             .insert(CLOSED_KEY, &[][..])?;
@@ -558,7 +516,8 @@ impl Store {
     }
 
     fn commit(&mut self, batch: Batch) -> Result<(), Error> {
-        let transaction = self.database.begin_write()?;
+        let database = shared(&self.database);
+        let transaction = database.begin_write()?;
         {
             let mut table = transaction.open_table(RECORDS)?;
             // Each table that is opened adds to the work of the commit.
@@ -569,6 +528,10 @@ impl Store {
                     Write::Append(record) => vec![record],
                     Write::Replace(records) => {
                         table.retain_in((process, 0, 0)..(process, *next, 0), |_, _| false)?;
+                        if records.is_empty() {
+                            // Record numbers must never restart, because the mark counts them.
+                            begins()?.insert(process, *next)?;
+                        }
                         records
                     }
                     Write::Begin(records) => {
@@ -611,6 +574,12 @@ fn insert_records(
     Ok(number)
 }
 
+/// Locks the engine for a transaction.
+fn shared(database: &RwLock<Database>) -> RwLockReadGuard<'_, Database> {
+    // The engine refuses further transactions itself if a panic has left it inconsistent.
+    database.read().unwrap_or_else(PoisonError::into_inner)
+}
+
 fn builder() -> Builder {
     let mut builder = Builder::new();
     builder.set_cache_size(CACHE_BYTES);
@@ -638,24 +607,6 @@ fn set_aside(database: &Database, room: u64) -> Result<(), Error> {
     transaction.delete_table(ROOM)?;
     transaction.commit()?;
     Ok(())
-}
-
-/// Notes that it is open. Returns whether it was not closed before, and how often it was opened.
-fn open_for_writing(database: &Database) -> Result<(bool, u64), Error> {
-    let transaction = database.begin_write()?;
-    let (was_closed, opened) = {
-        let mut table = transaction.open_table(IDENTITY)?;
-        let was_closed = table.remove(CLOSED_KEY)?.is_some();
-        let opened = number(&table, OPENED_KEY)?.unwrap_or(0) + 1;
-        table.insert(OPENED_KEY, &opened.to_le_bytes()[..])?;
-        // A store of an earlier version has none.
-        if table.get(INCARNATION_KEY)?.is_none() {
-            insert(&mut table, INCARNATION_KEY, &Incarnation::draw())?;
-        }
-        (was_closed, opened)
-    };
-    transaction.commit()?;
-    Ok((!was_closed, opened))
 }
 
 /// Puts a value into the table of the identity.

@@ -31,6 +31,13 @@ impl Reader {
         (self.process.0, self.numbers.start, 0)..(self.process.0, self.numbers.end, 0)
     }
 
+    /// The version of the first record, if there is a record.
+    pub(super) fn first_version(&self) -> Result<Option<u8>, Error> {
+        let table = self.transaction.open_table(RECORDS)?;
+        let first = table.range(self.keys())?.next().transpose()?;
+        Ok(first.and_then(|(_, bytes)| bytes.value().first().copied()))
+    }
+
     /// The part of the log before the place that was reserved last, if there is such a place.
     pub(super) fn before_reserved(mut self) -> Result<Option<Self>, Error> {
         let table = self.transaction.open_table(RECORDS)?;
@@ -87,7 +94,7 @@ impl Reader {
     }
 
     /// Visits the bytes of each record, with its number.
-    fn visit_bytes(
+    pub(super) fn visit_bytes(
         &self,
         mut visit: impl FnMut(u64, &[u8]) -> Result<(), Error>,
     ) -> Result<(), Error> {

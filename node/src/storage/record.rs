@@ -9,8 +9,8 @@ use serde::de::DeserializeOwned;
 use super::{BlobId, Error};
 use quorate::protocol::ProcessId;
 
-/// The version of the records that are written. Others are refused. Since 2 an entry of Raft's log that opens a session carries
-/// the limit by which sessions end. Since 3 sessions belong to clients with ids.
+/// The version of the records that are written. Version 1 is [migrated](super::Store::migrate), and
+/// other versions are refused. A new version needs a migration and fixtures in `tests/fixtures`.
 pub const VERSION: u8 = 3;
 
 /// The version of a record that is a blob: its bytes are the blob's number.
@@ -79,8 +79,18 @@ pub(super) fn decode<R: DeserializeOwned>(
     number: u64,
     bytes: &[u8],
 ) -> Result<R, Error> {
+    decode_version(VERSION, process, number, bytes)
+}
+
+/// Decodes a record that must have this version.
+pub(super) fn decode_version<R: DeserializeOwned>(
+    version: u8,
+    process: ProcessId,
+    number: u64,
+    bytes: &[u8],
+) -> Result<R, Error> {
     match bytes.split_first() {
-        Some((&VERSION, encoded)) => match postcard::take_from_bytes(encoded) {
+        Some((&found, encoded)) if found == version => match postcard::take_from_bytes(encoded) {
             Ok((record, [])) => Ok(record),
             Ok(_) | Err(_) => Err(Error::Unreadable { process, number }),
         },

@@ -1,13 +1,16 @@
 //! Free space on a node's disk: a node that notices early that its disk is nearly full can refuse writes, and need not fail.
 
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use rustix::fs::statvfs;
 use tokio::time::sleep;
+
+use super::FILE_NAME;
 
 /// The time between two looks at the disk.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -15,7 +18,23 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// Whether a node's disk is nearly full. By default, nobody watches it, and it never is.
 #[derive(Clone, Debug, Default)]
 pub struct DiskSpace {
-    is_low: Arc<AtomicBool>,
+    reading: Arc<Reading>,
+}
+
+/// The result of the latest look at the disk.
+#[derive(Debug)]
+struct Reading {
+    is_low: AtomicBool,
+    capacity: AtomicU64,
+}
+
+impl Default for Reading {
+    fn default() -> Self {
+        Self {
+            is_low: AtomicBool::new(false),
+            capacity: AtomicU64::new(u64::MAX),
+        }
+    }
 }
 
 impl DiskSpace {
@@ -23,21 +42,27 @@ impl DiskSpace {
     /// runtime of tokio.
     pub fn watch(directory: &Path, reserve: u64) -> Self {
         let space = Self::default();
-        let is_low = Arc::downgrade(&space.is_low);
-        tokio::spawn(watch(directory.to_owned(), reserve, is_low));
+        let reading = Arc::downgrade(&space.reading);
+        tokio::spawn(watch(directory.to_owned(), reserve, reading));
         space
     }
 
     /// Whether the disk is nearly full.
     pub fn is_low(&self) -> bool {
-        self.is_low.load(Ordering::Relaxed)
+        self.reading.is_low.load(Ordering::Relaxed)
+    }
+
+    /// The size that the store's file can safely reach, in bytes: what it occupies already, and a
+    /// third of the free space, because several nodes may share the disk.
+    pub(crate) fn capacity(&self) -> u64 {
+        self.reading.capacity.load(Ordering::Relaxed)
     }
 }
 
 /// Keeps the flag up to date until nobody reads it.
-async fn watch(directory: PathBuf, reserve: u64, is_low: Weak<AtomicBool>) {
+async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
     let mut is_known = true;
-    while let Some(is_low) = is_low.upgrade() {
+    while let Some(reading) = reading.upgrade() {
         let free = free_bytes(&directory);
         if let Err(error) = &free
             && is_known
@@ -45,15 +70,22 @@ async fn watch(directory: PathBuf, reserve: u64, is_low: Weak<AtomicBool>) {
             tracing::warn!(%error, "the free space of the disk is not known");
         }
         is_known = free.is_ok();
+        if let (Ok(free), Ok(file)) = (&free, directory.join(FILE_NAME).metadata()) {
+            let capacity = file.blocks() * 512 + free / 3;
+            reading.capacity.store(capacity, Ordering::Relaxed);
+        }
         let is_now_low = free.is_ok_and(|free| free < reserve);
-        match (is_low.swap(is_now_low, Ordering::Relaxed), is_now_low) {
+        match (
+            reading.is_low.swap(is_now_low, Ordering::Relaxed),
+            is_now_low,
+        ) {
             (false, true) => tracing::error!(
-                "the disk is nearly full: the node accepts no writes of clients until there is more room"
+                "the disk is nearly full: the node refuses clients' writes, except deletes of keys, until there is more space"
             ),
             (true, false) => tracing::info!("the disk has room again"),
             _ => {}
         }
-        drop(is_low);
+        drop(reading);
         sleep(INTERVAL).await;
     }
 }

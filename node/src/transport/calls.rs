@@ -16,6 +16,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::{
     Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, lock,
 };
+use crate::backoff::Clue;
 use crate::storage::Disks;
 use quorate::protocol::ProcessId;
 use thiserror::Error;
@@ -82,6 +83,16 @@ impl NoAnswer {
         }
     }
 
+    pub(crate) fn clue(&self) -> Clue {
+        match self {
+            Self::NotConnected(error) => match **error {
+                Error::Network(_) | Error::Silent | Error::Closed => Clue::Unreachable,
+                _ => Clue::Reason,
+            },
+            Self::Broken | Self::Silent => Clue::Unanswered,
+        }
+    }
+
     /// Whether it may have been done what was asked.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Self::Broken | Self::Silent)
@@ -91,7 +102,7 @@ impl NoAnswer {
 impl Display for NoAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotConnected(error) => write!(f, "no node could be asked: {error}"),
+            Self::NotConnected(error) => write!(f, "cannot connect: {error}"),
             Self::Broken => write!(f, "the connection broke before there was an answer"),
             Self::Silent => write!(f, "there was no answer in time"),
         }

@@ -16,7 +16,7 @@ pub enum Error {
     /// This address can be reached from elsewhere, and nobody has allowed that.
     #[error(
         "{address} can be reached from other machines, and what is said is neither encrypted nor authenticated: \
-                 listen on 127.0.0.1, or allow it if all who can reach it may be trusted"
+                 listen on 127.0.0.1, or set allow-remote = true if all who can reach it may be trusted"
     )]
     NotLoopback {
         /// The address.
@@ -100,6 +100,14 @@ pub enum Error {
         /// The node.
         node: ProcessId,
     },
+    /// The other side belongs to a cluster with another number of nodes.
+    #[error("its cluster has {found} nodes, not {expected}: give all nodes the same file")]
+    OtherSize {
+        /// The number of nodes that the other side knows.
+        found: usize,
+        /// The number of nodes that this side knows.
+        expected: usize,
+    },
     /// The other side is a new node.
     #[error("the node is new, and waits until all nodes of its cluster are up: start them all")]
     New,
@@ -128,7 +136,7 @@ pub enum Error {
         expected: ProcessId,
     },
     /// There are too many connections.
-    #[error("there are {max} connections, and may be no more")]
+    #[error("there are {max} connections already: no connection slot is free")]
     TooManyConnections {
         /// The highest number of connections.
         max: usize,

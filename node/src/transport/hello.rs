@@ -76,6 +76,11 @@ impl Hello {
                 expected: self.protocol.clone(),
             });
         }
+        if let (Some(expected), Some(found)) = (self.cluster_size(), found.cluster_size())
+            && found != expected
+        {
+            return Err(Error::OtherSize { found, expected });
+        }
         let mut disks = self.disks.iter();
         let other = disks.find(|(node, disk)| {
             let there = found.disks.get(node);
@@ -85,6 +90,12 @@ impl Hello {
             Some((node, _)) => Err(Error::OtherDisk { node: *node }),
             None => Ok(()),
         }
+    }
+
+    /// The number of nodes, if the speaker is a running node that knows their disks.
+    fn cluster_size(&self) -> Option<usize> {
+        let is_known = matches!(self.speaker, Speaker::Node(_)) && !self.disks.is_empty();
+        is_known.then_some(self.disks.len())
     }
 }
 

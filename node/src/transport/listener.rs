@@ -1,6 +1,7 @@
 //! What comes in: other nodes, and clients.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
@@ -162,6 +163,11 @@ where
             sender,
         } = match Connection::answer(stream, &self.hello, &self.settings, check).await {
             Ok(connection) => connection,
+            // A TCP probe connects, and closes or resets the connection without a hello.
+            Err(Error::Closed) => return self.end(from, Ok(())),
+            Err(Error::Network(error)) if error.kind() == ErrorKind::ConnectionReset => {
+                return self.end(from, Ok(()));
+            }
             Err(error) => return self.end(from, Err(error)),
         };
         let reception = Arc::clone(&self);

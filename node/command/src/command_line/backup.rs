@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
-use std::io::{BufReader, BufWriter, Write};
+use std::io::{self, BufReader, BufWriter, IsTerminal, Write};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -15,6 +15,7 @@ use quorate_node::key_value::{Backup, Client, Summary};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
+use super::data::STANDARD;
 use super::output::{Exit, Format, Rows, note};
 use super::services::keys::ask;
 use super::{ClientArguments, cluster};
@@ -24,40 +25,98 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// Writes the keys and values of a running cluster to a file, as they are at one index.
 pub(crate) fn backup(arguments: &ClientArguments, to: &Path) -> Result<Exit> {
-    let cannot = || format!("{} cannot be written: give a new file", to.display());
-    let mut options = File::options();
-    let file = options.write(true).create_new(true).mode(0o600).open(to);
-    let file = file.with_context(cannot)?;
-    let written = ask(arguments, async |client| {
+    if to == Path::new(STANDARD) {
+        return backup_to_output(arguments);
+    }
+    let cannot = || format!("{} cannot be written", to.display());
+    // Before the copy, which may take minutes.
+    check_vacant(to).with_context(cannot)?;
+    Unfinished::beside(to).with_context(cannot)?;
+    ask(arguments, async |client| {
         let backup = client.backup().await?;
-        write(&backup, file, to).with_context(cannot)?;
+        write(&backup, to).with_context(cannot)?;
         print(arguments.format, &backup)?;
         Ok(Exit::Done)
-    });
-    if written.is_err() {
-        // Even if it stays, it is refused: only a whole backup is read.
-        let _ = fs::remove_file(to);
-    }
-    written
+    })
 }
 
-/// Writes a backup, and reads it back.
-fn write(backup: &Backup, file: File, name: &Path) -> Result<()> {
-    let mut file = BufWriter::new(file);
+/// Writes a backup to standard output, and its summary to standard error.
+fn backup_to_output(arguments: &ClientArguments) -> Result<Exit> {
+    if io::stdout().is_terminal() {
+        bail!("a backup is binary: redirect standard output, or give --to FILE");
+    }
+    ask(arguments, async |client| {
+        let backup = client.backup().await?;
+        let mut output = BufWriter::new(io::stdout().lock());
+        let written = backup.write(&mut output).and_then(|()| Ok(output.flush()?));
+        written.context("standard output cannot be written")?;
+        let (text, json) = summary(&backup);
+        match arguments.format {
+            Format::Text => note(text),
+            Format::Json => note(json),
+        }
+        Ok(Exit::Done)
+    })
+}
+
+/// Fails if a backup at this path would replace anything but an empty file.
+fn check_vacant(path: &Path) -> Result<()> {
+    match path.symlink_metadata() {
+        Ok(file) if !file.is_file() || file.len() > 0 => bail!("it exists: give a new file"),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+        Ok(_) | Err(_) => Ok(()),
+    }
+}
+
+/// A file that is being written under a temporary name. It is removed unless it gets its real name.
+struct Unfinished {
+    file: File,
+    path: PathBuf,
+}
+
+impl Unfinished {
+    fn beside(target: &Path) -> io::Result<Self> {
+        let name = format!("quorate-backup-{:016x}.unfinished", fastrand::u64(..));
+        let path = target.with_file_name(name);
+        let mut options = File::options();
+        let file = options
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(&path)?;
+        Ok(Self { file, path })
+    }
+}
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        // The name is gone if the file was renamed.
+        let _ = fs::remove_file(&self.path);
+    }
+}
+
+/// Writes a backup, reads it back, and only then gives it its name.
+fn write(backup: &Backup, name: &Path) -> Result<()> {
+    let unfinished = Unfinished::beside(name)?;
+    let mut file = BufWriter::new(&unfinished.file);
     backup.write(&mut file)?;
     file.flush()?;
-    file.get_ref().sync_all()?;
+    unfinished.file.sync_all()?;
+    if read(&unfinished.path)? != *backup {
+        bail!("it has other contents than were written: its disk may have failed");
+    }
+    check_vacant(name)?;
+    fs::rename(&unfinished.path, name)?;
     let directory = name
         .parent()
         .filter(|directory| *directory != Path::new(""));
-    File::open(directory.unwrap_or(Path::new(".")))?.sync_all()?;
-    if read(name)? != *backup {
-        bail!("it has other contents than were written: its disk may have failed");
-    }
-    Ok(())
+    Ok(File::open(directory.unwrap_or(Path::new(".")))?.sync_all()?)
 }
 
 fn read(file: &Path) -> Result<Backup> {
+    if file == Path::new(STANDARD) {
+        return Backup::read(&mut io::stdin().lock()).context("standard input cannot be read");
+    }
     let backup = File::open(file).map_err(Into::into);
     let backup = backup.and_then(|file| Backup::read(&mut BufReader::new(file)));
     backup.with_context(|| format!("{} cannot be read", file.display()))
@@ -76,11 +135,17 @@ pub(crate) fn restore(arguments: &cluster::Arguments, from: &Path) -> Result<Exi
 }
 
 fn print(format: Format, backup: &Backup) -> Result<()> {
+    let (text, json) = summary(backup);
+    format.print(text, json)
+}
+
+/// The summary of a backup, as text and as JSON.
+fn summary(backup: &Backup) -> (String, Value) {
     let Summary { index, keys, hash } = backup.summary;
     let (cluster, hash) = (&backup.cluster, hex(hash));
     let text = format!("keys: {keys}; index: {index}; hash: {hash}; cluster: {cluster}");
     let json = json!({"cluster": cluster, "index": index, "keys": keys, "hash": hash});
-    format.print(text, json)
+    (text, json)
 }
 
 fn hex(hash: u64) -> String {

@@ -5,15 +5,16 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
-use quorate_command::load::{Disk, Measured, free_ports, plot, table};
+use quorate_command::load::{Disk, Measured, free_ports, has_proc, plot, table};
 
 use self::cut::Way;
 use self::kinds::Kind;
-use super::cluster::{Running, make};
+use super::cluster::make;
 use super::config::{Cluster, ObjectArguments, Protocol};
 use super::measurement::Bench;
-use super::output::{Exit, Format, print_json, print_line};
+use super::output::{Exit, Format, note, print_json, print_line};
 use super::recording::Recording;
+use super::running::Running;
 use crate::command_line::single_threaded;
 
 mod cut;
@@ -109,6 +110,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
             "--history is of keys and registers, and {} has {}",
             cluster.protocol,
             service.objects()
+        );
+    }
+    if !has_proc() {
+        note(
+            "quorate: processor time and memory are not measured, because that needs Linux's /proc",
         );
     }
     let recorder = arguments
@@ -208,7 +214,7 @@ async fn measure_cluster(
     processes: Vec<u32>,
     recorder: Option<&Recording>,
 ) -> Result<Vec<Measured>> {
-    if !cluster.service().serves(cluster).await {
+    if !cluster.service().serves(cluster, &[]).await {
         bail!("the nodes do not serve: see what they have said");
     }
     let mut measured = Vec::new();

@@ -1,35 +1,27 @@
 //! A cluster on this machine.
 
 use std::fs::{self, File};
-use std::ops::Range;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context, Error, Result, anyhow, bail};
-use futures_util::future::{join_all, select_all};
+use anyhow::{Context, Result, bail};
 use quorate::protocol::ProcessId;
 use quorate_command::load::free_ports;
 use quorate_node::key_value::Backup;
-use quorate_node::storage::create_directory;
-use tokio::process::{Child, ChildStdin, Command};
+use quorate_node::storage::{create_directory, is_lost_and_found};
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::sleep;
 
 use super::config::{Cluster, ObjectArguments, Protocol};
-use super::host;
 use super::output::{Exit, Format, note, print_json};
-use crate::command_line::single_threaded;
+use super::running::{Running, data};
+use super::{data_loss, host, single_threaded};
 
+/// The shortest time between two notes that the cluster does not serve yet.
+const NOTE_INTERVAL: Duration = Duration::from_secs(1);
 /// The mark of a directory in which a cluster is being made; it becomes the cluster's file.
 const UNFINISHED: &str = "cluster.toml.unfinished";
-/// How long nodes have to stop.
-const STOP: Duration = Duration::from_secs(10);
-/// The pause before a node is first restarted.
-const PAUSE_MIN: Duration = Duration::from_millis(250);
-/// The longest pause before a restart.
-const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Runs a cluster on this machine.
 #[derive(Debug, clap::Args)]
@@ -90,8 +82,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     let serves = tokio::select! {
         biased;
         () = &mut is_told => Ok(false),
-        ended = running.first_to_end() => Err(ended),
-        told = announce(&cluster, &file, arguments.format) => told.map(|()| true),
+        started = start_up(&mut running, &cluster, &file, arguments) => started.map(|()| true),
     };
     if let Ok(true) = serves {
         tokio::select! {
@@ -104,117 +95,31 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     serves.map(drop)
 }
 
-/// The processes of a cluster.
-#[derive(Debug)]
-pub(crate) struct Running {
-    nodes: Vec<Child>,
-    /// They stop when these are dropped.
-    inputs: Vec<Option<ChildStdin>>,
-}
-
-impl Running {
-    /// Starts nodes of a cluster, whose data is in this directory. They log what is at least as severe as `log`, or what is usual.
-    pub(crate) fn start(
-        directory: &Path,
-        file: &Path,
-        numbers: Range<u16>,
-        log: Option<&str>,
-    ) -> Result<Self> {
-        let (mut nodes, mut inputs) = (Vec::new(), Vec::new());
-        for node in numbers {
-            let mut child = start(directory, file, node, log)?;
-            inputs.push(child.stdin.take());
-            nodes.push(child);
+/// Waits until the cluster serves. It does so without the nodes that have lost their data, if its
+/// protocol allows that. Any other failure of a node is an error.
+async fn start_up(
+    running: &mut Running,
+    cluster: &Cluster,
+    file: &Path,
+    arguments: &Arguments,
+) -> Result<()> {
+    let mut lost = Vec::new();
+    loop {
+        let (node, error) = tokio::select! {
+            biased;
+            ended = running.next_to_end(&lost) => ended,
+            told = announce(cluster, file, arguments.format, &lost) => return told,
+        };
+        lost.push(node);
+        if !host::has_lost_data(cluster, node, &data(&arguments.directory, node)) {
+            return Err(error);
         }
-        Ok(Self { nodes, inputs })
-    }
-
-    /// Their numbers, of those that run.
-    pub(crate) fn processes(&self) -> Vec<u32> {
-        self.nodes.iter().filter_map(Child::id).collect()
-    }
-
-    /// Waits until one has come to an end, which none should.
-    pub(crate) async fn first_to_end(&mut self) -> Error {
-        let ends = self
-            .nodes
-            .iter_mut()
-            .enumerate()
-            .map(|(node, child)| Box::pin(async move { (node, end_of(child).await) }));
-        let ((node, end), _, _) = select_all(ends).await;
-        anyhow!("node {node} has ended ({end}): its reason is above")
-    }
-
-    /// Restarts each node that ends, for ever, after a pause that grows from one restart to the next, unless the node has run for long.
-    async fn keep_up(&mut self, directory: &Path, file: &Path) {
-        let nodes = self.nodes.iter_mut().zip(&mut self.inputs).zip(0..);
-        let nodes = nodes.map(|((child, input), node)| async move {
-            let mut pause = PAUSE_MIN;
-            loop {
-                let begin = Instant::now();
-                let end = end_of(child).await;
-                if begin.elapsed() > PAUSE_MAX {
-                    pause = PAUSE_MIN;
-                }
-                note(format_args!(
-                    "node {node} has ended ({end}): restarted in {pause:?}"
-                ));
-                sleep(pause).await;
-                pause = (2 * pause).min(PAUSE_MAX);
-                match start(directory, file, node, None) {
-                    Ok(mut restarted) => {
-                        *input = restarted.stdin.take();
-                        *child = restarted;
-                    }
-                    Err(error) => note(format_args!("{error:#}")),
-                }
-            }
-        });
-        join_all(nodes).await;
-    }
-
-    /// Stops a node, or kills it, and waits for its end.
-    pub(crate) async fn end(&mut self, node: u16, kills: bool) -> Result<()> {
-        let node = usize::from(node);
-        match kills {
-            true => self.nodes[node].kill().await?,
-            false => {
-                drop(self.inputs[node].take());
-                self.nodes[node].wait().await?;
-            }
+        if !data_loss::serves_without(cluster, lost.len()) {
+            return Err(error.context("too few nodes have their data"));
         }
-        Ok(())
-    }
-
-    /// Restarts a node that has ended.
-    pub(crate) fn start_again(
-        &mut self,
-        node: u16,
-        directory: &Path,
-        file: &Path,
-        log: Option<&str>,
-    ) -> Result<()> {
-        let mut child = start(directory, file, node, log)?;
-        self.inputs[usize::from(node)] = child.stdin.take();
-        self.nodes[usize::from(node)] = child;
-        Ok(())
-    }
-
-    /// Ends their input, which tells them to stop, and waits until they have.
-    pub(crate) async fn stop(self) {
-        drop(self.inputs);
-        for mut node in self.nodes {
-            // One that does not stop is killed when it is dropped.
-            let _ = timeout(STOP, node.wait()).await;
-        }
-    }
-}
-
-/// Waits for the end of a process. Returns its exit status, for people.
-async fn end_of(child: &mut Child) -> String {
-    match child.wait().await {
-        Ok(status) => status.to_string(),
-        Err(error) => error.to_string(),
+        note(format_args!(
+            "node {node} has lost its data: the cluster runs without it"
+        ));
     }
 }
 
@@ -319,7 +224,8 @@ fn create(arguments: &Arguments, file: &Path, backup: Option<&Backup>) -> Result
 fn prepare(directory: &Path) -> Result<File> {
     create_directory(directory)?;
     let mark = directory.join(UNFINISHED);
-    if !mark.exists() && fs::read_dir(directory)?.next().is_some() {
+    let mut entries = fs::read_dir(directory)?;
+    if !mark.exists() && !entries.all(|entry| entry.is_ok_and(|entry| is_lost_and_found(&entry))) {
         bail!("it is not empty, and has no cluster.toml: give another --directory");
     }
     let locked = File::options()
@@ -344,6 +250,7 @@ fn prepare(directory: &Path) -> Result<File> {
         let name = entry.file_name();
         match name.to_str() {
             Some(UNFINISHED) => {}
+            _ if is_lost_and_found(&entry) => {}
             Some(name) if is_node(name) => fs::remove_dir_all(entry.path())?,
             _ => bail!("it is not empty, and has no cluster.toml: give another --directory"),
         }
@@ -371,6 +278,7 @@ fn make_with(
         let node = ProcessId(node);
         let directory = data(directory, node.0);
         let mut store = host::create(&cluster, handshake, node, &directory)?;
+        store.keep_settings(&cluster.fixed_settings())?;
         if let Some(backup) = backup {
             let restored = backup.restore(&mut store, node);
             restored.with_context(|| format!("{}", directory.display()))?;
@@ -386,31 +294,8 @@ fn make_with(
     Ok(cluster)
 }
 
-fn data(directory: &Path, node: u16) -> PathBuf {
-    directory.join(format!("node-{node}"))
-}
-
-fn start(directory: &Path, file: &Path, node: u16, log: Option<&str>) -> Result<Child> {
-    let program = std::env::current_exe().context("where this program is, is not known")?;
-    let mut command = Command::new(program);
-    command
-        .arg("serve")
-        .arg("--config")
-        .arg(file)
-        .args(["--node", &node.to_string()])
-        .arg("--directory")
-        .arg(data(directory, node))
-        .arg("--stop-at-end-of-input")
-        .envs(log.map(|log| ("RUST_LOG", log)))
-        .stdin(Stdio::piped())
-        .kill_on_drop(true);
-    command
-        .spawn()
-        .with_context(|| format!("node {node} cannot be started"))
-}
-
 /// Waits until the cluster serves, and prints commands to try.
-async fn announce(cluster: &Cluster, file: &Path, format: Format) -> Result<()> {
+async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) -> Result<()> {
     // As whoever started it has called it.
     let quorate = std::env::args().next().unwrap_or_default();
     let config = match file == Path::new("quorate-data/cluster.toml") {
@@ -418,10 +303,11 @@ async fn announce(cluster: &Cluster, file: &Path, format: Format) -> Result<()> 
         false => format!(" --config {}", file.display()),
     };
     let service = cluster.service();
-    while !service.serves(cluster).await {
+    while !service.serves(cluster, lost).await {
         note(format_args!(
             "not all nodes serve yet: this machine may be busy, or a node has said why"
         ));
+        sleep(NOTE_INTERVAL).await;
     }
     if format == Format::Json {
         let Cluster {
@@ -432,14 +318,15 @@ async fn announce(cluster: &Cluster, file: &Path, format: Format) -> Result<()> 
         } = cluster;
         print_json(&[serde_json::json!({"cluster": name, "nodes": nodes, "metrics": metrics})])?;
     }
-    let ports = cluster
-        .nodes
-        .iter()
-        .map(|address| address.port().to_string());
+    let nodes = (0..).zip(&cluster.nodes);
+    let ports: Vec<String> = nodes
+        .filter(|(node, _)| !lost.contains(node))
+        .map(|(_, address)| address.port().to_string())
+        .collect();
     note(format_args!(
         "{} nodes serve, at ports {}; Ctrl-C stops them. In another terminal:",
-        cluster.nodes.len(),
-        ports.collect::<Vec<_>>().join(", ")
+        ports.len(),
+        ports.join(", ")
     ));
     for example in service.examples() {
         note(format_args!("  {quorate} {example}{config}"));

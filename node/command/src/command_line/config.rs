@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
 use quorate::protocol::ProcessId;
-use quorate_node::storage::{Disks, Incarnation};
+use quorate_node::storage::{Disks, FixedSettings, Incarnation};
 use quorate_node::transport::{Address, TransportSettings};
 use serde::{Deserialize, Serialize};
 
@@ -38,7 +38,7 @@ pub(crate) struct Cluster {
     /// How many bytes each new node sets aside on its disk. Its log may need more, and has it, at the pace of the file system.
     #[serde(default = "room_bytes")]
     pub(crate) room_bytes: u64,
-    /// A node accepts no writes of clients while its disk has fewer free bytes than this.
+    /// A node accepts no writes of clients, except deletes of keys, while its disk has fewer free bytes than this.
     #[serde(default = "disk_reserve_bytes")]
     pub(crate) disk_reserve_bytes: u64,
     /// The limits of clients.
@@ -409,6 +409,39 @@ impl Cluster {
             .collect()
     }
 
+    /// The settings that safety or the promised consistency depends on. Stores keep these names
+    /// and values, so they are a stored format. The store's identity covers the cluster's name and
+    /// the kind of its objects.
+    pub(crate) fn fixed_settings(&self) -> FixedSettings {
+        let objects = self.objects;
+        let mut settings = vec![
+            ("protocol", self.protocol.to_string()),
+            ("nodes", self.nodes.len().to_string()),
+        ];
+        match self.protocol {
+            Protocol::PrimaryBackup => settings.extend([
+                ("objects.reads", name(objects.reads)),
+                ("objects.replication", name(objects.replication)),
+            ]),
+            Protocol::Quorum => settings.extend([
+                ("objects.read-quorum", objects.read_quorum.to_string()),
+                ("objects.write-quorum", objects.write_quorum.to_string()),
+            ]),
+            Protocol::Raft
+            | Protocol::TwoPhaseCommit
+            | Protocol::ThreePhaseCommit
+            | Protocol::Paxos
+            | Protocol::TConnected
+            | Protocol::Abd
+            | Protocol::Causal
+            | Protocol::Crdt => {}
+        }
+        let settings = settings.into_iter();
+        settings
+            .map(|(name, value)| (name.to_owned(), value))
+            .collect()
+    }
+
     /// The numbers of its nodes.
     pub(crate) fn numbers(&self) -> Range<u16> {
         0..self.nodes.len() as u16
@@ -423,4 +456,10 @@ impl Cluster {
         });
         written.with_context(|| format!("{} cannot be written", file.display()))
     }
+}
+
+/// The spelling of a value on the command line and in the file.
+fn name(value: impl ValueEnum) -> String {
+    let value = value.to_possible_value().expect("no value is skipped");
+    value.get_name().to_owned()
 }

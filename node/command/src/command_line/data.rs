@@ -18,7 +18,7 @@ use quorate_node::key_value::VALUE_MAX;
 use serde_json::{Map, Value};
 
 /// The path that stands for standard input, or output.
-const STANDARD: &str = "-";
+pub(crate) const STANDARD: &str = "-";
 
 /// A value: an argument, or the contents of a file.
 #[derive(Args, Clone, Debug)]
@@ -93,25 +93,12 @@ pub(crate) fn argument(argument: OsString, escaped: bool) -> Result<Bytes> {
 
 /// Bytes as text: control characters, backslashes, and all that is no UTF-8 are escaped.
 pub(crate) fn escape(bytes: &[u8]) -> String {
-    let mut escaped = String::new();
-    let in_hex = |escaped: &mut String, bytes: &[u8]| {
-        escaped.extend(bytes.iter().map(|byte| format!("\\x{byte:02x}")));
-    };
-    for chunk in bytes.utf8_chunks() {
-        for character in chunk.valid().chars() {
-            match character {
-                '\\' => escaped.push_str("\\\\"),
-                '\t' => escaped.push_str("\\t"),
-                '\n' => escaped.push_str("\\n"),
-                _ if character.is_control() => {
-                    in_hex(&mut escaped, character.encode_utf8(&mut [0; 4]).as_bytes());
-                }
-                _ => escaped.push(character),
-            }
-        }
-        in_hex(&mut escaped, chunk.invalid());
-    }
-    escaped
+    super::output::escape_except(bytes, |character| match character {
+        '\\' => Some("\\\\"),
+        '\t' => Some("\\t"),
+        '\n' => Some("\\n"),
+        _ => None,
+    })
 }
 
 /// A JSON object with bytes in it: as strings, or encoded in base64 under a name that says so.

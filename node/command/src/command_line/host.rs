@@ -7,9 +7,9 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::thread;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Error, Result};
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_node::runtime::{self, Node, NodeSettings, Service, Trace};
+use quorate_node::runtime::{self, Node, NodeSettings, Readiness, Service, Trace};
 use quorate_node::storage::{self, DiskSpace, Disks, Identity, Store};
 use quorate_node::transport::{Address, Hello, Speaker, TransportSettings};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -18,6 +18,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 use super::config::Cluster;
+use super::data_loss;
 
 /// The place of a node: its flags, its cluster, and its socket.
 pub(crate) struct Host<'a> {
@@ -32,6 +33,7 @@ pub(crate) struct Host<'a> {
     /// The file that each step is written to.
     pub(crate) trace: Option<&'a Path>,
     pub(crate) stops_at_end_of_input: bool,
+    pub(crate) readiness: Readiness,
 }
 
 impl Host<'_> {
@@ -66,9 +68,11 @@ impl Host<'_> {
             disks: Disks::new(),
         };
         let disks = self.disks(&store, &hello, &peers, &settings.transport);
-        let disks = disks
-            .await
-            .with_context(|| format!("{}", self.directory.display()))?;
+        let explain = |error: &storage::Error| data_loss::explain(error, cluster, self.directory);
+        let disks = disks.await.map_err(|error| explain(&error))?;
+        // Only now: until the nodes have met, the operator may still correct the file.
+        let kept = store.keep_settings(&cluster.fixed_settings());
+        kept.map_err(|error| explain(&error))?;
         let trace = self.trace.map(|file| {
             let mut options = File::options();
             let opened = options.append(true).create(true).mode(0o600).open(file);
@@ -98,7 +102,11 @@ impl Host<'_> {
             started.context("no thread can be started that reads standard input")?;
         }
         tracing::info!(node = me.0, address = %cluster.nodes[me.index()], "serving");
-        node.run(stop).await?;
+        let ran = node.run_reporting(stop, &self.readiness).await;
+        ran.map_err(|error| match error {
+            runtime::Error::Storage(error) => explain(&error),
+            error => Error::from(error),
+        })?;
         tracing::info!(node = me.0, "stopped");
         Ok(())
     }
@@ -134,8 +142,10 @@ impl Host<'_> {
             }
             return create(cluster, handshake, self.me, directory);
         }
+        let explain = |error: storage::Error| data_loss::explain(&error, cluster, directory);
         let opened = Store::open(directory, &identity(cluster, handshake, self.me));
-        let (store, recovery) = opened.with_context(|| format!("{}", directory.display()))?;
+        let (store, recovery) = opened.map_err(explain)?;
+        (store.check_settings(&cluster.fixed_settings())).map_err(explain)?;
         let (records, was_interrupted) = (recovery.records, recovery.was_interrupted);
         tracing::info!(records, was_interrupted, "data read");
         Ok(store)
@@ -182,6 +192,12 @@ pub(crate) fn create(
     let identity = identity(cluster, handshake, node);
     let created = Store::create(directory, &identity, cluster.room_bytes);
     created.with_context(|| format!("{}", directory.display()))
+}
+
+/// Whether the store of a node that is down is missing or damaged.
+pub(crate) fn has_lost_data(cluster: &Cluster, node: u16, directory: &Path) -> bool {
+    let identity = identity(cluster, cluster.service().handshake(), ProcessId(node));
+    Store::open(directory, &identity).is_err_and(|error| error.is_data_loss())
 }
 
 fn identity(cluster: &Cluster, handshake: &str, node: ProcessId) -> Identity {

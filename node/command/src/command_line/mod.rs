@@ -10,6 +10,7 @@ use clap::{Args, Parser, Subcommand};
 use data::ValueArguments;
 use output::{Exit, Format, note};
 use quorate_node::transport::CallError;
+use runtime::single_threaded;
 use services::{keys, ledger, objects};
 
 mod backup;
@@ -17,11 +18,15 @@ mod bench;
 mod cluster;
 mod config;
 mod data;
+mod data_loss;
 mod host;
 mod measurement;
+mod metrics;
 mod output;
 mod prometheus;
 mod recording;
+mod running;
+mod runtime;
 mod serve;
 mod services;
 mod setting;
@@ -50,7 +55,7 @@ enum Command {
         #[command(flatten)]
         client: KeyArguments,
     },
-    /// Prints the value of a key. Exit status 5 if there is no such key.
+    /// Prints the value of a key. On a terminal, control characters are escaped. Exit status 5 if there is no such key.
     Get {
         /// The key.
         key: OsString,
@@ -175,7 +180,7 @@ enum Command {
     },
     /// Writes all keys and values of a running cluster to a file, as they are at one index.
     Backup {
-        /// The file, which must not exist.
+        /// The file, which must be new or empty; `-` is standard output.
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
         #[command(flatten)]
@@ -183,7 +188,7 @@ enum Command {
     },
     /// Makes a new cluster that holds a backup. `quorate cluster` then runs it.
     Restore {
-        /// The backup.
+        /// The backup; `-` is standard input.
         #[arg(long, value_name = "FILE")]
         from: PathBuf,
         #[command(flatten)]
@@ -268,12 +273,6 @@ fn seconds(text: &str) -> Result<Duration, String> {
         true => Ok(Duration::from_secs_f64(seconds)),
         false => Err("give from 0 to 1000000000 seconds".to_owned()),
     }
-}
-
-/// A runtime on this thread.
-fn single_threaded() -> std::io::Result<tokio::runtime::Runtime> {
-    let mut builder = tokio::runtime::Builder::new_current_thread();
-    builder.enable_all().build()
 }
 
 /// Does what the command line says.

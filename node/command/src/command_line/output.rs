@@ -1,8 +1,9 @@
 //! Results on standard output, notes on standard error, and the exit status. Macros such as `println!` panic if a line cannot be written; these
 //! functions do not.
 
+use std::borrow::Cow;
 use std::fmt::Display;
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
@@ -43,8 +44,44 @@ impl Format {
 /// Writes to standard output.
 pub(crate) fn write_all(bytes: &[u8]) -> Result<()> {
     let mut output = io::stdout().lock();
-    let written = output.write_all(bytes).and_then(|()| output.flush());
+    let bytes = harmless(bytes, &output);
+    let written = output.write_all(&bytes).and_then(|()| output.flush());
     written.context("standard output cannot be written")
+}
+
+/// Escapes the bytes that a terminal could take for commands. Pipes and files get them unchanged.
+fn harmless<'a>(bytes: &'a [u8], output: &impl IsTerminal) -> Cow<'a, [u8]> {
+    match output.is_terminal() {
+        true => escape_except(bytes, |character| match character {
+            '\t' => Some("\t"),
+            '\n' => Some("\n"),
+            _ => None,
+        })
+        .into_bytes()
+        .into(),
+        false => bytes.into(),
+    }
+}
+
+/// Writes control characters and invalid UTF-8 as `\xNN`, unless `spelling` has another spelling.
+pub(crate) fn escape_except(bytes: &[u8], spelling: fn(char) -> Option<&'static str>) -> String {
+    let mut escaped = String::new();
+    let in_hex = |escaped: &mut String, bytes: &[u8]| {
+        escaped.extend(bytes.iter().map(|byte| format!("\\x{byte:02x}")));
+    };
+    for chunk in bytes.utf8_chunks() {
+        for character in chunk.valid().chars() {
+            match spelling(character) {
+                Some(text) => escaped.push_str(text),
+                None if character.is_control() => {
+                    in_hex(&mut escaped, character.encode_utf8(&mut [0; 4]).as_bytes());
+                }
+                None => escaped.push(character),
+            }
+        }
+        in_hex(&mut escaped, chunk.invalid());
+    }
+    escaped
 }
 
 /// Prints a line to standard output.
@@ -127,7 +164,8 @@ impl Rows {
 /// Writes a line to standard error. A command goes on if that fails.
 pub(crate) fn note(line: impl Display) {
     // In one write: standard error has no buffer, and the nodes of a cluster share it.
-    let _ = io::stderr().write_all(format!("{line}\n").as_bytes());
+    let (mut errors, line) = (io::stderr(), format!("{line}\n"));
+    let _ = errors.write_all(&harmless(line.as_bytes(), &errors));
 }
 
 /// The exit status of a command. 2 is that of wrong usage.

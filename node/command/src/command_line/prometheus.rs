@@ -1,4 +1,4 @@
-//! The metrics of a node, for Prometheus: over HTTP, at an address of its own.
+//! The HTTP port of a node: `/metrics` for Prometheus, and the probes `/health` and `/ready`.
 //!
 //! Nothing that is asked there may disturb the node. So there are few connections, each for one request and a short time.
 
@@ -14,11 +14,13 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
+use quorate_node::runtime::Readiness;
 use quorate_node::transport::{self, Address};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::task::{JoinHandle, spawn_blocking};
+use tokio::task::JoinHandle;
 use tokio::time::{interval, sleep, timeout};
+
+use super::metrics::Metrics;
 
 /// The highest number of connections. Another one closes the oldest.
 const CONNECTIONS_MAX: usize = 8;
@@ -32,23 +34,25 @@ const SUMMARY: Duration = Duration::from_secs(5);
 /// # Errors
 ///
 /// If the address is taken, or is not an address of this machine alone and others are not allowed.
-pub(crate) async fn serve(address: &Address, allows_remote: bool) -> Result<()> {
+pub(crate) async fn serve(
+    address: &Address,
+    allows_remote: bool,
+    readiness: Readiness,
+) -> Result<()> {
     let listener = transport::bind(address, allows_remote).await?;
-    let measured = PrometheusBuilder::new().install_recorder()?;
-    tokio::spawn(answer_all(listener, measured.clone()));
+    let measured = Metrics::install()?;
+    tokio::spawn(answer_all(listener, measured.clone(), readiness));
     tokio::spawn(async move {
         let mut summary = interval(SUMMARY);
         loop {
             summary.tick().await;
-            let measured = measured.clone();
-            // Under load this takes tens of milliseconds. A panic was reported already.
-            let _ = spawn_blocking(move || measured.run_upkeep()).await;
+            measured.summarise().await;
         }
     });
     Ok(())
 }
 
-async fn answer_all(listener: TcpListener, measured: PrometheusHandle) -> Infallible {
+async fn answer_all(listener: TcpListener, measured: Metrics, readiness: Readiness) -> Infallible {
     let mut answers: VecDeque<JoinHandle<_>> = VecDeque::new();
     loop {
         match listener.accept().await {
@@ -59,7 +63,10 @@ async fn answer_all(listener: TcpListener, measured: PrometheusHandle) -> Infall
                 {
                     oldest.abort();
                 }
-                let answer = timeout(TIME_MAX, answer(stream, measured.clone()));
+                let answer = timeout(
+                    TIME_MAX,
+                    answer(stream, measured.clone(), readiness.clone()),
+                );
                 answers.push_back(tokio::spawn(answer));
             }
             // The system may lack files.
@@ -68,20 +75,26 @@ async fn answer_all(listener: TcpListener, measured: PrometheusHandle) -> Infall
     }
 }
 
-async fn answer(stream: TcpStream, measured: PrometheusHandle) -> hyper::Result<()> {
+async fn answer(stream: TcpStream, measured: Metrics, readiness: Readiness) -> hyper::Result<()> {
     let service = service_fn(async |request: Request<Incoming>| {
-        let mut answer = Response::new(Full::<Bytes>::default());
-        match (request.method(), request.uri().path()) {
-            (&Method::GET, "/metrics") => {
-                let measured = measured.clone();
-                // The node's thread has other things to do.
-                let rendered = spawn_blocking(move || measured.render()).await;
-                *answer.body_mut() = Bytes::from(rendered.unwrap_or_default()).into();
-                let text = HeaderValue::from_static("text/plain; version=0.0.4");
-                answer.headers_mut().insert(CONTENT_TYPE, text);
-            }
-            _ => *answer.status_mut() = StatusCode::NOT_FOUND,
-        }
+        let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
+        let (status, body) = match request.uri().path() {
+            "/metrics" if is_read => match measured.report().await {
+                Some(report) => (StatusCode::OK, Bytes::from(report)),
+                None => (StatusCode::INTERNAL_SERVER_ERROR, Bytes::new()),
+            },
+            // This task shares its thread with the node, so an answer shows that the node is alive.
+            "/health" if is_read => (StatusCode::OK, "ok\n".into()),
+            "/ready" if is_read => match readiness.is_ready() {
+                true => (StatusCode::OK, "ready\n".into()),
+                false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n".into()),
+            },
+            _ => (StatusCode::NOT_FOUND, Bytes::new()),
+        };
+        let mut answer = Response::new(Full::new(body));
+        *answer.status_mut() = status;
+        let text = HeaderValue::from_static("text/plain; version=0.0.4");
+        answer.headers_mut().insert(CONTENT_TYPE, text);
         Ok::<_, Infallible>(answer)
     });
     let mut http = http1::Builder::new();

@@ -7,9 +7,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use metrics::gauge;
+use metrics::{counter, gauge};
 use quorate::protocol::ProcessId;
-use quorate_node::transport::{self};
+use quorate_node::runtime::Readiness;
+use quorate_node::transport::{self, Address};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 use tracing_appender::non_blocking::{ErrorCounter, NonBlockingBuilder};
 use tracing_subscriber::EnvFilter;
@@ -38,6 +40,12 @@ pub(crate) struct Arguments {
     /// It has never run before: its directory must be empty. Without, it must not be. A new cluster runs once all its nodes are up.
     #[arg(long)]
     new: bool,
+    /// Listen at this address, such as 0.0.0.0:4100 in a container or behind NAT. Peers and clients still dial the address in the cluster's file.
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<Address>,
+    /// Serve /metrics, /health and /ready at this address [default: the node's entry in `metrics`, if any].
+    #[arg(long, value_name = "ADDRESS")]
+    listen_metrics: Option<Address>,
     /// Every step is written there, a line of JSON each.
     #[arg(long)]
     trace: Option<PathBuf>,
@@ -119,14 +127,27 @@ impl Write for StandardError {
 async fn count_dropped(dropped: &ErrorCounter) -> Infallible {
     loop {
         let lines = dropped.dropped_lines() + UNWRITTEN.load(Ordering::Relaxed);
+        counter!("quorate_log_lines_dropped_total").absolute(lines as u64);
         gauge!("quorate_log_lines_dropped").set(lines as f64);
         sleep(Duration::from_secs(1)).await;
     }
 }
 
+/// Log rotation and service managers send SIGHUP, whose default action would kill the node.
+fn ignore_hangups() -> io::Result<()> {
+    let mut hangups = signal(SignalKind::hangup())?;
+    tokio::spawn(async move {
+        while hangups.recv().await.is_some() {
+            tracing::info!("ignored SIGHUP: restart the node to apply a changed file");
+        }
+    });
+    Ok(())
+}
+
 async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     let me = ProcessId(arguments.node);
-    let address = &cluster.nodes[me.index()];
+    ignore_hangups().context("SIGHUP cannot be handled")?;
+    let address = (arguments.listen.as_ref()).unwrap_or(&cluster.nodes[me.index()]);
     let bound = transport::bind(address, cluster.allow_remote).await;
     let listener = bound.with_context(|| format!("node {} cannot listen at {address}", me.0))?;
     if cluster.allow_remote {
@@ -134,8 +155,9 @@ async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             "allow-remote = true: whoever reaches this node can read and change all data, for nothing is encrypted or authenticated"
         );
     }
-    if let Some(address) = cluster.metrics.get(me.index()) {
-        let served = prometheus::serve(address, cluster.allow_remote).await;
+    let readiness = Readiness::default();
+    if let Some(address) = (arguments.listen_metrics.as_ref()).or(cluster.metrics.get(me.index())) {
+        let served = prometheus::serve(address, cluster.allow_remote, readiness.clone()).await;
         served.with_context(|| format!("node {} cannot tell its metrics at {address}", me.0))?;
     }
     let service = cluster.service();
@@ -148,6 +170,7 @@ async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         is_new: arguments.new,
         trace: arguments.trace.as_deref(),
         stops_at_end_of_input: arguments.stop_at_end_of_input,
+        readiness,
     };
     service.run(host).await
 }

@@ -61,8 +61,21 @@ impl Display for Disk {
     }
 }
 
+/// Whether Linux's `/proc` is there. [`cpu_time`], [`memory`] and [`Disk::file_system`] need it.
+pub fn has_proc() -> bool {
+    cfg!(target_os = "linux") && Path::new("/proc/self").exists()
+}
+
+fn require_proc() -> io::Result<()> {
+    let unsupported = || io::Error::new(io::ErrorKind::Unsupported, "this needs Linux's /proc");
+    has_proc().then_some(()).ok_or_else(unsupported)
+}
+
 /// The kind of file system that a directory is on, as the system names it.
 fn file_system(directory: &Path) -> io::Result<String> {
+    if !has_proc() {
+        return Ok("unknown file system".to_owned());
+    }
     let directory = directory.canonicalize()?;
     let mounts = fs::read_to_string("/proc/mounts")?;
     let mounts = mounts.lines().filter_map(|line| {
@@ -79,8 +92,9 @@ fn file_system(directory: &Path) -> io::Result<String> {
 ///
 /// # Errors
 ///
-/// If one of them is not there.
+/// If one of them is not there, or the system has no `/proc`.
 pub fn cpu_time(processes: &[u32]) -> io::Result<Duration> {
+    require_proc()?;
     let mut nanoseconds = 0;
     for process in processes {
         for thread in fs::read_dir(format!("/proc/{process}/task"))? {
@@ -99,8 +113,9 @@ pub fn cpu_time(processes: &[u32]) -> io::Result<Duration> {
 ///
 /// # Errors
 ///
-/// If one of them is not there.
+/// If one of them is not there, or the system has no `/proc`.
 pub fn memory(processes: &[u32]) -> io::Result<u64> {
+    require_proc()?;
     let mut most = 0;
     for process in processes {
         let status = fs::read_to_string(format!("/proc/{process}/status"))?;

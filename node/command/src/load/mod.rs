@@ -17,7 +17,7 @@ mod machine;
 mod plot;
 
 pub use counted::{Counted, metric};
-pub use machine::{Disk, cpu_time, free_ports, memory};
+pub use machine::{Disk, cpu_time, free_ports, has_proc, memory};
 pub use plot::plot;
 
 /// The result of a measurement.
@@ -37,9 +37,9 @@ pub struct Measured {
     pub p99_milliseconds: f64,
     /// The latency that 999 of 1000 operations did not exceed.
     pub p999_milliseconds: f64,
-    /// The processor time of all processes of the cluster.
+    /// The processor time of all processes of the cluster. NaN without [`has_proc`].
     pub cpu_microseconds_per_operation: f64,
-    /// The processor time of the clients.
+    /// The processor time of the clients. NaN without [`has_proc`].
     pub client_cpu_microseconds_per_operation: f64,
     /// How often the nodes synced their disks; `None` if that was not counted.
     #[serde(default)]
@@ -81,12 +81,12 @@ impl Load<'_> {
         let warm_up = self.time.min(Duration::from_secs(1));
         closed_loop(clients, warm_up, &operation).await?;
         let own_process = [std::process::id()];
-        let cpu = cpu_time(self.processes)?;
-        let own = cpu_time(&own_process)?;
+        let cpu = cpu_seconds(self.processes)?;
+        let own = cpu_seconds(&own_process)?;
         let counted = Counted::of_all(self.metrics).await?;
         let (latencies, elapsed) = closed_loop(clients, self.time, &operation).await?;
-        let cpu = cpu_time(self.processes)?.saturating_sub(cpu);
-        let own = cpu_time(&own_process)?.saturating_sub(own);
+        let cpu = (cpu_seconds(self.processes)? - cpu).clamp(0.0, f64::MAX);
+        let own = (cpu_seconds(&own_process)? - own).clamp(0.0, f64::MAX);
         let counted = Counted::of_all(self.metrics).await? - counted;
         let count = latencies.len() as f64;
         let per_operation = |number: f64| (!self.metrics.is_empty()).then_some(number / count);
@@ -99,11 +99,19 @@ impl Load<'_> {
             p50_milliseconds: milliseconds(0.5),
             p99_milliseconds: milliseconds(0.99),
             p999_milliseconds: milliseconds(0.999),
-            cpu_microseconds_per_operation: cpu.as_secs_f64() * 1e6 / count,
-            client_cpu_microseconds_per_operation: own.as_secs_f64() * 1e6 / count,
+            cpu_microseconds_per_operation: cpu * 1e6 / count,
+            client_cpu_microseconds_per_operation: own * 1e6 / count,
             syncs_per_operation: per_operation(counted.syncs),
             messages_per_operation: per_operation(counted.messages),
         })
+    }
+}
+
+/// The processor time of these processes. NaN if the system does not report it.
+fn cpu_seconds(processes: &[u32]) -> std::io::Result<f64> {
+    match has_proc() {
+        true => Ok(cpu_time(processes)?.as_secs_f64()),
+        false => Ok(f64::NAN),
     }
 }
 

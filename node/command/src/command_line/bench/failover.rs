@@ -14,10 +14,11 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Arguments;
-use crate::command_line::cluster::{Running, make};
+use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::PATIENCE;
 use crate::command_line::output::{Format, print_json, print_line};
+use crate::command_line::running::Running;
 use crate::command_line::single_threaded;
 
 /// The number of failovers of each kind.
@@ -98,7 +99,7 @@ async fn measure(directory: &Path, cluster: &Cluster, clients: usize) -> Result<
     let file = directory.join("cluster.toml");
     make(cluster, directory, &file)?;
     let running = Running::start(directory, &file, cluster.numbers(), Some("error"))?;
-    if !cluster.service().serves(cluster).await {
+    if !cluster.service().serves(cluster, &[]).await {
         bail!("the nodes do not serve: see what they have said");
     }
     let answers = Arc::new(Mutex::new(Answers {

@@ -8,16 +8,17 @@ use bytes::Bytes;
 use comfy_table::Table;
 use futures_util::future::try_join_all;
 use quorate::protocol::ProcessId;
-use quorate_command::load::{Measured, memory, metric};
+use quorate_command::load::{Measured, has_proc, memory, metric};
 use quorate_node::key_value::{Client, Session, Status};
 use serde::Serialize;
 use tokio::time::Instant;
 
 use super::Arguments;
-use crate::command_line::cluster::{Running, make};
+use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::{Bench, PATIENCE};
 use crate::command_line::output::{Format, print_json, print_line};
+use crate::command_line::running::Running;
 use crate::command_line::single_threaded;
 
 /// The number of snapshots of each node that are waited for.
@@ -109,7 +110,7 @@ async fn measure(
     let file = directory.join("cluster.toml");
     make(cluster, &directory, &file)?;
     let mut running = Running::start(&directory, &file, cluster.numbers(), Some("error"))?;
-    if !cluster.service().serves(cluster).await {
+    if !cluster.service().serves(cluster, &[]).await {
         bail!("the nodes do not serve: see what they have said");
     }
     let outcome = tokio::select! {
@@ -120,7 +121,7 @@ async fn measure(
     let mut outcome = outcome?;
     let begin = Instant::now();
     let running = Running::start(&directory, &file, cluster.numbers(), Some("error"))?;
-    if !cluster.service().serves(cluster).await {
+    if !cluster.service().serves(cluster, &[]).await {
         bail!("the nodes do not serve again: see what they have said");
     }
     outcome.restart_seconds = begin.elapsed().as_secs_f64();
@@ -187,7 +188,9 @@ async fn load(
         snapshots: least(&snapshots(cluster).await?, &before.0),
         terms: term(&connections[0]).await? - before.1,
         longest_turn_milliseconds: peaks.turn_seconds * 1e3,
-        memory_by_data: peaks.memory_bytes as f64 / data as f64,
+        memory_by_data: peaks
+            .memory_bytes
+            .map_or(f64::NAN, |bytes| bytes as f64 / data as f64),
         restart_seconds: 0.0,
     })
 }
@@ -196,12 +199,15 @@ async fn load(
 #[derive(Debug, Default)]
 struct Peaks {
     turn_seconds: f64,
-    memory_bytes: u64,
+    /// `None` if the system does not report it.
+    memory_bytes: Option<u64>,
 }
 
 impl Peaks {
     async fn sample(&mut self, cluster: &Cluster, processes: &[u32]) -> Result<()> {
-        self.memory_bytes = self.memory_bytes.max(memory(processes)?);
+        if has_proc() {
+            self.memory_bytes = self.memory_bytes.max(Some(memory(processes)?));
+        }
         for node in &cluster.metrics {
             let longest = metric(node, "quorate_turn_seconds{quantile=\"1\"}").await?;
             self.turn_seconds = self.turn_seconds.max(longest);

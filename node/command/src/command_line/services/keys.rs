@@ -81,7 +81,7 @@ impl Service for Keys {
         })
     }
 
-    fn serves<'a>(&self, cluster: &'a Cluster) -> LocalBoxFuture<'a, bool> {
+    fn serves<'a>(&self, cluster: &'a Cluster, _: &'a [u16]) -> LocalBoxFuture<'a, bool> {
         let client = Client::new(&cluster.name, cluster.nodes.clone(), SERVES_WITHIN);
         Box::pin(async move { Arc::new(client).session().await.is_ok() })
     }

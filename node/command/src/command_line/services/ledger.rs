@@ -93,9 +93,9 @@ impl Service for Accounts {
         }
     }
 
-    fn serves<'a>(&self, cluster: &'a Cluster) -> LocalBoxFuture<'a, bool> {
+    fn serves<'a>(&self, cluster: &'a Cluster, lost: &'a [u16]) -> LocalBoxFuture<'a, bool> {
         let client = client(cluster, SERVES_WITHIN);
-        Box::pin(all_answer(cluster, async move |node| {
+        Box::pin(all_answer(cluster, lost, async move |node| {
             client.status(node).await.is_ok()
         }))
     }

@@ -50,8 +50,8 @@ pub(crate) trait Service {
     /// Runs a node until it is stopped.
     fn run<'a>(&self, host: Host<'a>) -> LocalBoxFuture<'a, Result<()>>;
 
-    /// Waits until the cluster serves, or for too long: then it returns false.
-    fn serves<'a>(&self, cluster: &'a Cluster) -> LocalBoxFuture<'a, bool>;
+    /// Waits until the cluster serves without the `lost` nodes. Returns false after too long.
+    fn serves<'a>(&self, cluster: &'a Cluster, lost: &'a [u16]) -> LocalBoxFuture<'a, bool>;
 
     /// Prints the status of each node.
     fn status(&self, arguments: &ClientArguments) -> Result<Exit>;
@@ -217,10 +217,14 @@ impl Cluster {
 /// How long they have until they serve.
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
-/// Waits until each node answers, or for too long: then it returns false.
-async fn all_answer(cluster: &Cluster, answers: impl AsyncFn(ProcessId) -> bool) -> bool {
+/// Waits until each node but the `lost` ones answers, or for too long: then it returns false.
+async fn all_answer(
+    cluster: &Cluster,
+    lost: &[u16],
+    answers: impl AsyncFn(ProcessId) -> bool,
+) -> bool {
     let deadline = Instant::now() + SERVES_WITHIN;
-    for (node, _) in (0..).zip(&cluster.nodes) {
+    for node in cluster.numbers().filter(|node| !lost.contains(node)) {
         while !answers(ProcessId(node)).await {
             if Instant::now() > deadline {
                 return false;

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
-use futures_util::future::{LocalBoxFuture, join_all, select_ok};
+use futures_util::StreamExt;
+use futures_util::future::{LocalBoxFuture, join_all};
+use futures_util::stream::FuturesUnordered;
 use quorate::protocol::{ProcessId, Protocol as AnyProtocol};
 use quorate::replication::operation_based::{self, OperationBased};
 use quorate::replication::primary_backup::{self, PrimaryBackup};
@@ -136,11 +138,11 @@ impl Service for Objects {
         }
     }
 
-    fn serves<'a>(&self, cluster: &'a Cluster) -> LocalBoxFuture<'a, bool> {
+    fn serves<'a>(&self, cluster: &'a Cluster, lost: &'a [u16]) -> LocalBoxFuture<'a, bool> {
         match self {
-            Self::MergedSets => Box::pin(all_serve::<Sets>(cluster)),
-            Self::MergedCounters => Box::pin(all_serve::<Counters>(cluster)),
-            _ => Box::pin(all_serve::<Registers>(cluster)),
+            Self::MergedSets => Box::pin(all_serve::<Sets>(cluster, lost)),
+            Self::MergedCounters => Box::pin(all_serve::<Counters>(cluster, lost)),
+            _ => Box::pin(all_serve::<Registers>(cluster, lost)),
         }
     }
 
@@ -267,9 +269,12 @@ pub(crate) fn client<K: Kind>(cluster: &Cluster, node: ProcessId, patience: Dura
     Client::new(name, protocol, cluster.nodes.clone(), node, patience)
 }
 
-async fn all_serve<K: Kind>(cluster: &Cluster) -> bool {
+async fn all_serve<K: Kind>(cluster: &Cluster, lost: &[u16]) -> bool {
     let client = client::<K>(cluster, ProcessId(0), SERVES_WITHIN);
-    all_answer(cluster, async |node| client.status(node).await.is_ok()).await
+    all_answer(cluster, lost, async |node| {
+        client.status(node).await.is_ok()
+    })
+    .await
 }
 
 /// Writes a register.
@@ -377,13 +382,31 @@ fn ask<K: Kind>(
         }
         Some(node) => runtime.block_on(what(at(ProcessId(node)))),
         None => runtime.block_on(async {
-            let all = (0..count).map(ProcessId).map(at);
-            let all =
-                all.map(|client| Box::pin(async move { client.connect().await.map(|()| client) }));
-            let (first, _) = select_ok(all.collect::<Vec<_>>()).await?;
-            what(first).await
+            let clients = (0..count).map(ProcessId).map(at);
+            what(first_to_answer(clients).await?).await
         }),
     }
+}
+
+/// The client whose node answers first. If none does, the error has each node's reason.
+async fn first_to_answer<K: Kind>(
+    clients: impl Iterator<Item = Client<K>>,
+) -> Result<Client<K>, CallError> {
+    let attempts = clients.enumerate();
+    let mut attempts: FuturesUnordered<_> = attempts
+        .map(async |(node, client)| (node, client.connect().await, client))
+        .collect();
+    let mut reasons = Vec::new();
+    while let Some((node, connected, client)) = attempts.next().await {
+        match connected {
+            Ok(()) => return Ok(client),
+            Err(error) => reasons.push(format!("node {node}: {}", error.why())),
+        }
+    }
+    reasons.sort();
+    Err(CallError::NotDone {
+        why: reasons.join("; "),
+    })
 }
 
 /// Prints the elements of a set, one in each line.

@@ -22,9 +22,10 @@ use self::clients::{Agreement, Clients, Counted, History, Now, Phase, Shared, lo
 use self::network::{Network, nodes_of};
 use super::Arguments;
 use super::kinds::Kind;
-use crate::command_line::cluster::{Running, make};
+use crate::command_line::cluster::make;
 use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::output::{Format, print_line};
+use crate::command_line::running::Running;
 use crate::command_line::single_threaded;
 
 mod clients;
@@ -246,7 +247,7 @@ impl Experiment {
         let mut running = Running::start(&self.directory, &file, nodes, Some("error"))?;
         let counted = tokio::select! {
             counted = async {
-                if !cluster.service().serves(&cluster).await {
+                if !cluster.service().serves(&cluster, &[]).await {
                     bail!("the nodes do not serve: see what they have said");
                 }
                 let _ = serves.send(());

@@ -1,0 +1,67 @@
+//! What the loss of a node's data means for its cluster, and what the operator can do.
+
+use std::path::Path;
+
+use anyhow::{Error, anyhow};
+use quorate_node::storage::{self, FILE_NAME, MARK_FILE_NAME};
+
+use super::config::{Cluster, Protocol};
+
+/// Whether the cluster can still serve some requests after it has lost this many nodes.
+pub(crate) fn serves_without(cluster: &Cluster, lost: usize) -> bool {
+    let nodes = cluster.nodes.len();
+    let needed = match cluster.protocol {
+        Protocol::Raft | Protocol::Paxos | Protocol::Abd => nodes / 2 + 1,
+        Protocol::Quorum => usize::from(
+            cluster
+                .objects
+                .read_quorum
+                .min(cluster.objects.write_quorum),
+        ),
+        Protocol::TwoPhaseCommit
+        | Protocol::ThreePhaseCommit
+        | Protocol::PrimaryBackup
+        | Protocol::TConnected
+        | Protocol::Causal
+        | Protocol::Crdt => 1,
+    };
+    lost + needed <= nodes
+}
+
+/// Names the place of a store's error. If data is lost, also names the way out.
+pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Path) -> Error {
+    if !error.is_data_loss() {
+        return anyhow!("{}: {error}", directory.display());
+    }
+    let mut text = format!(
+        "{}: {error}. {}",
+        directory.join(FILE_NAME).display(),
+        way_out(cluster)
+    );
+    // Without peers, no vote or promise can be broken by the loss.
+    if matches!(error, storage::Error::LostCommit) && cluster.nodes.len() == 1 {
+        let mark = directory.join(MARK_FILE_NAME);
+        text += &format!(
+            " To accept the loss of the last commit, delete {}.",
+            mark.display()
+        );
+    }
+    anyhow!(text)
+}
+
+fn way_out(cluster: &Cluster) -> &'static str {
+    match (cluster.protocol, serves_without(cluster, 1)) {
+        (Protocol::Raft, true) => {
+            "If the data is lost, leave this node out: the others serve while a majority is up. To have all nodes again, run `quorate backup`, then `quorate restore` into a new cluster."
+        }
+        (Protocol::Raft, false) => {
+            "If the data is lost, run `quorate restore` on the latest backup. There is no other way to repair this cluster."
+        }
+        (_, true) => {
+            "If the data is lost, leave this node out. The other nodes keep their data, but this protocol has no way to repair or replace a node."
+        }
+        (_, false) => {
+            "If the data is lost, there is no way to repair this cluster: it needs this node, and this protocol has no backups."
+        }
+    }
+}

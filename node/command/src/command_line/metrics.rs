@@ -1,0 +1,139 @@
+//! The metrics of a node: their descriptions, and consistent reports of their values.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use metrics::{describe_counter, describe_gauge, describe_histogram};
+use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
+use tokio::sync::{Mutex, OwnedMutexGuard};
+use tokio::task::spawn_blocking;
+
+const COUNTERS: &[(&str, &str)] = &[
+    (
+        "quorate_log_lines_dropped_total",
+        "Log lines that standard error did not take.",
+    ),
+    (
+        "quorate_messages_dropped_total",
+        "Messages to peers that were dropped before sending.",
+    ),
+    (
+        "quorate_messages_ignored_total",
+        "Messages from peers ignored because the disk lagged.",
+    ),
+    (
+        "quorate_messages_received_total",
+        "Messages received from peers.",
+    ),
+    ("quorate_messages_sent_total", "Messages sent to peers."),
+    ("quorate_requests_total", "Requests received from clients."),
+    (
+        "quorate_snapshots_total",
+        "Snapshots that have replaced the Raft log.",
+    ),
+    ("quorate_syncs_total", "Syncs of the log."),
+    ("quorate_turns_total", "Iterations of the event loop."),
+];
+
+const GAUGES: &[(&str, &str)] = &[
+    (
+        "quorate_log_lines_dropped",
+        "Same value as quorate_log_lines_dropped_total.",
+    ),
+    (
+        "quorate_map_hash",
+        "Upper 53 bits of the hash of all pairs at quorate_raft_commit_index.",
+    ),
+    (
+        "quorate_messages_dropped",
+        "Same value as quorate_messages_dropped_total.",
+    ),
+    (
+        "quorate_messages_sent",
+        "Same value as quorate_messages_sent_total.",
+    ),
+    (
+        "quorate_raft_commit_index",
+        "Index of the last committed and applied entry.",
+    ),
+    (
+        "quorate_raft_last_index",
+        "Index of the last entry in the log.",
+    ),
+    (
+        "quorate_raft_leads",
+        "Whether this node is the leader (1) or not (0).",
+    ),
+    ("quorate_raft_term", "The current term."),
+    (
+        "quorate_records_pending",
+        "Records that are not yet durable.",
+    ),
+    ("quorate_registers", "Paxos registers that this node knows."),
+    (
+        "quorate_requests_waiting",
+        "Requests of clients that are not yet answered.",
+    ),
+    (
+        "quorate_transactions_in_doubt",
+        "Prepared transactions whose outcome is unknown here.",
+    ),
+    (
+        "quorate_transactions_remembered",
+        "Transactions that the commit protocol remembers.",
+    ),
+];
+
+const SUMMARIES: &[(&str, &str)] = &[
+    (
+        "quorate_batch_records",
+        "Records in a batch that is handed to the disk.",
+    ),
+    (
+        "quorate_request_seconds",
+        "Time from a client's request to its answer.",
+    ),
+    ("quorate_sync_seconds", "Time until a batch is durable."),
+    (
+        "quorate_turn_seconds",
+        "Duration of an iteration of the event loop.",
+    ),
+];
+
+/// The recorded metrics of this process.
+#[derive(Clone)]
+pub(crate) struct Metrics(Arc<Mutex<PrometheusHandle>>);
+
+impl Metrics {
+    /// Starts recording. A process can do this only once.
+    pub(crate) fn install() -> Result<Self> {
+        let handle = PrometheusBuilder::new().install_recorder()?;
+        for &(name, help) in COUNTERS {
+            describe_counter!(name, help);
+        }
+        for &(name, help) in GAUGES {
+            describe_gauge!(name, help);
+        }
+        for &(name, help) in SUMMARIES {
+            describe_histogram!(name, help);
+        }
+        Ok(Self(Arc::new(Mutex::new(handle))))
+    }
+
+    /// Folds recent samples into their summaries. Under load this takes tens of milliseconds, so
+    /// another thread does it. Returns `None` if that thread has panicked.
+    pub(crate) async fn summarise(&self) -> Option<OwnedMutexGuard<PrometheusHandle>> {
+        let handle = Arc::clone(&self.0).lock_owned().await;
+        let summarised = spawn_blocking(move || {
+            handle.run_upkeep();
+            handle
+        });
+        summarised.await.ok()
+    }
+
+    /// All metrics in Prometheus's text format. They are read on the node's thread, between two
+    /// iterations of its event loop, so that all counters and gauges describe the same moment.
+    pub(crate) async fn report(&self) -> Option<String> {
+        Some(self.summarise().await?.render())
+    }
+}

@@ -1,0 +1,175 @@
+//! The processes of a cluster on this machine: starts, restarts and stops them.
+
+use std::env;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use anyhow::{Context, Error, Result, anyhow};
+use futures_util::future::{join_all, select_all};
+use tokio::process::{Child, ChildStdin, Command};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::output::note;
+
+/// How long nodes have to stop.
+const STOP: Duration = Duration::from_secs(10);
+/// The pause before a node is first restarted.
+const PAUSE_MIN: Duration = Duration::from_millis(250);
+/// The longest pause before a restart.
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// The processes of a cluster.
+#[derive(Debug)]
+pub(crate) struct Running {
+    nodes: Vec<Child>,
+    /// They stop when these are dropped.
+    inputs: Vec<Option<ChildStdin>>,
+}
+
+impl Running {
+    /// Starts nodes of a cluster, whose data is in this directory. They log what is at least as severe as `log`, or what is usual.
+    pub(crate) fn start(
+        directory: &Path,
+        file: &Path,
+        numbers: Range<u16>,
+        log: Option<&str>,
+    ) -> Result<Self> {
+        let (mut nodes, mut inputs) = (Vec::new(), Vec::new());
+        for node in numbers {
+            let mut child = start(directory, file, node, log)?;
+            inputs.push(child.stdin.take());
+            nodes.push(child);
+        }
+        Ok(Self { nodes, inputs })
+    }
+
+    /// Their numbers, of those that run.
+    pub(crate) fn processes(&self) -> Vec<u32> {
+        self.nodes.iter().filter_map(Child::id).collect()
+    }
+
+    /// Waits until one has come to an end, which none should.
+    pub(crate) async fn first_to_end(&mut self) -> Error {
+        self.next_to_end(&[]).await.1
+    }
+
+    /// Waits for the end of a node other than these, of which there must be one.
+    pub(crate) async fn next_to_end(&mut self, ended: &[u16]) -> (u16, Error) {
+        let nodes = (0..).zip(&mut self.nodes);
+        let ends = nodes
+            .filter(|(node, _)| !ended.contains(node))
+            .map(|(node, child)| Box::pin(async move { (node, end_of(child).await) }));
+        let ((node, end), _, _) = select_all(ends).await;
+        (
+            node,
+            anyhow!("node {node} has ended ({end}): its reason is above"),
+        )
+    }
+
+    /// Restarts each node that ends, for ever, after a pause that grows from one restart to the next, unless the node has run for long.
+    pub(crate) async fn keep_up(&mut self, directory: &Path, file: &Path) {
+        let nodes = self.nodes.iter_mut().zip(&mut self.inputs).zip(0..);
+        let nodes = nodes.map(|((child, input), node)| async move {
+            let mut pause = PAUSE_MIN;
+            loop {
+                let begin = Instant::now();
+                let end = end_of(child).await;
+                if begin.elapsed() > PAUSE_MAX {
+                    pause = PAUSE_MIN;
+                }
+                note(format_args!(
+                    "node {node} has ended ({end}): restarted in {pause:?}"
+                ));
+                sleep(pause).await;
+                pause = (2 * pause).min(PAUSE_MAX);
+                match start(directory, file, node, None) {
+                    Ok(mut restarted) => {
+                        *input = restarted.stdin.take();
+                        *child = restarted;
+                    }
+                    Err(error) => note(format_args!("{error:#}")),
+                }
+            }
+        });
+        join_all(nodes).await;
+    }
+
+    /// Stops a node, or kills it, and waits for its end.
+    pub(crate) async fn end(&mut self, node: u16, kills: bool) -> Result<()> {
+        let node = usize::from(node);
+        match kills {
+            true => self.nodes[node].kill().await?,
+            false => {
+                drop(self.inputs[node].take());
+                self.nodes[node].wait().await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Restarts a node that has ended.
+    pub(crate) fn start_again(
+        &mut self,
+        node: u16,
+        directory: &Path,
+        file: &Path,
+        log: Option<&str>,
+    ) -> Result<()> {
+        let mut child = start(directory, file, node, log)?;
+        self.inputs[usize::from(node)] = child.stdin.take();
+        self.nodes[usize::from(node)] = child;
+        Ok(())
+    }
+
+    /// Ends their input, which tells them to stop, and waits until they have.
+    pub(crate) async fn stop(self) {
+        drop(self.inputs);
+        for mut node in self.nodes {
+            // One that does not stop is killed when it is dropped.
+            let _ = timeout(STOP, node.wait()).await;
+        }
+    }
+}
+
+/// Waits for the end of a process. Returns its exit status, for people.
+async fn end_of(child: &mut Child) -> String {
+    match child.wait().await {
+        Ok(status) => status.to_string(),
+        Err(error) => error.to_string(),
+    }
+}
+
+/// The directory of a node's data.
+pub(crate) fn data(directory: &Path, node: u16) -> PathBuf {
+    directory.join(format!("node-{node}"))
+}
+
+fn start(directory: &Path, file: &Path, node: u16, log: Option<&str>) -> Result<Child> {
+    let mut command = Command::new(program());
+    command
+        .arg("serve")
+        .arg("--config")
+        .arg(file)
+        .args(["--node", &node.to_string()])
+        .arg("--directory")
+        .arg(data(directory, node))
+        .arg("--stop-at-end-of-input")
+        .envs(log.map(|log| ("RUST_LOG", log)))
+        .stdin(Stdio::piped())
+        .kill_on_drop(true);
+    command
+        .spawn()
+        .with_context(|| format!("node {node} cannot be started"))
+}
+
+/// The path of this program. After a rebuild or an upgrade, it leads to the new program.
+fn program() -> PathBuf {
+    // Asked once, because Linux appends " (deleted)" after the file has been replaced.
+    static AT_FIRST: LazyLock<Option<PathBuf>> = LazyLock::new(|| env::current_exe().ok());
+    let path = AT_FIRST.clone().filter(|path| path.exists());
+    // The command may have been a symbolic link that now leads to another version.
+    path.unwrap_or_else(|| env::args_os().next().unwrap_or_default().into())
+}

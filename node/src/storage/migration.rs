@@ -1,0 +1,90 @@
+//! Opens stores whose records have version 1.
+//!
+//! Such a store lacks two tables, and has neither blobs nor checkpoints. Each step of the migration
+//! is one transaction, so a crash leaves either the state before the step or the state after it.
+
+use quorate::protocol::{ProcessId, Protocol, RecordOf};
+use redb::{Database, ReadableDatabase, TableError};
+use serde::de::DeserializeOwned;
+
+use super::{BEGINS, Batch, Error, Reader, Store, Write, blobs, record, shared};
+
+const VERSION: u8 = 1;
+
+/// The encoded records of a process, as a program of record version 1 wrote them.
+#[derive(Debug)]
+pub struct Version1Log {
+    process: ProcessId,
+    /// Each with its number. There is at least one.
+    records: Vec<(u64, Vec<u8>)>,
+}
+
+impl Version1Log {
+    /// Decodes the records as values of the type that wrote them, or of one with the same encoding.
+    ///
+    /// # Errors
+    ///
+    /// If a record is not such a value.
+    pub fn decode<R: DeserializeOwned>(&self) -> Result<Vec<R>, Error> {
+        let records = self.records.iter();
+        records
+            .map(|(number, bytes)| record::decode_version(VERSION, self.process, *number, bytes))
+            .collect()
+    }
+
+    /// The error for a log that has no migration.
+    pub(crate) fn refusal(&self) -> Error {
+        Error::Version {
+            process: self.process,
+            number: self.records[0].0,
+            found: VERSION,
+        }
+    }
+}
+
+impl Store {
+    /// If the log of a process has version 1, replaces it atomically by the records that `convert`
+    /// returns. Returns whether it did. The disk needs space for both logs.
+    ///
+    /// # Errors
+    ///
+    /// If `convert` or the disk fails. The old log then stays as it is.
+    pub fn migrate<P: Protocol>(
+        &mut self,
+        process: ProcessId,
+        convert: impl FnOnce(Version1Log) -> Result<Vec<RecordOf<P>>, Error>,
+    ) -> Result<bool, Error> {
+        let Some(log) = self.version_1_log(process)? else {
+            return Ok(false);
+        };
+        let records = convert(log)?.into_iter();
+        let records = records.map(|record| record::encode(&record));
+        let replacement = Write::Replace(records.collect::<Result<_, _>>()?);
+        self.write(Batch(vec![(process, replacement)]))?;
+        Ok(true)
+    }
+
+    fn version_1_log(&self, process: ProcessId) -> Result<Option<Version1Log>, Error> {
+        let database = shared(&self.database);
+        let reader = Reader::new(database.begin_read()?, process)?;
+        if reader.first_version()? != Some(VERSION) {
+            return Ok(None);
+        }
+        let mut records = Vec::new();
+        reader.visit_bytes(|number, bytes| {
+            records.push((number, bytes.to_vec()));
+            Ok(())
+        })?;
+        Ok(Some(Version1Log { process, records }))
+    }
+}
+
+/// Creates the tables that a store of record version 1 lacks.
+pub(super) fn add_missing_tables(database: &Database) -> Result<(), Error> {
+    if let Err(TableError::TableDoesNotExist(_)) = database.begin_read()?.open_table(BEGINS) {
+        let transaction = database.begin_write()?;
+        blobs::create_tables(&transaction)?;
+        transaction.commit()?;
+    }
+    Ok(())
+}

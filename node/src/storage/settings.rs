@@ -1,0 +1,48 @@
+//! The settings of a cluster that must never change, because safety depends on them.
+
+use std::collections::BTreeMap;
+
+use super::{Error, Store};
+
+/// The key of the settings in the identity table. Programs that do not know the key ignore it.
+const SETTINGS_KEY: &str = "settings";
+
+/// Values by the names of their settings, such as the number of nodes or the sizes of quorums.
+pub type FixedSettings = BTreeMap<String, String>;
+
+impl Store {
+    /// Compares settings with those that the store has kept, if it has kept any.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::OtherSetting`] if a setting had another value, or an error of the disk.
+    pub fn check_settings(&self, given: &FixedSettings) -> Result<(), Error> {
+        let kept: FixedSettings = self.read_identity(SETTINGS_KEY)?.unwrap_or_default();
+        for (setting, kept) in kept {
+            if let Some(given) = given.get(&setting).filter(|given| **given != kept) {
+                return Err(Error::OtherSetting {
+                    setting,
+                    kept,
+                    given: given.clone(),
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps settings permanently, beside those that the store has kept before.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Store::check_settings`].
+    pub fn keep_settings(&self, given: &FixedSettings) -> Result<(), Error> {
+        self.check_settings(given)?;
+        let mut kept: FixedSettings = self.read_identity(SETTINGS_KEY)?.unwrap_or_default();
+        let before = kept.len();
+        kept.extend(given.clone());
+        if kept.len() > before {
+            self.write_identity(SETTINGS_KEY, &kept)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,357 @@
+//! The data of every release opens. `tests/fixtures` holds data that each release has written.
+//!
+//! `UPDATE_GOLDEN=1 cargo test --test commands fixtures -- --ignored` writes missing archives.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+use std::time::Duration;
+
+use quorate_command::links::{Condition, Link};
+use quorate_command::load::free_ports;
+use quorate_node::storage;
+use toml::{Table, Value};
+
+use crate::programs::{CURRENT, Running, command_of, eventually, serve_with};
+use crate::upgrade::old_program;
+
+/// Each released commit, with the version of its records.
+const RELEASES: [(&str, u8); 2] = [("a58f207", 1), ("9b648b5", 3)];
+
+/// A cluster of a fixture.
+struct Sample {
+    /// The name of its directory.
+    name: &'static str,
+    /// The first version of records that has it.
+    since: u8,
+    /// The flags of `quorate cluster`.
+    flags: &'static str,
+    /// Commands that write it.
+    writes: &'static [&'static str],
+    /// Commands that read it, each with its output.
+    reads: &'static [(&'static str, &'static str)],
+}
+
+const fn ledger(name: &'static str, flags: &'static str) -> Sample {
+    Sample {
+        name,
+        since: 1,
+        flags,
+        writes: &["deposit alice 100", "transfer alice bob 5"],
+        // A further transfer of 30 is committed, and in doubt at the shards.
+        reads: &[("balance alice", "65\n"), ("balance bob", "35\n")],
+    }
+}
+
+const fn registers(name: &'static str, flags: &'static str) -> Sample {
+    Sample {
+        name,
+        since: 3,
+        flags,
+        writes: &[
+            "write a old --node 0",
+            "write b 2 --node 0",
+            "write a 1 --node 0",
+        ],
+        reads: &[("read a --node 0", "1\n"), ("read b --node 1", "2\n")],
+    }
+}
+
+const SAMPLES: &[Sample] = &[
+    Sample {
+        name: "raft",
+        since: 1,
+        flags: "--protocol raft",
+        // The long value causes a snapshot. The later commands stay in the log behind it.
+        writes: &[
+            "put a old",
+            "put b 2",
+            "put gone 0",
+            "put long LONG",
+            "put c old",
+            "delete long",
+            "put a 1",
+            "cas c --expected old --new 3",
+            "delete gone",
+        ],
+        reads: &[("range", "a\t1\nb\t2\nc\t3\n")],
+    },
+    ledger("two-phase-commit", "--protocol two-phase-commit"),
+    ledger(
+        "three-phase-commit",
+        "--protocol three-phase-commit --assume-synchronous",
+    ),
+    Sample {
+        name: "paxos",
+        since: 1,
+        flags: "--protocol paxos",
+        writes: &["write a 1", "write b 2"],
+        reads: &[("read a", "1\n"), ("read b", "2\n")],
+    },
+    registers("primary-backup", "--protocol primary-backup"),
+    registers("t-connected", "--protocol t-connected"),
+    registers("abd", "--protocol abd"),
+    registers("quorum", "--protocol quorum --quorums 2,2"),
+    registers("causal", "--protocol causal"),
+    registers("crdt-registers", "--protocol crdt"),
+    Sample {
+        name: "crdt-sets",
+        since: 3,
+        flags: "--protocol crdt --objects sets",
+        writes: &[
+            "add s a --node 0",
+            "add s b --node 0",
+            "remove s a --node 0",
+        ],
+        reads: &[("read s --node 1", "b\n")],
+    },
+    Sample {
+        name: "crdt-counters",
+        since: 3,
+        flags: "--protocol crdt --objects counters",
+        writes: &["count c 5 --node 0", "count c -2 --node 1"],
+        reads: &[("read c --node 2", "3\n")],
+    },
+    Sample {
+        name: "checkpoint",
+        since: 3,
+        flags: "--protocol abd --nodes 1",
+        writes: &["write a 1", "CHECKPOINT", "write b 2"],
+        reads: &[("read a", "1\n"), ("read b", "2\n")],
+    },
+];
+
+fn samples(version: u8) -> impl Iterator<Item = &'static Sample> {
+    SAMPLES.iter().filter(move |sample| sample.since <= version)
+}
+
+fn archive(commit: &str) -> PathBuf {
+    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/fixtures");
+    fixtures.join(format!("{commit}.tar.gz"))
+}
+
+fn tar(flags: &str, archive: &Path, directory: &Path, files: &[&str]) {
+    let mut tar = Command::new("tar");
+    tar.args(flags.split(' '))
+        .arg(archive)
+        .arg("-C")
+        .arg(directory);
+    assert!(tar.args(files).status().unwrap().success());
+}
+
+/// A cluster's directory, and the version of the program that runs it.
+struct Site<'a> {
+    program: &'a Path,
+    directory: PathBuf,
+}
+
+impl Site<'_> {
+    fn file(&self) -> PathBuf {
+        self.directory.join("cluster.toml")
+    }
+
+    fn settings(&self) -> Table {
+        fs::read_to_string(self.file()).unwrap().parse().unwrap()
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let long = "x".repeat(4000);
+        let words = line.split(' ').map(|word| word.replace("LONG", &long));
+        let mut command = command_of(self.program, words);
+        command.arg("--config").arg(self.file());
+        command
+    }
+
+    fn ask(&self, line: &str) -> Output {
+        self.command(line).output().unwrap()
+    }
+
+    fn succeeds(&self, line: &str) {
+        let output = self.ask(line);
+        assert!(output.status.success(), "{line}: {output:?}");
+    }
+
+    /// Waits until the reads have their outputs. Some protocols replicate in the background.
+    fn reads(&self, sample: &Sample) {
+        for (line, expected) in sample.reads {
+            eventually(|| self.ask(line).stdout == expected.as_bytes());
+        }
+    }
+
+    fn run(&self, flags: &str) -> Running {
+        let mut command = command_of(self.program, ["cluster", "--directory"]);
+        command.arg(&self.directory).args(flags.split_whitespace());
+        let mut running = Running::start(command);
+        running.says("Ctrl-C stops");
+        running
+    }
+
+    /// Gives the nodes ports that are free now.
+    fn move_ports(&self) {
+        let mut settings = self.settings();
+        let nodes = settings["nodes"].as_array_mut().unwrap();
+        for (node, port) in nodes.iter_mut().zip(free_ports(3)..) {
+            *node = format!("127.0.0.1:{port}").into();
+        }
+        fs::write(self.file(), settings.to_string()).unwrap();
+    }
+}
+
+/// Makes a sample with a released program. Its nodes are killed, not stopped.
+async fn write_sample(site: &Site<'_>, sample: &Sample) {
+    let flags = format!("{} --room-bytes 0 --port {}", sample.flags, free_ports(3));
+    site.run(&flags).stop();
+    // The running nodes get a file of their own, so that the fixture has the one that was written.
+    let mut settings = site.settings();
+    settings["raft"]["snapshot-bytes"] = 2500.into();
+    let addresses = settings["nodes"].as_array().unwrap().clone();
+    let scratch = tempfile::tempdir().unwrap();
+    let (mut nodes, mut links) = (Vec::new(), Vec::new());
+    for node in (0..addresses.len()).rev() {
+        if node == 0 && sample.name.ends_with("commit") {
+            for shard in &mut settings["nodes"].as_array_mut().unwrap()[1..] {
+                let link = Link::to(shard.as_str().unwrap().parse().unwrap())
+                    .await
+                    .unwrap();
+                *shard = Value::from(link.address.to_string());
+                links.push(link);
+            }
+        }
+        let file = scratch.path().join(node.to_string());
+        fs::write(&file, settings.to_string()).unwrap();
+        let data = site.directory.join(format!("node-{node}"));
+        nodes.push(Running::start(serve_with(site.program, &file, node, &data)));
+        nodes.last_mut().unwrap().says("serving");
+    }
+    for line in sample.writes {
+        if *line == "CHECKPOINT" {
+            let filler = scratch.path().join("filler");
+            fs::write(&filler, vec![0; 1 << 20]).unwrap();
+            for _ in 0..66 {
+                site.succeeds(&format!("write filler --from {}", filler.display()));
+            }
+            nodes[0].says("a checkpoint replaces the log");
+            continue;
+        }
+        site.succeeds(line);
+        if line.contains("LONG") {
+            // A node requests its snapshot with the next command.
+            site.succeeds("put b 2");
+            for node in &mut nodes {
+                node.says("snapshot");
+            }
+        }
+    }
+    if links.is_empty() {
+        return site.reads(sample);
+    }
+    eventually(|| site.ask("in-doubt").status.success());
+    for link in &links {
+        link.set(Condition::Slow(Duration::from_millis(500)));
+    }
+    site.succeeds("transfer alice bob 30");
+    // The coordinator has acknowledged the transfer, and its decision is on the slow links.
+    for link in &links {
+        link.set(Condition::Cut);
+    }
+    drop(nodes.pop());
+    let in_doubt = String::from_utf8(site.ask("in-doubt").stdout).unwrap();
+    assert!(
+        in_doubt.contains("alice") && in_doubt.contains("bob"),
+        "{in_doubt}"
+    );
+}
+
+/// Runs the current program on the samples of a release, twice, and restores their backup.
+fn open_samples(directory: &Path, version: u8) {
+    let program = Path::new(CURRENT);
+    for sample in samples(version) {
+        println!("{}", sample.name);
+        let directory = directory.join(sample.name);
+        let site = Site { program, directory };
+        site.move_ports();
+        let file = fs::read(site.file()).unwrap();
+        for _ in 0..2 {
+            let mut running = site.run("");
+            site.reads(sample);
+            if sample.name == "raft" {
+                site.succeeds("put a 1");
+                site.succeeds("check");
+            }
+            running.stop();
+        }
+        assert_eq!(fs::read(site.file()).unwrap(), file);
+    }
+    if version >= 3 {
+        let site = Site {
+            program,
+            directory: directory.join("restored"),
+        };
+        let mut restore = command_of(program, ["restore", "--room-bytes", "0", "--port", "0"]);
+        restore.arg("--from").arg(directory.join("raft.backup"));
+        assert!(
+            restore
+                .arg("--directory")
+                .arg(&site.directory)
+                .status()
+                .unwrap()
+                .success()
+        );
+        let _running = site.run("");
+        site.reads(&SAMPLES[0]);
+    }
+}
+
+#[test]
+fn the_stores_files_and_backups_of_every_release_open_whole() {
+    for (commit, version) in RELEASES {
+        let directory = tempfile::tempdir().unwrap();
+        tar("-xzf", &archive(commit), directory.path(), &[]);
+        open_samples(directory.path(), version);
+    }
+}
+
+#[test]
+fn the_current_version_of_records_has_a_fixture() {
+    let mut releases = RELEASES.iter();
+    let release = releases.rfind(|(_, version)| *version == storage::VERSION);
+    assert!(release.is_some_and(|(commit, _)| archive(commit).exists()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "builds the released programs from git history: .ci/nightly runs it"]
+async fn data_that_the_released_programs_write_now_opens_whole() {
+    for (commit, version) in RELEASES {
+        let (program, root) = (old_program(commit), tempfile::tempdir().unwrap());
+        let site = |name: &str| Site {
+            program: &program,
+            directory: root.path().join(name),
+        };
+        for sample in samples(version) {
+            println!("{commit} writes {}", sample.name);
+            write_sample(&site(sample.name), sample).await;
+        }
+        if version >= 3 {
+            let source = site("source");
+            write_sample(&source, &SAMPLES[0]).await;
+            let mut running = source.run("");
+            source.succeeds(&format!(
+                "backup --to {}",
+                root.path().join("raft.backup").display()
+            ));
+            running.stop();
+            fs::remove_dir_all(source.directory).unwrap();
+            let client = program.with_file_name("source/examples/client.py");
+            fs::copy(client, root.path().join("client.py")).unwrap();
+        }
+        if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive(commit).exists() {
+            tar(
+                "--owner=0 --group=0 -czf",
+                &archive(commit),
+                root.path(),
+                &["."],
+            );
+        }
+        open_samples(root.path(), version);
+    }
+}

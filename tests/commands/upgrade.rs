@@ -1,0 +1,71 @@
+//! A cluster of the released commit is upgraded, and downgraded again, while clients write.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use crate::cluster::Cluster;
+use crate::load::Writers;
+use crate::programs::{CURRENT, Running, command_of, serve_with};
+
+/// Builds the program of a commit, unless it is built already.
+pub fn old_program(commit: &str) -> PathBuf {
+    // One build at a time, because they share a directory.
+    static BUILD: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    let _only = BUILD.lock();
+    let tool = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tools/old-program");
+    let output = Command::new(tool)
+        .arg(commit)
+        .stderr(Stdio::inherit())
+        .output();
+    let output = output.unwrap();
+    assert!(output.status.success(), "{commit} cannot be built");
+    String::from_utf8(output.stdout).unwrap().trim_end().into()
+}
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_rolling_upgrade_and_downgrade_under_load_lose_no_write() {
+    let (old, new) = (old_program("9b648b5"), Path::new(CURRENT));
+    let cluster = Cluster::new();
+    let mut make = command_of(&old, ["cluster", "--room-bytes", "0", "--directory"]);
+    make.arg(cluster.data())
+        .args(["--port", &cluster.addresses()[0].port().to_string()]);
+    let mut made = Running::start(make);
+    made.says("3 nodes serve");
+    made.stop();
+    cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 20000");
+    let file = fs::read(cluster.file()).unwrap();
+    let start = |program: &Path, node| {
+        let mut running = Running::start(serve_with(
+            program,
+            &cluster.file(),
+            node,
+            &cluster.node(node),
+        ));
+        running.says("serving");
+        running
+    };
+    let mut nodes = [0, 1, 2].map(|node| start(&old, node));
+    let writers = Writers::start(&cluster);
+    // Upgrade, downgrade, and upgrade again with the stale high-water marks.
+    for program in [new, &old, new] {
+        for (node, running) in nodes.iter_mut().enumerate() {
+            running.stop();
+            *running = start(program, node);
+            running.says("a snapshot has replaced the log");
+            for client in [&old, new] {
+                let mut put = command_of(client, ["put", "client", "value", "--config"]);
+                assert!(put.arg(cluster.file()).status().unwrap().success());
+            }
+        }
+    }
+    let acknowledged = writers.finish();
+    let range = cluster.prints(0, ["range"]);
+    let stored = BTreeSet::from_iter(range.lines().map(|line| line.split('\t').next().unwrap()));
+    assert!(!acknowledged.is_empty());
+    assert!(acknowledged.iter().all(|key| stored.contains(key.as_str())));
+    cluster.prints(0, ["check"]);
+    assert_eq!(fs::read(cluster.file()).unwrap(), file);
+}
