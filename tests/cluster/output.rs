@@ -57,7 +57,13 @@ pub fn promtool_accepts_the_metrics() {
 pub fn control_characters_are_escaped_on_a_terminal_and_not_in_a_pipe() {
     const RAW: &str = "é\u{1b}[2J\u{9b}\r";
     const ESCAPED: &str = r"é\x1b[2J\xc2\x9b\x0d";
-    let services: [(&str, &[&str], &[&str]); 4] = [
+    const JSON: &str = r#"{"value":"é\u001b[2J\u009b\r"}"#;
+    let services: [(&str, &[&str], &[&str]); 5] = [
+        (
+            "--protocol raft",
+            &["put", "key", RAW],
+            &["get", "key", "--format=json"],
+        ),
         ("--protocol raft", &["put", "key", RAW], &["get", "key"]),
         (
             "--protocol raft",
@@ -80,12 +86,16 @@ pub fn control_characters_are_escaped_on_a_terminal_and_not_in_a_pipe() {
             String::from_utf8(output.stdout).unwrap()
         };
         printed(quorate(write));
-        assert_eq!(printed(quorate(read)).trim_end_matches('\n'), RAW);
+        let (piped, shown) = match read.contains(&"--format=json") {
+            true => (JSON.replace(r"\u009b", "\u{9b}"), JSON),
+            false => (RAW.to_owned(), ESCAPED),
+        };
+        assert_eq!(printed(quorate(read)).trim_end_matches('\n'), piped);
         let mut terminal = Command::new("python3");
         terminal
             .args(["-c", "import pty, sys; pty.spawn(sys.argv[1:])", CURRENT])
             .args(read);
-        assert_eq!(printed(terminal).trim_end(), ESCAPED);
+        assert_eq!(printed(terminal).trim_end(), shown);
         running.stop();
     }
 }

@@ -135,3 +135,15 @@ fn deleting_most_keys_returns_their_space_without_a_nearly_full_disk() {
     cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 1000000");
     deletes_give_space_back(&cluster, || {});
 }
+
+#[test]
+fn a_nearly_full_disk_gets_back_space_that_no_recent_delete_has_freed() {
+    let cluster = Cluster::new();
+    cluster.run_with(&["--room-bytes", "20000000"]).stop();
+    let file = cluster.node(0).join("quorate.redb");
+    let occupied = || fs::metadata(&file).unwrap().blocks() * 512;
+    assert!(occupied() > 16 << 20);
+    fill_disks(&cluster);
+    let _running = cluster.run();
+    eventually(|| occupied() < 2 << 20);
+}

@@ -312,6 +312,21 @@ fn the_stores_files_and_backups_of_every_release_open_whole() {
 }
 
 #[test]
+fn the_upgrade_of_a_cluster_with_a_lost_node_is_refused_with_the_way_out() {
+    let directory = tempfile::tempdir().unwrap();
+    tar("-xzf", &archive("a58f207"), directory.path(), &["./raft"]);
+    let (program, directory) = (Path::new(CURRENT), directory.path().join("raft"));
+    let site = Site { program, directory };
+    site.move_ports();
+    fs::remove_dir_all(site.directory.join("node-2")).unwrap();
+    let mut cluster = command_of(program, ["cluster", "--directory"]);
+    cluster.arg(&site.directory);
+    let (status, error) = Running::start(cluster).ends();
+    assert_eq!(status.code(), Some(1), "{error}");
+    assert!(error.contains("with the old program"), "{error}");
+}
+
+#[test]
 fn the_current_version_of_records_has_a_fixture() {
     let mut releases = RELEASES.iter();
     let release = releases.rfind(|(_, version)| *version == storage::VERSION);

@@ -23,7 +23,7 @@ pub enum Operation {
     },
     /// To read. Answered by [`Answer::Replied`].
     Read(Query),
-    /// How this node is: it answers whether it leads or not, with [`Answer::Status`].
+    /// To get the status of this node, whether it leads or not. Answered by [`Answer::Status`].
     Status,
     /// To transfer leadership. Answered by [`Answer::Leads`].
     TransferLeadership {
@@ -54,7 +54,7 @@ pub enum Answer {
     Opened(Index),
     /// The map's reply.
     Replied(Reply),
-    /// How the node is.
+    /// The node's status.
     Status(Status),
     /// The leader after a leadership transfer.
     Leads(ProcessId),
@@ -67,7 +67,7 @@ pub enum Answer {
     },
     /// A part of a backup.
     Part(Chunk),
-    /// The [hash](super::Map::pairs_hash) of the map after each of the latest turns, with the index of the last entry that was applied then.
+    /// The [hash](super::Map::pairs_hash) of the map after each of its latest changes, with the index of the last entry that was applied then.
     Hashes(Vec<(Index, u64)>),
 }
 
@@ -103,7 +103,7 @@ pub enum Refusal {
     DiskNearlyFull,
 }
 
-/// How a node is.
+/// The status of a node.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Status {
     /// The node.
@@ -133,11 +133,11 @@ pub struct Status {
 /// The role of a node in its term.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Role {
-    /// It follows.
+    /// A follower.
     Follower,
-    /// It would lead.
+    /// A candidate or a pre-candidate.
     Candidate,
-    /// It leads.
+    /// The leader.
     Leader,
     /// It leads in its term, but no quorum has responded for an election timeout: another node may lead already, in a later term.
     LeaderWithoutQuorum,

@@ -11,16 +11,20 @@ use quorate::raft::{Chunk, Index, State, StateMachine};
 use super::Map;
 use crate::storage::DiskSpace;
 
-/// The time between two decisions. Each one visits all pages of the map.
-const INTERVAL: Duration = Duration::from_secs(1);
+/// For each multiple of this much live data, in bytes, decisions are a further second apart.
+const BYTES_PER_SECOND: f64 = (64 << 20) as f64;
 /// The smallest gain, in bytes, that is worth a snapshot on a nearly full disk.
 const GAIN_MIN: u64 = 1 << 20;
 
 #[derive(Debug)]
 pub(super) struct Reclaim {
-    decided: Instant,
+    next_decision: Instant,
     /// The size of the largest snapshot since the file last shrank, in bytes.
     largest_snapshot: u64,
+    /// The smallest size of the file since it last shrank, in bytes.
+    smallest_file: u64,
+    /// The size of the live data when the node last decided to shrink the file, in bytes.
+    live_then: u64,
     /// The file shrinks once a snapshot covers this index.
     goal: Option<Index>,
 }
@@ -28,8 +32,10 @@ pub(super) struct Reclaim {
 impl Reclaim {
     pub(super) fn new() -> Self {
         Self {
-            decided: Instant::now(),
+            next_decision: Instant::now() + interval(0),
             largest_snapshot: 0,
+            smallest_file: 0,
+            live_then: 0,
             goal: None,
         }
     }
@@ -43,20 +49,26 @@ impl Reclaim {
         disk: &DiskSpace,
         log_bytes_max: u64,
     ) {
-        if self.goal.is_some() || self.decided.elapsed() < INTERVAL {
+        self.smallest_file = self.smallest_file.min(disk.occupied());
+        if self.goal.is_some() || Instant::now() < self.next_decision {
             return;
         }
-        self.decided = Instant::now();
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
+        self.next_decision = Instant::now() + interval(live);
         self.largest_snapshot = self.largest_snapshot.max(snapshot);
+        // Relative to the last attempt, so that overhead which cannot be freed causes no loop.
+        let grown = disk.occupied().saturating_sub(self.smallest_file);
+        let gain = (grown + self.live_then).saturating_sub(live);
         let is_worthwhile = match disk.is_low() {
-            true => self.largest_snapshot + log_bytes > live + live / 8 + GAIN_MIN,
+            true => gain > live / 8 + GAIN_MIN,
+            // Not by the file's size, which includes the preallocated space.
             false => self.largest_snapshot > log_bytes_max.max(GAIN_MIN).saturating_add(2 * live),
         };
         // The new snapshot is written before the old data is deleted. redb adds less than an eighth.
         let peak = (snapshot + log_bytes + live) / 8 * 9;
         if is_worthwhile && (live < GAIN_MIN || peak <= disk.capacity()) {
             self.goal = Some(state.commit);
+            (self.smallest_file, self.live_then) = (u64::MAX, live);
         }
     }
 
@@ -69,10 +81,17 @@ impl Reclaim {
     pub(super) fn take_shrink(&mut self, state: &State<Map>) -> bool {
         let is_due = self.goal.is_some() && !self.needs_snapshot(state);
         if is_due {
-            *self = Self::new();
+            (self.goal, self.largest_snapshot) = (None, 0);
         }
         is_due
     }
+}
+
+/// The time until the next decision. It is random, and longer than shrinking takes, so that the
+/// nodes of a cluster seldom pause their writes at the same time.
+fn interval(live: u64) -> Duration {
+    let seconds = 1.0 + live as f64 / BYTES_PER_SECOND;
+    Duration::from_secs_f64(seconds * (1.0 + fastrand::f64()))
 }
 
 fn snapshot_bytes(state: &State<Map>) -> u64 {

@@ -218,7 +218,7 @@ impl Store {
     /// If there is none, or it is another's, or it is damaged, or in use.
     pub fn open(directory: &Path, identity: &Identity) -> Result<(Self, Recovery), Error> {
         let (mut store, records) = Self::load(directory::open(directory)?, identity)?;
-        // Before anything is written, so that the next attempt is refused too.
+        // Before this run is counted, so that the next attempt is refused too.
         if let Some(incarnation) = store.read_identity(INCARNATION_KEY)?
             && mark::read(directory, &incarnation) > Some(store.progress())
         {

@@ -25,14 +25,16 @@ pub struct DiskSpace {
 #[derive(Debug)]
 struct Reading {
     is_low: AtomicBool,
-    capacity: AtomicU64,
+    occupied: AtomicU64,
+    free: AtomicU64,
 }
 
 impl Default for Reading {
     fn default() -> Self {
         Self {
             is_low: AtomicBool::new(false),
-            capacity: AtomicU64::new(u64::MAX),
+            occupied: AtomicU64::new(0),
+            free: AtomicU64::new(u64::MAX),
         }
     }
 }
@@ -52,10 +54,15 @@ impl DiskSpace {
         self.reading.is_low.load(Ordering::Relaxed)
     }
 
+    /// The space that the store's file occupies on the disk, in bytes.
+    pub(crate) fn occupied(&self) -> u64 {
+        self.reading.occupied.load(Ordering::Relaxed)
+    }
+
     /// The size that the store's file can safely reach, in bytes: what it occupies already, and a
     /// third of the free space, because several nodes may share the disk.
     pub(crate) fn capacity(&self) -> u64 {
-        self.reading.capacity.load(Ordering::Relaxed)
+        self.occupied() + self.reading.free.load(Ordering::Relaxed) / 3
     }
 }
 
@@ -71,8 +78,10 @@ async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
         }
         is_known = free.is_ok();
         if let (Ok(free), Ok(file)) = (&free, directory.join(FILE_NAME).metadata()) {
-            let capacity = file.blocks() * 512 + free / 3;
-            reading.capacity.store(capacity, Ordering::Relaxed);
+            reading
+                .occupied
+                .store(file.blocks() * 512, Ordering::Relaxed);
+            reading.free.store(*free, Ordering::Relaxed);
         }
         let is_now_low = free.is_ok_and(|free| free < reserve);
         match (

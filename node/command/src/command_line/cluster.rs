@@ -14,6 +14,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
 use super::config::{Cluster, ObjectArguments, Protocol};
+use super::host::Data;
 use super::output::{Exit, Format, note, print_json};
 use super::running::{Running, data};
 use super::{data_loss, host, single_threaded};
@@ -67,6 +68,9 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
         true => existing(arguments, &file)?,
         false => create(arguments, &file, None)?,
     };
+    if cluster.disks.is_empty() {
+        check_introduction(&cluster, &arguments.directory)?;
+    }
     let (mut interrupt, mut terminate) = (
         signal(SignalKind::interrupt())?,
         signal(SignalKind::terminate())?,
@@ -95,6 +99,20 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     serves.map(drop)
 }
 
+/// Fails if nodes would wait forever to be introduced to one that has lost its data.
+fn check_introduction(cluster: &Cluster, directory: &Path) -> Result<()> {
+    let inspect = |node: u16| host::inspect(cluster, node, &data(directory, node));
+    let nodes: Vec<Data> = cluster.numbers().map(inspect).collect();
+    if let Some(lost) = nodes.iter().position(|data| *data == Data::Lost)
+        && nodes.contains(&Data::NotIntroduced)
+    {
+        bail!(
+            "node {lost} has lost its data, and the first run after an upgrade needs all nodes: run the other nodes with the old program, and copy their contents into a new cluster"
+        );
+    }
+    Ok(())
+}
+
 /// Waits until the cluster serves. It does so without the nodes that have lost their data, if its
 /// protocol allows that. Any other failure of a node is an error.
 async fn start_up(
@@ -111,7 +129,7 @@ async fn start_up(
             told = announce(cluster, file, arguments.format, &lost) => return told,
         };
         lost.push(node);
-        if !host::has_lost_data(cluster, node, &data(&arguments.directory, node)) {
+        if host::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost {
             return Err(error);
         }
         if !data_loss::serves_without(cluster, lost.len()) {

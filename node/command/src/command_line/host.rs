@@ -194,10 +194,31 @@ pub(crate) fn create(
     created.with_context(|| format!("{}", directory.display()))
 }
 
-/// Whether the store of a node that is down is missing or damaged.
-pub(crate) fn has_lost_data(cluster: &Cluster, node: u16, directory: &Path) -> bool {
+/// The state of a node's data.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Data {
+    /// The store is missing, damaged or replaced.
+    Lost,
+    /// The node has not learned its peers' disks, so it waits until all of them are up.
+    NotIntroduced,
+    /// The store is usable, or fails for a reason that the node itself reports.
+    Other,
+}
+
+/// Opens the store of a node that is down, to see what state it is in.
+pub(crate) fn inspect(cluster: &Cluster, node: u16, directory: &Path) -> Data {
     let identity = identity(cluster, cluster.service().handshake(), ProcessId(node));
-    Store::open(directory, &identity).is_err_and(|error| error.is_data_loss())
+    let inspected = Store::open(directory, &identity).and_then(|(store, _)| {
+        Ok(match cluster.disks.get(usize::from(node)) {
+            Some(named) if *named != store.incarnation()? => Data::Lost,
+            None if store.disks()?.is_none() => Data::NotIntroduced,
+            Some(_) | None => Data::Other,
+        })
+    });
+    inspected.unwrap_or_else(|error| match error.is_data_loss() {
+        true => Data::Lost,
+        false => Data::Other,
+    })
 }
 
 fn identity(cluster: &Cluster, handshake: &str, node: ProcessId) -> Identity {

@@ -91,8 +91,16 @@ pub(crate) fn print_line(line: impl Display) -> Result<()> {
 
 /// Prints each row as a line of JSON.
 pub(crate) fn print_json(rows: &[impl Serialize]) -> Result<()> {
-    rows.iter()
-        .try_for_each(|row| print_line(serde_json::to_string(row)?))
+    rows.iter().try_for_each(|row| {
+        let mut line = serde_json::to_string(row)?;
+        if io::stdout().is_terminal() {
+            // serde_json leaves DEL and the C1 controls unescaped, and `\xNN` is not JSON.
+            for control in '\u{7f}'..='\u{9f}' {
+                line = line.replace(control, &format!("\\u{:04x}", u32::from(control)));
+            }
+        }
+        print_line(line)
+    })
 }
 
 /// A table of results.

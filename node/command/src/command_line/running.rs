@@ -25,12 +25,12 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 pub(crate) struct Running {
     nodes: Vec<Child>,
-    /// They stop when these are dropped.
+    /// A node stops when its standard input is closed.
     inputs: Vec<Option<ChildStdin>>,
 }
 
 impl Running {
-    /// Starts nodes of a cluster, whose data is in this directory. They log what is at least as severe as `log`, or what is usual.
+    /// Starts nodes of a cluster, whose data is in this directory. `log` overrides their `RUST_LOG`.
     pub(crate) fn start(
         directory: &Path,
         file: &Path,
@@ -46,12 +46,12 @@ impl Running {
         Ok(Self { nodes, inputs })
     }
 
-    /// Their numbers, of those that run.
+    /// The process ids of the running nodes.
     pub(crate) fn processes(&self) -> Vec<u32> {
         self.nodes.iter().filter_map(Child::id).collect()
     }
 
-    /// Waits until one has come to an end, which none should.
+    /// Waits until a node ends, which is an error.
     pub(crate) async fn first_to_end(&mut self) -> Error {
         self.next_to_end(&[]).await.1
     }
@@ -69,7 +69,7 @@ impl Running {
         )
     }
 
-    /// Restarts each node that ends, for ever, after a pause that grows from one restart to the next, unless the node has run for long.
+    /// Restarts each node that ends. The pause doubles with each restart, until a node has run for long.
     pub(crate) async fn keep_up(&mut self, directory: &Path, file: &Path) {
         let nodes = self.nodes.iter_mut().zip(&mut self.inputs).zip(0..);
         let nodes = nodes.map(|((child, input), node)| async move {
@@ -165,11 +165,22 @@ fn start(directory: &Path, file: &Path, node: u16, log: Option<&str>) -> Result<
         .with_context(|| format!("node {node} cannot be started"))
 }
 
-/// The path of this program. After a rebuild or an upgrade, it leads to the new program.
-fn program() -> PathBuf {
+/// The path by which this program was started. After an upgrade it leads to the new program, whether
+/// the file or a symbolic link was replaced.
+fn program() -> &'static Path {
     // Asked once, because Linux appends " (deleted)" after the file has been replaced.
-    static AT_FIRST: LazyLock<Option<PathBuf>> = LazyLock::new(|| env::current_exe().ok());
-    let path = AT_FIRST.clone().filter(|path| path.exists());
-    // The command may have been a symbolic link that now leads to another version.
-    path.unwrap_or_else(|| env::args_os().next().unwrap_or_default().into())
+    static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
+        let name = PathBuf::from(env::args_os().next().unwrap_or_default());
+        let Ok(file) = env::current_exe().and_then(|file| file.canonicalize()) else {
+            return name;
+        };
+        let search = env::var_os("PATH").unwrap_or_default();
+        let directories = env::current_dir()
+            .into_iter()
+            .chain(env::split_paths(&search));
+        let mut paths = directories.map(|directory| directory.join(&name));
+        let path = paths.find(|path| path.canonicalize().is_ok_and(|found| found == file));
+        path.unwrap_or(file)
+    });
+    &PROGRAM
 }
