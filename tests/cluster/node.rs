@@ -11,7 +11,7 @@ use quorate::raft::{
 use quorate_models::mutant::{Mutated, unforced};
 use quorate_node::key_value::{KeyValue, KeyValueSettings, Map, Operation, PROTOCOL};
 use quorate_node::runtime::{Node, Service, Trace};
-use quorate_node::storage::Store;
+use quorate_node::storage::{self, Store, Version1Log};
 use quorate_node::transport::{self, Outbox};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
@@ -131,6 +131,18 @@ impl Service<Mutated<Server>> for MutatedService {
 
     fn turned(&mut self, state: &State<Map>) {
         self.service.turned(state);
+    }
+
+    fn requests_shrink(&mut self, state: &State<Map>) -> bool {
+        self.service.requests_shrink(state)
+    }
+
+    fn is_ready(&self, state: &State<Map>) -> bool {
+        self.service.is_ready(state)
+    }
+
+    fn migrate(&self, log: Version1Log) -> Result<Vec<raft::Record<Map>>, storage::Error> {
+        self.service.migrate(log)
     }
 
     fn leave(&mut self, state: &State<Map>) -> bool {

@@ -15,7 +15,7 @@ pub(super) enum Write {
     Append(Vec<u8>),
     /// These records replace all others, which are deleted.
     Replace(Vec<Vec<u8>>),
-    /// These records replace all others, which stay in the store until [`Blobs::delete`].
+    /// These records replace all others, which stay in the store until [`Blobs::delete`](super::Blobs::delete).
     Begin(Vec<Vec<u8>>),
     /// Places for this many records.
     Reserve(u64),
@@ -61,7 +61,7 @@ impl Batch {
     }
 
     /// The same, for a log with blobs: it refers to each record for which `blob` returns one. The records that are replaced stay in the store until
-    /// [`Blobs::delete`], because it takes long to delete many.
+    /// [`Blobs::delete`](super::Blobs::delete), because it takes long to delete many.
     ///
     /// # Errors
     ///
@@ -99,7 +99,7 @@ impl Batch {
         Ok(())
     }
 
-    /// The same for a durable [checkpoint](Blobs::checkpoint), which takes one place.
+    /// The same for a durable [checkpoint](super::Blobs::checkpoint), which takes one place.
     pub fn fill_with_checkpoint(&mut self, process: ProcessId, checkpoint: BlobId) {
         let reference = Reference::Checkpoint(checkpoint).encode();
         self.0.push((process, Write::Fill(vec![reference])));
