@@ -1,6 +1,6 @@
 //! That a model in which messages are forgotten that can change nothing any more is the whole model, with them left out.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -74,34 +74,52 @@ where
     System<P, A>: Model<State = SystemState<P, A>>,
     SystemState<P, A>: Clone + Eq + Hash,
 {
-    let states = [all_states(forgetful), all_states(whole)];
-    assert!(states[0].len() < states[1].len(), "something is forgotten");
-    let [few, all] = states.each_ref().map(|states| {
-        let words = states.iter().map(|state| without_spent(forgetful, state));
-        words.collect::<HashSet<Words>>()
-    });
-    for state in &states[0] {
-        let mut left = state.network.in_flight();
-        let is_left = left.any(|envelope| is_spent(forgetful, state, &envelope));
-        assert!(!is_left, "nothing spent is left");
-    }
-    let least = |words: &HashSet<Words>, of: &HashSet<Words>| {
-        let only = words.difference(of).min_by_key(|words| words.len());
+    // Equal words get equal numbers, so that each state is put into words only once.
+    let mut numbers: HashMap<Words, usize> = HashMap::new();
+    let mut graph = |model: &System<P, A>, has_no_spent: bool| {
+        let mut number = |state: &SystemState<P, A>| {
+            if has_no_spent {
+                let mut left = state.network.in_flight();
+                let is_left = left.any(|envelope| is_spent(forgetful, state, &envelope));
+                assert!(!is_left, "nothing spent is left");
+            }
+            let next = numbers.len();
+            *numbers
+                .entry(without_spent(forgetful, state))
+                .or_insert(next)
+        };
+        let initial = model.init_states().into_iter();
+        let mut frontier: Vec<_> = initial.map(|state| (number(&state), state)).collect();
+        let mut states =
+            HashMap::<_, _>::from_iter(frontier.iter().map(|(n, state)| (state.clone(), *n)));
+        let mut steps = HashSet::new();
+        while let Some((before, state)) = frontier.pop() {
+            for (_, next) in model.next_steps(&state) {
+                let after = *states.entry(next).or_insert_with_key(|next| {
+                    let after = number(next);
+                    frontier.push((after, next.clone()));
+                    after
+                });
+                steps.extend((before != after).then_some((before, after)));
+            }
+        }
+        (
+            states.len(),
+            HashSet::<usize>::from_iter(states.into_values()),
+            steps,
+        )
+    };
+    let (few_count, few, few_steps) = graph(forgetful, true);
+    let (all_count, all, all_steps) = graph(whole, false);
+    assert!(few_count < all_count, "something is forgotten");
+    let least = |words: &HashSet<usize>, of: &HashSet<usize>| {
+        let only = numbers
+            .iter()
+            .filter(|(_, n)| words.contains(n) && !of.contains(n));
+        let only = only.map(|(words, _)| words).min_by_key(|words| words.len());
         only.map(|words| words.join("\n"))
     };
     assert_eq!(least(&few, &all), None, "only without");
     assert_eq!(least(&all, &few), None, "only in the whole");
-    let steps = |model: &System<P, A>, states: &HashSet<SystemState<P, A>>| {
-        let steps = states.iter().flat_map(|state| {
-            let before = without_spent(forgetful, state);
-            let next = model.next_steps(state).into_iter();
-            next.map(move |(_, next)| (before.clone(), without_spent(forgetful, &next)))
-        });
-        let steps = steps.filter(|(before, after)| before != after);
-        steps.collect::<HashSet<(Words, Words)>>()
-    };
-    assert!(
-        steps(forgetful, &states[0]) == steps(whole, &states[1]),
-        "steps differ"
-    );
+    assert!(few_steps == all_steps, "steps differ");
 }

@@ -71,7 +71,20 @@ impl Integrity {
     }
 }
 
+/// The device and the inode of a file.
 fn file_id(path: &Path) -> io::Result<(u64, u64)> {
+    // Asking for timestamps would slow every sync: Linux then updates the inode on the next write.
+    #[cfg(target_os = "linux")]
+    {
+        use rustix::fs::{AtFlags, CWD, StatxFlags, makedev, statx};
+
+        if let Ok(file) = statx(CWD, path, AtFlags::empty(), StatxFlags::INO) {
+            return Ok((
+                makedev(file.stx_dev_major, file.stx_dev_minor),
+                file.stx_ino,
+            ));
+        }
+    }
     fs::metadata(path).map(|file| (file.dev(), file.ino()))
 }
 
