@@ -72,6 +72,19 @@ fn forgetting_spent_messages_loses_nothing_where_a_node_crashes_and_its_disk_is_
 }
 
 #[test]
+#[should_panic(expected = "only in the whole")]
+fn the_comparison_fails_if_the_reduced_model_lacks_states() {
+    let mut without_crashes = buffered(0);
+    without_crashes.environment.crashes = 0;
+    let whole = Parameters {
+        forgets_spent: false,
+        ..buffered(0)
+    };
+    let build = |parameters| model(parameters, protocol(parameters)).model;
+    assert_nothing_is_lost(&build(&without_crashes), &build(&whole));
+}
+
+#[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn forgetting_spent_messages_loses_nothing_where_its_disk_is_late_and_somebody_reads() {
     assert_forgetting_loses_nothing(&buffered(1));
