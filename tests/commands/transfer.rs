@@ -115,17 +115,23 @@ async fn a_leader_that_is_told_to_stop_hands_over_first_and_every_write_is_answe
 }
 
 #[test]
-fn under_write_load_every_successful_transfer_changes_the_leader() {
+fn under_write_load_every_successful_transfer_begins_a_new_term() {
     let (cluster, _nodes) = led_by_the_first(NEVER);
     // Away from node 0, which alone would give up a slow transfer.
-    let mut leader = cluster.prints(0, ["transfer-leadership", "--to", "1"]);
+    cluster.prints(0, ["transfer-leadership", "--to", "1"]);
+    // Terms, not leaders: after a timeout the client retries, and leadership may then move back.
+    let term = || {
+        let status = cluster.ask(["status", "--format", "json"]).stdout;
+        let nodes = serde_json::Deserializer::from_slice(&status).into_iter::<serde_json::Value>();
+        nodes
+            .filter_map(|node| node.unwrap()["term"].as_u64())
+            .max()
+    };
     let writers = Writers::start(&cluster);
     for _ in 0..20 {
-        let output = cluster.ask(["transfer-leadership"]);
-        if output.status.success() {
-            let next = String::from_utf8(output.stdout).unwrap();
-            assert_ne!(next, leader);
-            leader = next;
+        let before = term();
+        if cluster.ask(["transfer-leadership"]).status.success() {
+            assert!(term() > before);
         }
     }
     assert!(!writers.finish().is_empty());
