@@ -9,7 +9,7 @@ use std::process::Command;
 use quorate_node::key_value::PROTOCOL;
 use quorate_node::storage::Disks;
 use quorate_node::transport::{Connection, Hello, Speaker, TransportSettings};
-use rustix::process::Signal;
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cluster::Cluster;
 use crate::load::Writers;
@@ -101,6 +101,7 @@ fn a_tcp_probe_logs_nothing_and_sighup_does_not_stop_the_node() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
 fn a_cluster_restarts_a_node_after_its_program_was_replaced() {
     let cluster = Cluster::made(&["--nodes", "1"]);
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
@@ -124,9 +125,10 @@ fn a_cluster_restarts_a_node_after_its_program_was_replaced() {
     cluster.prints(0, ["put", "key", "value"]);
     fs::remove_file(&program).unwrap();
     install();
-    let mut kill = Command::new("pkill");
-    kill.args(["-KILL", "-P", &running.child.id().to_string()]);
-    assert!(kill.status().unwrap().success());
+    let parent = running.child.id();
+    let node = fs::read_to_string(format!("/proc/{parent}/task/{parent}/children")).unwrap();
+    let node = Pid::from_raw(node.trim().parse().unwrap()).unwrap();
+    kill_process(node, Signal::KILL).unwrap();
     running.says("restarted in");
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
 }
