@@ -339,6 +339,28 @@ fn what_another_version_has_written_is_refused_and_says_which() {
 }
 
 #[test]
+fn data_of_a_later_version_is_refused_with_both_versions() {
+    let error = opened_after(|identity, _| {
+        identity.insert("format", &3_u64.to_le_bytes()[..]).unwrap();
+    });
+    assert!(
+        error
+            .to_string()
+            .contains("format 3, and this program knows only 2"),
+        "{error}"
+    );
+    let error = opened_after(|_, records| {
+        records.insert((2, 0, 0), &[4, 1, 5, 1][..]).unwrap();
+    });
+    assert!(
+        error
+            .to_string()
+            .contains("version 4, and this program knows only 3"),
+        "{error}"
+    );
+}
+
+#[test]
 fn a_record_that_is_none_is_refused_with_its_place() {
     for bytes in [&[][..], &[3], &[3, 77], &[3, 1, 2, 1, 0], &[3, 1, 2]] {
         let error = opened_after(|_, records| {
