@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Arg, ArgMatches, Command, value_parser};
 use quorate_checker::Options;
-use quorate_checker::cli::{AddedCommand, Format, json};
+use quorate_checker::cli::{AddedCommand, Format, json, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{MutantReport, Outcome};
 use serde::Serialize;
@@ -284,18 +284,16 @@ impl Exhibit {
         model(self.model)?.check_mutant(self.mutant, &Options::default())
     }
 
-    /// The exhibit's row of the table, from the checker's report.
+    /// The exhibit's row of the Markdown table, from the checker's report.
     pub fn row(&self, report: &MutantReport) -> String {
         let seen = self.seen.iter().map(|(repository, number)| {
-            let name = repository.rsplit('/').next().unwrap_or(repository);
-            format!("[{name}#{number}](https://github.com/{repository}/issues/{number})")
+            let name = short_name(repository, *number);
+            format!("[{name}](https://github.com/{repository}/issues/{number})")
         });
         let seen = seen.chain(self.here.then(|| "Quorate itself".to_owned()));
         let seen: Vec<String> = seen.collect();
         let (harm, found) = (self.harm.name(), self.found.name());
-        let steps = report
-            .steps
-            .map_or("–".to_owned(), |steps| steps.to_string());
+        let steps = steps(report);
         format!(
             "| {} | {} | {found} | {harm} | {} | `{}` | {steps} | `{}` |",
             report.summary,
@@ -305,6 +303,36 @@ impl Exhibit {
             self.mutant,
         )
     }
+
+    /// The exhibit's line in the terminal.
+    fn line(&self, report: &MutantReport) -> String {
+        let result = match report.found {
+            true => "detected",
+            false => "MISSED",
+        };
+        let seen = match self.seen.first() {
+            Some((repository, number)) => short_name(repository, *number),
+            None => "Quorate itself".to_owned(),
+        };
+        line([self.mutant, self.harm.name(), result, &steps(report), &seen])
+    }
+}
+
+/// A line of the terminal's table. The widths are fixed, so that each line can be printed as soon
+/// as its check ends.
+fn line([mutant, harm, result, steps, seen]: [&str; 5]) -> String {
+    format!("{mutant:<30}  {harm:<8}  {result:<8}  {steps:>5}  {seen}")
+}
+
+/// A report's name without the repository's owner, such as `etcd#7331`.
+fn short_name(repository: &str, number: u32) -> String {
+    let name = repository.rsplit('/').next().unwrap_or(repository);
+    format!("{name}#{number}")
+}
+
+fn steps(report: &MutantReport) -> String {
+    let steps = report.steps;
+    steps.map_or("–".to_owned(), |steps| steps.to_string())
 }
 
 impl Harm {
@@ -319,9 +347,9 @@ impl Harm {
 impl Found {
     fn name(self) -> &'static str {
         match self {
-            Self::Reading => "by reading",
-            Self::Test => "in a test",
-            Self::Use => "in use",
+            Self::Reading => "code review",
+            Self::Test => "testing",
+            Self::Use => "production use",
             Self::Unsaid => "–",
         }
     }
@@ -336,22 +364,25 @@ impl AddedCommand for MuseumCommand {
         let markdown = Arg::new("markdown")
             .long("markdown")
             .value_name("FILE")
-            .help("Writes the museum into this file, as a page of Markdown")
+            .help("Write the catalogue to FILE as Markdown")
             .value_parser(value_parser!(PathBuf));
         Command::new("museum")
-            .about("Plants bugs that public implementations of Raft have had, and finds each")
+            .about("Reproduce and detect bugs from public Raft implementations")
             .arg(markdown)
     }
 
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         let mut rows = Vec::new();
         let mut all_are_found = true;
+        if matches!(format, Format::Table) {
+            print(&line(["mutant", "harm", "result", "steps", "reported in"]));
+        }
         for exhibit in EXHIBITS {
             let report = exhibit.check()?;
             all_are_found &= report.found;
             let row = exhibit.row(&report);
             match format {
-                Format::Table => println!("{row}"),
+                Format::Table => print(&exhibit.line(&report)),
                 Format::Json => json(&Row {
                     summary: report.summary,
                     seen: exhibit
@@ -380,31 +411,40 @@ impl AddedCommand for MuseumCommand {
 
 /// The page's text before the table.
 const PREFACE: &str = "\
-# The museum
+# The museum of Raft bugs
 
-Bugs that public implementations of Raft have had. Each is planted into Quorate's own code, as a *mutant*, and the model checker finds
-it. `cargo models museum --markdown docs/museum.md` computes this page. `cargo models mutants raft --mutant figure-8` prints the
-shortest run in which a mutant does harm, and `cargo models explore raft --mutant figure-8` walks through it in the browser.
+This page lists bugs from public Raft implementations and from Quorate itself. Each bug is planted in Quorate's code as
+a *mutant*, and the model checker detects it. The descriptions are ours. A mutant reproduces a bug as far as Quorate has
+the affected feature, so the original may have had other consequences.
 
-* *Seen in* names issues and pull requests; the first says best what was wrong. Each bug is described here in our words, and planted as
-  far as Quorate has what it is about. The same bug may have had other consequences there.
-* *Found* says how the first of them was found: by reading the code, in a test, or in use.
-* *Harm*: either safety, if servers disagree or clients see what is wrong; or liveness, if the cluster stands still, for ever or without
-  need.
-* *Steps* is the length of a shortest run that breaks the property, in the named instance. Of liveness, it is the run until the same
-  happens again and again.
+```sh
+cargo models mutants raft --mutant figure-8    # print a shortest counterexample; slow
+cargo models explore raft --mutant figure-8    # step through it in the browser; runs until Ctrl-C
+cargo models museum --markdown docs/museum.md  # generate this page; slow
+```
 
-| bug | seen in | found | harm | breaks | instance | steps | mutant |
+* *Reported in* links to issues and pull requests. The first link describes the bug best.
+* *Found by* says how the bug in the first report was found, if the report says so.
+* *Harm* is *safety* if servers disagree or clients see wrong results. It is *liveness* if the cluster stalls, either
+  forever or unnecessarily.
+* *Steps* is the length of a shortest counterexample in the named instance. For a liveness property, it counts the steps
+  until the run repeats.
+
+| bug | reported in | found by | harm | violated property | instance | steps | mutant |
 | --- | --- | --- | --- | --- | --- | --- | --- |
 ";
 
-/// The page's text behind the table.
+/// The page's text after the table.
 const EPILOGUE: &str = "
 ## Not a bug
 
-Five servers, of which only the first is connected with all others, and its log is behind. The others are not connected with each other. No
-server is ever elected, by any correct Raft, with or without pre-vote: the others reject the first, and each of them receives two votes of
-five. Ng, Haridi and Carbone call this the *constrained election* (*Omni-Paxos*, EuroSys 2023). `cargo models check raft --instance
-constrained-election` finds the run in which servers campaign for ever. In the instance `hub` the first server's log is up to date, and it is
-always elected.
+Five servers form a star: the first is connected to all the others, which are not connected to each other. If the first
+server's log is behind, correct Raft never elects a leader, with or without Pre-Vote. The other servers refuse to vote
+for the first, and each of them can get only two of five votes. Ng, Haridi and Carbone call this the *constrained
+election* (*Omni-Paxos*, EuroSys 2023).
+
+```sh
+cargo models check raft --instance constrained-election  # elections repeat forever
+cargo models check raft --instance hub                   # the first server is up to date, and is elected
+```
 ";

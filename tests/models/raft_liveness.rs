@@ -239,5 +239,5 @@ fn any_number_of_terms_needs_bounded_links_and_elections_alone() {
         terms_left: 0,
         ..parameters("catches-up")
     };
-    assert!(refused(out_of_terms).contains("terms-left at least 1"));
+    assert!(refused(out_of_terms).contains("--terms-left 1 or more"));
 }

@@ -295,7 +295,7 @@ pub(crate) fn is_busy(progress: &Progress<Value>) -> bool {
 impl Debug for View {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.chosen.is_empty() {
-            return write!(f, "knows nothing");
+            return write!(f, "no value learned");
         }
         for (number, (process, value)) in self.chosen.iter().enumerate() {
             let separator = if number == 0 { "" } else { ", " };

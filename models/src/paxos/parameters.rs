@@ -17,40 +17,40 @@ pub const PROPOSERS_MAX: u16 = 2;
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// The framework that places the processes in an environment
+    /// Framework that models the environment
     #[arg(long, value_enum)]
     pub framework: Framework,
-    /// Proposers, each with a value of its own
+    /// Number of proposers, each with its own value
     #[arg(long, value_name = "COUNT")]
     pub proposers: u16,
-    /// Acceptors
+    /// Number of acceptors
     #[arg(long, value_name = "COUNT")]
     pub acceptors: u16,
-    /// Learners
+    /// Number of learners
     #[arg(long, value_name = "COUNT")]
     pub learners: u16,
-    /// Ballots; 0 for any number, of which states keep the order only
+    /// Number of ballots; 0 for unbounded ballots, tracked only by their order
     #[arg(long, value_name = "COUNT")]
     pub ballots: u64,
-    /// Acceptors in a quorum of the first phase; 0 for a majority
+    /// Quorum size in phase 1; 0 for a majority
     #[arg(long, value_name = "COUNT")]
     pub phase_1: u16,
-    /// Acceptors in a quorum of the second phase; 0 for a majority
+    /// Quorum size in phase 2; 0 for a majority
     #[arg(long, value_name = "COUNT")]
     pub phase_2: u16,
-    /// Whether learners ask for the decision: needed only where messages are lost for good
+    /// Let learners ask for the decision (needed only if messages can be lost permanently)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub inquiries: bool,
-    /// Whether spent messages, which can change nothing any more, are forgotten
+    /// Remove obsolete messages, which cannot change any state
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub forgets_spent: bool,
-    /// Reads at each learner; with 0 there is no claim that reads are linearizable
+    /// Reads per learner; with 0, linearizability is not checked
     #[arg(long, value_name = "COUNT")]
     pub reads: u8,
-    /// The order in which the application makes its requests
+    /// Order of the application's requests
     #[arg(long, value_enum)]
     pub requests: RequestOrder,
-    /// Whether to take states for one that differ only in which interchangeable process is which
+    /// Reduce the state space by symmetry of interchangeable processes
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub symmetry: bool,
     #[serde(flatten)]
@@ -104,11 +104,12 @@ impl Parameters {
         let processes = [self.proposers, self.acceptors, self.learners];
         let processes: usize = processes.into_iter().map(usize::from).sum();
         if self.proposers == 0 {
-            return Err("proposers 0 leaves nobody to propose anything: give at least 1".into());
+            return Err("--proposers must be at least 1".into());
         }
         if processes > usize::from(PROCESSES_MAX) {
             return Err(format!(
-                "proposers, acceptors and learners are {processes} processes, and a model has at most {}",
+                "proposers, acceptors and learners add up to {processes} processes: the maximum \
+                 is {}",
                 PROCESSES_MAX
             ));
         }
@@ -117,20 +118,20 @@ impl Parameters {
             self.validate_unbounded()?;
         } else if self.ballots < u64::from(self.proposers) {
             return Err(format!(
-                "ballots {} leaves some of the {} proposers without any: give at least {}",
+                "--ballots {} leaves some of the {} proposers without a ballot: give at least {}",
                 self.ballots, self.proposers, self.proposers
             ));
         }
         if self.reads > 0 && self.is_unbounded() {
             return Err(
-                "reads are claimed to be linearizable with so many ballots: give a number of ballots, or leave reads at 0"
+                "--reads needs bounded ballots: give --ballots 1 or more, or --reads 0"
                     .into(),
             );
         }
         if self.reads > 0 && self.framework == Framework::ActorModel {
             return Err(
-                "reads need the history of what the application was told, which Stateright's ActorModel does not keep: \
-                 leave reads at 0, or choose --framework system"
+                "--reads needs a history of responses, which Stateright's ActorModel does not \
+                 keep: give --reads 0, or --framework system"
                     .into(),
             );
         }
@@ -138,7 +139,7 @@ impl Parameters {
         if self.symmetry {
             if self.is_unbounded() {
                 return Err(
-                    "symmetry is for a number of ballots: give ballots at least 1, or leave it off"
+                    "--symmetry needs bounded ballots: give --ballots 1 or more"
                         .into(),
                 );
             }
@@ -151,22 +152,22 @@ impl Parameters {
     fn validate_unbounded(&self) -> Result<(), String> {
         if self.proposers > PROPOSERS_MAX {
             return Err(format!(
-                "ballots 0 takes states for one that differ in the numbers of ballots only, which is right for at \
-                 most {PROPOSERS_MAX} proposers, and there are {}: give fewer, or a number of ballots",
+                "--ballots 0 (unbounded) is sound for at most {PROPOSERS_MAX} proposers, not {}: \
+                 give fewer proposers, or bound the ballots",
                 self.proposers
             ));
         }
         if self.environment.link_max != 1 {
             return Err(
-                "with any number of ballots there is any number of messages: give --network fifo --link-max 1, or a \
-                 number of ballots"
+                "--ballots 0 (unbounded) needs a bounded network: give --network fifo --link-max \
+                 1, or bound the ballots"
                     .into(),
             );
         }
         if self.framework == Framework::ActorModel {
             return Err(
-                "Stateright's ActorModel does not know the order of ballots: give a number of ballots, or choose \
-                 --framework system"
+                "Stateright's ActorModel does not support --ballots 0 (unbounded): bound the \
+                 ballots, or give --framework system"
                     .into(),
             );
         }

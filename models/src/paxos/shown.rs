@@ -14,10 +14,12 @@ pub fn facts<V: Debug>(name: &dyn Fn(ProcessId) -> String, state: &State<V>) -> 
         State::Proposer(proposer) => proposers(name, proposer),
         State::Acceptor(acceptor) => vec![
             Fact::new("promised", or_nothing(acceptor.promised.as_ref().map(words))).meaning(
-                "The highest ballot that the acceptor has answered with a promise: it accepts nothing in a lower one (§2.2).",
+                "The highest ballot that the acceptor has promised. It rejects proposals in lower \
+                 ballots (§2.2).",
             ),
             Fact::new("accepted", or_nothing(acceptor.accepted.as_ref().map(vote))).meaning(
-                "The value that the acceptor has accepted last, and its ballot. Each promise reports it (§2.2).",
+                "The last value that the acceptor accepted, and its ballot. Every promise reports \
+                 them (§2.2).",
             ),
         ],
         State::Learner(Learner::Counting(votes)) => {
@@ -37,10 +39,11 @@ fn proposers<V: Debug>(name: &dyn Fn(ProcessId) -> String, proposer: &Proposer<V
     if let Some((ballot, proposal)) = &proposer.campaign {
         facts.extend([
             Fact::new("ballot", words(ballot)).meaning(
-                "The number of the proposer's latest attempt: its round, and the proposer. No other attempt has the same (§2.2).",
+                "The unique number of the proposer's latest attempt: a round and the proposer's \
+                 id (§2.2).",
             ),
             Fact::new("proposal", words(proposal)).meaning(
-                "The value that the application proposes. Another may be chosen.",
+                "The value that the application proposed. A different value may be chosen.",
             ),
         ]);
     }
@@ -55,23 +58,24 @@ fn proposers<V: Debug>(name: &dyn Fn(ProcessId) -> String, proposer: &Proposer<V
             facts.extend([
                 phase("1: prepare", "The proposer collects promises from a quorum of acceptors (§2.2)."),
                 Fact::new("promises", Vec::from_iter(promises)).meaning(
-                    "These acceptors accept nothing in a lower ballot.",
+                    "These acceptors have promised to reject lower ballots.",
                 ),
                 Fact::new("adopts", adopted.unwrap_or_else(|| "its own proposal".to_owned())).meaning(
-                    "Of the accepted values that promises report, the one of the highest ballot. If there is one, the proposer \
-                     must ask for it in phase 2, for it may have been chosen (§2.2).",
+                    "The value with the highest ballot among those that the promises report. The \
+                     proposer must propose it in phase 2, because it may have been chosen (§2.2).",
                 ),
             ]);
         }
         Progress::Accepting { value } => facts.extend([
             phase("2: accept", "The proposer asks the acceptors to accept a value (§2.2)."),
-            Fact::new("asks for", words(value)).meaning(
-                "The value of phase 2. It is chosen when a quorum of acceptors has accepted it in this ballot.",
+            Fact::new("proposes", words(value)).meaning(
+                "The value proposed in phase 2. It is chosen once a quorum accepts it in this \
+                 ballot.",
             ),
         ]),
         Progress::Waiting { heard } => facts.extend([
-            phase("waits", "The proposer was rejected, or has restarted. It tries again later, in a higher ballot."),
-            Fact::new("has heard of", words(heard)).meaning("The next attempt has a higher ballot than this one."),
+            phase("waiting", "The proposer was rejected or has restarted. It will retry with a higher ballot."),
+            Fact::new("highest ballot seen", words(heard)).meaning("The proposer's next ballot will be higher than this one."),
         ]),
         Progress::Decided { value } => facts.push(chosen(value)),
     }

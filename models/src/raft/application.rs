@@ -519,7 +519,7 @@ impl Debug for View {
         }
         let committed = self.committed.iter().map(|(index, terms)| {
             let terms: Vec<String> = terms.keys().map(Term::to_string).collect();
-            format!("{index} of term {}", terms.join(" and "))
+            format!("entry {index} (term {})", terms.join(" and "))
         });
         let committed: Vec<String> = committed.collect();
         match committed.is_empty() {

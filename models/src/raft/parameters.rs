@@ -13,95 +13,101 @@ use crate::system::{Environment, FullLinks, PROCESSES_MAX, Timers};
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// The framework that places the processes in an environment
+    /// Framework that models the environment
     #[arg(long, value_enum)]
     pub framework: Framework,
-    /// Servers
+    /// Number of servers
     #[arg(long, value_name = "COUNT")]
     pub servers: u16,
-    /// Servers that are down from the start, and stay down
+    /// Number of servers that are down throughout
     #[arg(long, value_name = "COUNT")]
     pub absent: u16,
-    /// Whether only the first server is connected with the others
+    /// Use a star network with the first server at its centre
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub hub: bool,
-    /// Whether the first server lacks an entry that all others have from the start
+    /// Start the first server without an entry that all others have
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub first_lags: bool,
-    /// Terms; 0 for any number, until a leader is elected
+    /// Maximum term; 0 for unbounded terms until a leader is elected
     #[arg(long, value_name = "COUNT")]
     pub terms: u64,
-    /// Further terms once faults have ended
+    /// Additional terms allowed after the system stabilises
     #[arg(long, value_name = "COUNT")]
     pub terms_left: u64,
-    /// With any number of terms: the lead of a server over the last one when it campaigns
+    /// With --terms 0: how many terms a candidate may run ahead of the slowest server
     #[arg(long, value_name = "COUNT")]
     pub ahead_max: u64,
-    /// Clients that write, each one command
+    /// Number of clients that write one command each
     #[arg(long, value_name = "COUNT")]
     pub commands: u8,
-    /// Times that a client proposes its command, in a session, until it is answered; 0 for once, without a session
+    /// Maximum attempts per command in a client session; 0 for one without a session
     #[arg(long, value_name = "COUNT")]
     pub proposals: u8,
-    /// Whether a client proposes its command to each leader once, until it is answered
+    /// Make clients retry at every new leader until they get a response
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub persistent: bool,
-    /// Whether a stranger guesses the session of the first client, and proposes a command in it
+    /// Add a client that guesses the first client's session and proposes in it
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub stranger: bool,
-    /// Clients that read, each once
+    /// Number of clients that read once each
     #[arg(long, value_name = "COUNT")]
     pub reads: u8,
-    /// Whether clients read only when those that write have been answered
+    /// Start reads only after all writes have completed
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub reads_last: bool,
-    /// The number of servers, from the first, at which clients read; 0 for all
+    /// Send reads only to the first COUNT servers; 0 for all
     #[arg(long, value_name = "COUNT")]
     pub reads_at: u16,
-    /// Entries that a server commits before it marks them as committed on its disk; 0 for any number
+    /// Entries that a server commits before it records that on disk; 0 for no limit
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
-    /// Snapshots that servers make
+    /// Maximum number of snapshots, over all servers
     #[arg(long, value_name = "COUNT")]
     pub snapshots: u8,
-    /// Whether servers take a snapshot first, and compact their logs later, when more may be committed
+    /// Take a snapshot and compact the log in separate steps
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub takes_first: bool,
-    /// Whether a leader's log keeps entries that its snapshot covers, for followers that lack them
+    /// Let a leader keep entries that its snapshot covers, for lagging followers
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub keeps_tail: bool,
-    /// Whether leaders send heartbeats: needed only where messages are lost for good
+    /// Send heartbeats (needed only if messages can be lost permanently)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub heartbeats: bool,
-    /// Whether a leader's messages arrive; otherwise the model is about elections alone
+    /// Replicate the log; with false, model only elections
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub replicates: bool,
-    /// Whether servers ask who would vote for them before they campaign (thesis, section 9.6)
+    /// Enable Pre-Vote (Raft thesis, section 9.6)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub pre_vote: bool,
-    /// Whether servers that hear a leader ignore candidates (thesis, section 4.2.3)
+    /// Ignore candidates while a leader is live (Raft thesis, section 4.2.3)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub ignores_candidates: bool,
-    /// Heartbeats that no quorum answers after which a leader steps down (thesis, section 6.2); 0 for any number
+    /// Step down after COUNT heartbeats without a quorum; 0 for never
+    ///
+    /// This is CheckQuorum (Raft thesis, section 6.2).
     #[arg(long, value_name = "COUNT")]
     pub check_quorum: u8,
-    /// Times that servers that have led are asked to hand over (thesis, section 3.10); a leader gives up after as many heartbeats as
-    /// check-quorum has, at least one
+    /// Maximum number of leadership transfers (Raft thesis, section 3.10)
+    ///
+    /// A leader aborts a transfer after --check-quorum heartbeats, or after one if that is 0.
     #[arg(long, value_name = "COUNT")]
     pub transfers: u8,
-    /// Entries in one message; 0 for any number
+    /// Maximum entries per message; 0 for no limit
     #[arg(long, value_name = "COUNT")]
     pub entries_max: u8,
-    /// Messages with entries that a leader sends ahead of responses
+    /// Maximum unacknowledged messages with entries per follower
     #[arg(long, value_name = "COUNT")]
     pub in_flight_max: u8,
-    /// Whether spent messages, which can change nothing any more, are forgotten
+    /// Remove obsolete messages, which cannot change any state
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub forgets_spent: bool,
-    /// The order in which the application makes its requests; in any order, as many servers as there are commands get one each, leaders or not
+    /// Order of the application's requests
+    ///
+    /// With `any`, the first --commands servers receive one command each, even if they are not
+    /// leaders.
     #[arg(long, value_enum)]
     pub requests: RequestOrder,
-    /// Whether to take states for one that differ only in which interchangeable process is which
+    /// Reduce the state space by symmetry of interchangeable processes
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub symmetry: bool,
     #[serde(flatten)]
@@ -157,17 +163,17 @@ impl Parameters {
     /// A sentence that names the parameter and says what to do.
     pub fn validate(&self) -> Result<(), String> {
         if self.servers == 0 {
-            return Err("servers 0 leaves nobody to lead: give at least 1".into());
+            return Err("--servers must be at least 1".into());
         }
         if self.servers > PROCESSES_MAX {
             return Err(format!(
-                "servers {} are more than a model takes: give at most {}",
+                "--servers {} is too large: give at most {}",
                 self.servers, PROCESSES_MAX
             ));
         }
         if self.absent >= self.servers {
             return Err(format!(
-                "absent {} leaves none of the {} servers up: give fewer",
+                "--absent {} leaves none of the {} servers running: give a smaller number",
                 self.absent, self.servers
             ));
         }
@@ -177,48 +183,48 @@ impl Parameters {
         }
         if self.persistent && self.proposals == 0 {
             return Err(
-                "a persistent client proposes in a session: give proposals 1, or leave persistent off"
+                "--persistent needs a client session: give --proposals 1"
                     .into(),
             );
         }
         if self.stranger && (self.proposals == 0 || self.persistent) {
             return Err(
-                "a stranger guesses a session of a client that is not persistent: give proposals 1 and --persistent false, or \
-                 leave stranger off"
+                "--stranger needs a client that has a session and is not persistent: give \
+                 --proposals 1 --persistent false"
                     .into(),
             );
         }
         if self.reads > 0 && self.proposals == 0 {
             return Err(
-                "reads are claimed to be linearizable with writes that are answered: give proposals at least 1, or leave \
-                 reads at 0"
+                "--reads needs client sessions to check linearizability: give --proposals 1 or \
+                 more"
                     .into(),
             );
         }
         if self.takes_first && self.snapshots == 0 {
             return Err(
-                "takes-first is about snapshots: give snapshots at least 1, or leave it off".into(),
+                "--takes-first needs snapshots: give --snapshots 1 or more".into(),
             );
         }
         if self.keeps_tail && self.snapshots == 0 {
             return Err(
-                "keeps-tail is about entries that snapshots cover: give snapshots at least 1, or leave it off"
+                "--keeps-tail needs snapshots: give --snapshots 1 or more"
                     .into(),
             );
         }
         if self.check_quorum > 0 && !self.heartbeats {
             return Err(
-                "check-quorum counts heartbeats: give --heartbeats true, or leave it at 0".into(),
+                "--check-quorum needs --heartbeats".into(),
             );
         }
         if self.transfers > 0 && !self.heartbeats {
             return Err(
-                "a transfer takes heartbeats: give --heartbeats true, or leave transfers at 0"
+                "--transfers needs --heartbeats"
                     .into(),
             );
         }
         if self.in_flight_max == 0 {
-            return Err("in-flight-max 0 lets no entry be sent ahead: give at least 1".into());
+            return Err("--in-flight-max must be at least 1".into());
         }
         if self.requests == RequestOrder::Any {
             self.validate_any_order()?;
@@ -229,14 +235,15 @@ impl Parameters {
         }
         if self.framework == Framework::ActorModel && (self.forgets_spent || !self.replicates) {
             return Err(
-                "Stateright's ActorModel forgets no message and loses none: give --forgets-spent false --replicates true, \
-                 or choose --framework system"
+                "Stateright's ActorModel cannot remove messages: give --forgets-spent false \
+                 --replicates, or --framework system"
                     .into(),
             );
         }
         if self.environment.timers == Timers::Never {
             return Err(
-                "timers never lets nobody campaign: choose --timers asynchronous or accurate"
+                "--timers never prevents elections: give --timers asynchronous or --timers \
+                 accurate"
                     .into(),
             );
         }
@@ -251,13 +258,13 @@ impl Parameters {
     fn validate_symmetry(&self) -> Result<(), String> {
         if self.is_unbounded() {
             return Err(
-                "symmetry is for a number of terms: give terms at least 1, or leave it off".into(),
+                "--symmetry needs bounded terms: give --terms 1 or more".into(),
             );
         }
         if self.requests == RequestOrder::Any || self.reads_at > 0 {
             return Err(
-                "symmetry needs clients that treat all servers alike: leave reads-at at 0 and requests at orderly, or leave it \
-                 off"
+                "--symmetry needs clients that treat all servers alike: give --reads-at 0 \
+                 --requests orderly"
                     .into(),
             );
         }
@@ -302,15 +309,15 @@ impl Parameters {
     fn validate_any_order(&self) -> Result<(), String> {
         if self.proposals > 0 || self.reads > 0 || self.snapshots > 0 || self.transfers > 0 {
             return Err(
-                "requests in any order are commands without sessions: leave proposals, reads, snapshots and transfers at 0, or choose \
-                 --requests orderly"
+                "--requests any supports only commands without sessions: set --proposals, \
+                 --reads, --snapshots and --transfers to 0, or give --requests orderly"
                     .into(),
             );
         }
         if u16::from(self.commands) > self.servers {
             return Err(format!(
-                "in any order each server is asked once, so that {} servers take no {} commands: give fewer commands, or \
-                 choose --requests orderly",
+                "--requests any sends at most one command to each server, so {} servers cannot \
+                 take {} commands: give fewer commands, or --requests orderly",
                 self.servers, self.commands
             ));
         }
@@ -320,39 +327,37 @@ impl Parameters {
     fn validate_bounded(&self) -> Result<(), String> {
         if self.hub || self.first_lags {
             return Err(
-                "hub and first-lags are about elections alone: give --terms 0, or leave them off"
+                "--hub and --first-lags need the election-only model: give --terms 0"
                     .into(),
             );
         }
         if self.absent > 0 {
             return Err(format!(
-                "absent {} has a meaning with any number of terms only: leave it at 0, or give --terms 0",
+                "--absent {} needs unbounded terms: give --terms 0, or --absent 0",
                 self.absent
             ));
         }
         if self.ahead_max > 0 {
             return Err(format!(
-                "ahead-max {} has a meaning with any number of terms only: leave it at 0, or give --terms 0",
+                "--ahead-max {} needs unbounded terms: give --terms 0, or --ahead-max 0",
                 self.ahead_max
             ));
         }
         if self.environment.stabilises && self.terms_left == 0 {
             return Err(
-                "stabilises is about what then happens, which takes terms: give terms-left at least 1, or leave \
-                 stabilises off"
+                "--stabilises needs terms for later elections: give --terms-left 1 or more"
                     .into(),
             );
         }
         if !self.environment.stabilises && self.terms_left > 0 {
             return Err(format!(
-                "terms-left {} has a meaning only where faults come to an end: give --stabilises, or leave it at 0",
+                "--terms-left {} needs --stabilises",
                 self.terms_left
             ));
         }
         if self.environment.stabilises && !self.heartbeats {
             return Err(
-                "where faults come to an end, messages that were lost are said again by heartbeats: give --heartbeats \
-                 true, or leave stabilises off"
+                "--stabilises needs --heartbeats, because heartbeats resend lost messages"
                     .into(),
             );
         }
@@ -362,39 +367,40 @@ impl Parameters {
     fn validate_unbounded(&self) -> Result<(), String> {
         if self.replicates || self.commands > 0 || self.snapshots > 0 || self.transfers > 0 {
             return Err(
-                "terms 0, any number of them, is about elections alone: give --replicates false --commands 0 --transfers 0, or \
-                 a number of terms"
+                "--terms 0 (unbounded) models only elections: give --replicates false --commands \
+                 0 --snapshots 0 --transfers 0, or bound the terms"
                     .into(),
             );
         }
         let environment = &self.environment;
         if environment.link_max == 0 || environment.full_links == FullLinks::HoldUp {
             return Err(
-                "with any number of terms there is any number of messages: give --network fifo --link-max 1 \
-                 --full-links push-out, or a number of terms"
+                "--terms 0 (unbounded) needs a bounded network: give --network fifo --link-max 1 \
+                 --full-links push-out, or bound the terms"
                     .into(),
             );
         }
         if environment.partitions > 0 && !environment.stabilises {
             return Err(
-                "with any number of terms a cut is to end: give --stabilises, or leave partitions at 0"
+                "--terms 0 (unbounded) needs partitions to end: give --stabilises, or \
+                 --partitions 0"
                     .into(),
             );
         }
         let is_calm = environment.stabilises || environment.timers == Timers::Accurate;
         if is_calm && self.servers > 1 && self.needs_recovery() {
             return Err(
-                "while those that are up are no quorum they campaign again and again, which gets them ahead without end: \
-                 give more servers, or leave crashes at 0"
+                "a crash can leave no quorum, so terms would diverge without bound: give more \
+                 servers, or --crashes 0"
                     .into(),
             );
         }
         if self.ahead_max == 0 {
-            return Err("ahead-max 0 lets nobody campaign: give at least 1".into());
+            return Err("--ahead-max must be at least 1 with --terms 0".into());
         }
         if self.terms_left > 0 {
             return Err(format!(
-                "terms-left {} has no meaning with any number of terms: leave it at 0",
+                "--terms-left {} needs bounded terms: give --terms-left 0",
                 self.terms_left
             ));
         }

@@ -17,27 +17,27 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
         None => "nobody".to_owned(),
     };
     let mut facts = vec![
-        Fact::new("role", role).meaning("Follower, candidate or leader, in this term (§5.1)."),
+        Fact::new("role", role).meaning("The server's role in its current term: follower, candidate or leader (§5.1)."),
         Fact::new("currentTerm", state.term.to_string())
             .meaning("The latest term that the server has seen (Figure 2)."),
         Fact::new("votedFor", voted_for)
-            .meaning("The candidate that got the server's vote in this term (Figure 2)."),
+            .meaning("The candidate that received the server's vote in this term (Figure 2)."),
         Fact::new("log", log(me, state, durable)).meaning(
-            "The entries, by index, each with its term. Below: commitIndex, and on a leader matchIndex and nextIndex of each \
-             follower (Figure 2).",
+            "The log entries and their terms. The marks below show commitIndex and, on a leader, \
+             each follower's matchIndex and nextIndex (Figure 2).",
         ),
     ];
     if let Some(snapshot) = &state.snapshot {
-        let meaning = "Stands for the entries up to that position, a term and an index (§7).";
+        let meaning = "The snapshot replaces the entries up to this position, written term.index (§7).";
         facts.push(Fact::new("snapshot", words(snapshot)).meaning(meaning));
     }
     if let Some(taken) = &state.taken {
-        let meaning = "Is being written. The log is compacted when it is on disk.";
+        let meaning = "A snapshot that is being written. The log is compacted once it is durable.";
         facts.push(Fact::new("new snapshot", words(taken)).meaning(meaning));
     }
     if let Some(installing) = &state.installing {
-        let meaning = "A snapshot of the leader, which arrives in parts (§7).";
-        facts.push(Fact::new("installs", words(installing)).meaning(meaning));
+        let meaning = "A snapshot from the leader, which arrives in chunks (§7).";
+        facts.push(Fact::new("installing", words(installing)).meaning(meaning));
     }
     let machine = Value::of(&state.applied.machine);
     facts.push(

@@ -67,14 +67,14 @@ fn promises_lazily(_: &State, _: &State, effects: Effects) -> Effects {
 pub const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "accepted-hidden",
-        summary: "a node does not say, to whoever reads, what it has accepted",
+        summary: "a node hides its accepted value from readers",
         breaks: LINEARIZABLE,
         instance: "read",
         bug: Bug::Effects(hides_accepted),
     },
     Mutant {
         name: "own-acceptance-not-awaited",
-        summary: "a node asks others to accept before its own acceptance is durable",
+        summary: "a node sends Accept before its own acceptance is durable",
         breaks: LINEARIZABLE,
         instance: "buffered",
         bug: Bug::Effects(accepts_lazily),
@@ -82,14 +82,14 @@ pub const MUTANTS: &[Mutant] = &[
     // Who learns the other value has forgotten who had asked.
     Mutant {
         name: "own-promise-not-awaited",
-        summary: "a node asks others to promise before its own promise is durable",
+        summary: "a node sends Prepare before its own promise is durable",
         breaks: AGREEMENT,
         instance: "buffered",
         bug: Bug::Effects(promises_lazily),
     },
     Mutant {
         name: "chosen-forgotten",
-        summary: "a node forgets what was chosen when it crashes",
+        summary: "a restart loses the chosen value",
         breaks: LINEARIZABLE,
         instance: "read-crash",
         bug: Bug::Recovered(|_, durable: &mut Durable<Key, Value>| {

@@ -14,28 +14,28 @@ use crate::system::{Environment, PROCESSES_MAX};
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// Nodes
+    /// Number of nodes
     #[arg(long, value_name = "COUNT")]
     pub nodes: u16,
-    /// Clients that write, each a value of its own at a node of its own
+    /// Number of clients that write, each with its own value and node
     #[arg(long, value_name = "COUNT")]
     pub writers: u8,
-    /// Clients that read, each at a node of its own
+    /// Number of clients that read, each at its own node
     #[arg(long, value_name = "COUNT")]
     pub readers: u8,
-    /// Whether a client that writes asks a second node while it has no answer
+    /// Let a writer retry at a second node while it has no response
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub asks_again: bool,
-    /// Rounds of ballots
+    /// Maximum number of ballots per proposer
     #[arg(long, value_name = "COUNT")]
     pub rounds: u64,
-    /// Whether nodes inform each other of decisions; otherwise a node learns a value from acceptances only
+    /// Let nodes send each other decisions, instead of learning only from acceptances
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub decisions: bool,
-    /// Whether a read that is pending for too long proposes the value that it has found
+    /// Let a read that times out propose the value that it has found
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub reads_again: bool,
-    /// Whether spent messages, which can change nothing any more, are forgotten
+    /// Remove obsolete messages, which cannot change any state
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub forgets_spent: bool,
     #[serde(flatten)]
@@ -69,11 +69,11 @@ impl Parameters {
     /// A sentence that names the parameter and says what to do.
     pub fn validate(&self) -> Result<(), String> {
         if self.nodes == 0 {
-            return Err("nodes 0 leaves nobody to ask: give at least 1".into());
+            return Err("--nodes must be at least 1".into());
         }
         if self.nodes > PROCESSES_MAX {
             return Err(format!(
-                "nodes {} is more than a model can have: give at most {}",
+                "--nodes {} is too large: give at most {}",
                 self.nodes, PROCESSES_MAX
             ));
         }
@@ -81,16 +81,17 @@ impl Parameters {
         let clients = u32::from(self.writers) + u32::from(self.readers);
         let asked = clients + u32::from(self.asks_again);
         if self.writers == 0 {
-            return Err("writers 0 leaves nothing to find: give at least 1".into());
+            return Err("--writers must be at least 1".into());
         }
         if asked > self.nodes.into() {
             return Err(format!(
-                "each client asks a node of its own, and {asked} are more than the {} nodes: give fewer writers and readers",
+                "the clients need {asked} different nodes, but --nodes is {}: give more nodes, or \
+                 fewer writers and readers",
                 self.nodes
             ));
         }
         if self.rounds == 0 {
-            return Err("rounds 0 lets nobody write: give at least 1".into());
+            return Err("--rounds must be at least 1".into());
         }
         self.environment.validate(self.nodes.into())
     }
