@@ -73,12 +73,12 @@ fn main() -> ExitCode {
     let mut table = Table::new();
     table.load_style(presets::UTF8_FULL_CONDENSED).set_header([
         "fingerprints",
-        "claims",
+        "properties",
         "states",
         "steps",
-        "bytes a state",
-        "allowed",
-        "its own account",
+        "bytes/state",
+        "limit",
+        "reported",
     ]);
     for column in 2..7 {
         if let Some(column) = table.column_mut(column) {
@@ -90,7 +90,7 @@ fn main() -> ExitCode {
         (FingerprintBits::Bits64, 40.0),
         (FingerprintBits::Bits128, 64.0),
     ] {
-        for (claims, is_liveness) in [("states", false), ("fair runs", true)] {
+        for (claims, is_liveness) in [("safety", false), ("liveness", true)] {
             // The worst of sizes that grow by a fiftieth each.
             let sizes = (0..10).map(|step| 2_000 * (100 + 2 * step) / 100);
             let measured = sizes.map(|depth| {
@@ -123,7 +123,7 @@ fn main() -> ExitCode {
     match is_within {
         true => ExitCode::SUCCESS,
         false => {
-            eprintln!("error: a state takes more bytes than is allowed");
+            eprintln!("error: the memory per state exceeds the limit");
             ExitCode::FAILURE
         }
     }

@@ -1,4 +1,5 @@
-//! A model of your own, on the checker's command line: a server that lends a lock to one client at a time.
+//! A model of your own, on the checker's command line: a server that grants a lock to one
+//! client at a time.
 //!
 //! `cargo run --release -p quorate-checker --example lock-server` checks it; `-- mutants` looks for its bugs, `-- explore
 //! lock-server` serves it in the Explorer, `-- check lock-server --clients 5` checks it with more clients.
@@ -17,10 +18,10 @@ use serde::Serialize;
 /// The parameters of an instance, each a flag on the command line.
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 struct Parameters {
-    /// Clients that want the lock
+    /// Number of clients
     #[arg(long, value_name = "COUNT")]
     clients: usize,
-    /// The server, right or with a bug
+    /// The correct server, or one with a bug
     #[arg(long)]
     server: Server,
 }
@@ -129,7 +130,7 @@ struct Locks;
 impl Family for Locks {
     type Parameters = Parameters;
     const NAME: &'static str = "lock-server";
-    const SUMMARY: &'static str = "a server that lends a lock";
+    const SUMMARY: &'static str = "a server that grants a lock to one client at a time";
 
     fn instances() -> Vec<Instance<Parameters>> {
         vec![Instance::new(
@@ -144,7 +145,7 @@ impl Family for Locks {
 
     fn validate(parameters: &Parameters) -> Result<(), String> {
         match parameters.clients {
-            0 => Err("clients 0 leaves nobody to ask: give at least 1".into()),
+            0 => Err("--clients must be at least 1".into()),
             _ => Ok(()),
         }
     }
@@ -164,12 +165,12 @@ impl Family for Locks {
         vec![
             mutant(
                 "lends-twice",
-                "grants the lock while another client has it",
+                "grants the lock while another client holds it",
                 ONE_HOLDER,
             ),
             mutant(
                 "serves-the-last",
-                "grants the lock to the client that asked last",
+                "grants the lock to the most recent requester",
                 GETS_IT,
             ),
         ]
@@ -187,7 +188,7 @@ impl Family for Locks {
 fn main() -> ExitCode {
     let line = CommandLine {
         name: "lock-server",
-        about: "Checks a server that lends a lock",
+        about: "Model-checks a lock server",
         version: env!("CARGO_PKG_VERSION"),
         models: &[&Locks],
         commands: &[],

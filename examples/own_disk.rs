@@ -104,7 +104,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         reply: 42,
     };
     assert!(node.application.outputs.contains(&answer));
-    println!("after a restart the register still has 42");
+    println!("the register still holds 42 after a restart");
     Ok(())
 }
 

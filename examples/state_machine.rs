@@ -71,7 +71,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     });
     let origin = Origin {
         client,
-        session: session.ok_or("the leader opens a session")?,
+        session: session.ok_or("the leader did not open a session")?,
         sequence: 1,
     };
     let command = Request::Propose(vec![Proposal::Command {
@@ -95,7 +95,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             reply: 1
         }]
     );
-    println!("Ada has ticket 1, and there is no other");
+    println!("Ada has ticket 1: the retried command was applied only once");
     Ok(())
 }
 

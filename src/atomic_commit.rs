@@ -120,7 +120,7 @@ pub enum ConfigurationError {
     #[error("atomic commit needs at least 1 participant")]
     NoParticipants,
     /// Ids of processes are 16 bits, and the coordinator has one.
-    #[error("atomic commit takes at most 65,535 participants")]
+    #[error("atomic commit supports at most 65,535 participants")]
     TooManyParticipants,
 }
 

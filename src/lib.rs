@@ -1,46 +1,78 @@
-//! Atomic commit and consensus, written once.
+//! Paxos, Raft, and two-phase and three-phase commit as deterministic state machines.
 //!
-//! A protocol here is a value with one deterministic step function: no I/O, no clock, no randomness,
-//! no threads. The compiler sees to that: the crate is `no_std`. The model checker (package `quorate-models`) steps it
-//! through every behaviour that an environment of losses, crashes and time-outs allows; a server (package `quorate-node`)
-//! steps the same function with disks and sockets.
+//! The same code is model-checked with Stateright (`quorate-models`) and runs on real disks and
+//! sockets (`quorate-node`). This example runs Paxos in memory, with one acceptor down:
 //!
-//! * [`protocol`] is the vocabulary: [`Protocol`](protocol::Protocol), its
-//!   [`Input`](protocol::Input)s and [`Effects`](protocol::Effects), and the
-//!   [`HoldBack`](protocol::HoldBack) queue that keeps "durable before told", and the one
-//!   [`Driver`](protocol::Driver) around both.
-//! * [`atomic_commit`] is what protocols of atomic commit have in common.
-//! * [`two_phase_commit`] is two-phase commit with presumed abort.
-//! * [`three_phase_commit`] is three-phase commit with its termination protocol.
-//! * [`paxos`] is single-decree Paxos.
-//! * [`raft`] is Raft: a replicated log.
-//! * [`ledger`] is accounts over several shards, over a protocol of atomic commit.
-//! * [`registers`] is registers that are written once, over Paxos.
-//! * [`replication`] is replicated objects: quorums, a primary with backups, a log, causal memory, and copies that become equal.
-//! * [`consistency`] is histories of operations, and the consistency models that they satisfy.
+//! ```
+//! use quorate::cluster::Cluster;
+//! use quorate::paxos::{Output, Paxos, Quorums, Request};
 //!
-//! # What a driver owes a protocol
+//! // One proposer, one learner and three acceptors.
+//! let paxos = Paxos::new(1, 1, Quorums::majorities(3)?)?;
+//! let proposer = paxos.proposers().next().unwrap();
+//! let acceptor = paxos.acceptors().next().unwrap();
+//! let learner = paxos.learners().next().unwrap();
 //!
-//! Whoever runs a process, the checker or a server, does this, in this order. [`Driver`](protocol::Driver) does all of it
-//! but the disk, the network and the clock:
+//! let mut cluster = Cluster::new(paxos, 0);
+//! cluster.crash(acceptor);
+//! cluster.submit(proposer, Request::Propose("blue".to_owned()));
+//! cluster.settle(); // Delivers messages until none is in flight.
 //!
-//! 1. Read the disk: fold every durable record with [`DiskState::apply`](protocol::DiskState::apply)
-//!    onto the default [`Durable`](protocol::Protocol::Durable), take
-//!    [`Protocol::initial`](protocol::Protocol::initial) as the state, step it with
-//!    [`Input::Start`](protocol::Input::Start).
-//! 2. Feed one input at a time to [`Protocol::step`](protocol::Protocol::step).
-//! 3. Carry out timer effects at once, and put all other effects into the process's
-//!    [`HoldBack`](protocol::HoldBack) queue, in order.
-//! 4. Make the records of the queue durable, in order, as many at a time as it likes, and report each
-//!    number to the queue; send and emit only what the queue releases. A released report of durability is an input of its
-//!    own: step it when everything else that was released has been carried out.
-//! 5. Deliver nothing to a process that is down. After a crash begin again at 1: the queue and the
-//!    state are gone; records not yet reported durable may or may not have survived, but those that
-//!    survived are a prefix.
+//! let chosen = Output::Chosen("blue".to_owned());
+//! assert!(cluster.outputs.contains(&(learner, chosen)));
+//! # Ok::<(), quorate::paxos::ConfigurationError>(())
+//! ```
 //!
-//! Messages may be lost, duplicated and reordered at will; outputs are released at least once.
+//! # Protocols
 //!
-//! [`cluster`] is several processes in memory, driven so.
+//! A [`Protocol`](protocol::Protocol) has one step function. It takes the state of a process and
+//! one [`Input`](protocol::Input), such as a message, a timeout or a request. It updates the state
+//! and requests [`Effects`](protocol::Effects): write a record, send a message, set a timer, or
+//! emit an output to the application. A step performs no I/O and uses no clock, randomness or
+//! threads. The crate is `no_std`.
+//!
+//! A protocol writes two kinds of record. A *forced* record must be durable before any later
+//! message or output leaves the process. A *lazy* record becomes durable in order too, but no
+//! message or output waits for it.
+//!
+//! # The driver contract
+//!
+//! A *driver* runs a process and carries out its effects. The checked properties apply to your
+//! system only if its driver follows the rules below. [`Driver`](protocol::Driver) implements them,
+//! and you supply the disk, the network and the clock.
+//!
+//! 1. **Recover.** Start from the default [`Durable`](protocol::Protocol::Durable) value, and apply
+//!    every durable record with [`DiskState::apply`](protocol::DiskState::apply). Then step the
+//!    [initial state](protocol::Protocol::initial) with [`Input::Start`](protocol::Input::Start).
+//! 2. **Step.** Pass one input at a time to [`Protocol::step`](protocol::Protocol::step).
+//! 3. **Queue the effects.** Set and cancel timers immediately. Push all other effects, in order,
+//!    into the process's [`HoldBack`](protocol::HoldBack) queue.
+//! 4. **Write, then release.** Make the queue's records durable in order, in batches of any size,
+//!    and report the size of each batch to the queue. Send only the messages, and emit only the
+//!    outputs, that the queue releases. A released durability report is an input: step the process
+//!    with it after carrying out the other released effects.
+//! 5. **Restart after a crash.** Deliver nothing to a process that is down. A crash loses the state
+//!    and the queue, so begin again at rule 1. Records that were not yet reported durable may be
+//!    lost, but the surviving records must be a prefix of those written.
+//!
+//! The network may lose, duplicate and reorder messages. Outputs are delivered at least once, so
+//! the application must tolerate duplicates.
+//!
+//! # Modules
+//!
+//! | Module | Contents |
+//! | --- | --- |
+//! | [`protocol`] | The `Protocol` trait, inputs, effects, the hold-back queue and the driver |
+//! | [`cluster`] | An in-memory cluster for examples and tests |
+//! | [`paxos`] | Single-decree Paxos |
+//! | [`raft`] | Raft, which replicates a state machine |
+//! | [`two_phase_commit`] | Two-phase commit with presumed abort |
+//! | [`three_phase_commit`] | Three-phase commit with its termination protocol |
+//! | [`atomic_commit`] | The requests and outputs that both commit protocols share |
+//! | [`ledger`] | Sharded accounts, built on either commit protocol |
+//! | [`registers`] | Write-once registers, built on Paxos |
+//! | [`replication`] | Quorum, primary-backup, log-based and causal replication, and CRDTs |
+//! | [`consistency`] | Checkers that test a history against a consistency model |
 
 #![no_std]
 

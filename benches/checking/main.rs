@@ -110,12 +110,12 @@ fn searches<M>(
                 });
             });
         };
-        quorate("quorate, states", &states);
+        quorate("quorate, state properties", &states);
         if safety.len() > states.len() {
-            quorate("quorate, steps too", &safety);
+            quorate("quorate, state and step properties", &safety);
         }
         if properties.len() > safety.len() {
-            quorate("quorate, fair runs too", &properties);
+            quorate("quorate, safety and liveness", &properties);
         }
         for (which, search) in [
             ("stateright-bfs", StaterightSearch::BreadthFirst),

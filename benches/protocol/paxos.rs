@@ -7,8 +7,8 @@
 //! Message delays are counted beside: how many messages, of which each waits for the one before, it takes until the
 //! learner knows; with contention, how many rounds.
 //!
-//! * *From the request* there are four: Prepare, Promise, Accept, Accepted.
-//! * *With promises in hand* there are two, the last two. The first phase says nothing of the value, so that a leader
+//! * *Phases 1 and 2*: there are four: Prepare, Promise, Accept, Accepted.
+//! * *Phase 2 only*: there are two, the last two. The first phase says nothing of the value, so that a leader
 //!   gets it over with before there is a request, once for all decrees (Lamport: *Paxos Made Simple*, 2001, §3). Fewer
 //!   than two there cannot be, in general: a decision that survives a failure must have reached an acceptor and come
 //!   from there (Lamport: *Lower Bounds for Asynchronous Consensus*, Distributed Computing 19(2), 2006). Here the
@@ -247,8 +247,8 @@ impl Scenario {
         // Up to what a decree takes without contention.
         let back_off = 0..=4;
         vec![
-            alone("promises in hand", true, 2),
-            alone("from the request", false, 4),
+            alone("phase 2 only", true, 2),
+            alone("phases 1 and 2", false, 4),
             contended("2 proposers", 2, back_off.clone()),
             contended("3 proposers", 3, back_off),
             contended("2 proposers without back-off", 2, 0..=0),
@@ -312,7 +312,7 @@ fn count(scenario: &Scenario) {
     let most = counts.iter().map(|(delays, _)| *delays).max();
     let most = most.unwrap_or_default();
     println!(
-        "{}: {delays:.2} message delays until the learner knows, at most {most}; {messages:.1} messages",
+        "{}: {delays:.2} message delays (at most {most}), {messages:.1} messages",
         scenario.name
     );
     let row = format!(
@@ -322,7 +322,7 @@ fn count(scenario: &Scenario) {
     let mut lines = include_str!("../../docs/benchmarks.md").lines();
     assert!(
         lines.any(|line| line.starts_with(&row)),
-        "docs/benchmarks.md's table of decrees has no row that begins with: {row}"
+        "the Paxos table in docs/benchmarks.md has no row that begins with: {row}"
     );
 }
 

@@ -10,7 +10,7 @@ fn replicate<C: Command>(criterion: &mut Criterion, kind: &str) {
     for commands in [1, 64, 1024] {
         group.throughput(Throughput::Elements(commands));
         let mut rounds = Rounds::new(Servers::<C>::elected());
-        group.bench_function(format!("{commands} a round"), |bencher| {
+        group.bench_function(format!("{commands} per round"), |bencher| {
             bencher.iter(|| rounds.pass(commands));
         });
         rounds.check();

@@ -1,4 +1,10 @@
-//! `#[derive(Permute)]`, for types that say which process is which. See `Permute` in `quorate::protocol`.
+//! `#[derive(Permute)]`, for types that contain process ids.
+//!
+//! Symmetry reduction renames interchangeable processes in states, messages and records. The
+//! derived implementation of `quorate::protocol::Permute` applies the permutation to every field.
+//! Mark a type that contains no ids with `#[permute(no_ids)]`, and it is cloned instead.
+//!
+//! Import the macro from `quorate::protocol`, which re-exports it with the trait.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -15,7 +21,7 @@ fn permute(mut structure: Structure<'_>) -> TokenStream {
     if let Some(attribute) = attributes.find(|attribute| attribute.path().is_ident("permute")) {
         let parsed = attribute.parse_nested_meta(|meta| match meta.path.is_ident("no_ids") {
             true => Ok(()),
-            false => Err(meta.error("the attribute is `#[permute(no_ids)]`")),
+            false => Err(meta.error("expected `#[permute(no_ids)]`")),
         });
         if let Err(error) = parsed {
             return error.to_compile_error();

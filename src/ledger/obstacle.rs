@@ -35,19 +35,20 @@ impl Display for Obstacle {
         match self {
             Self::Locked { account, by } => write!(
                 f,
-                "{account} is locked by transaction {by}; if it stays so, `quorate in-doubt` tells whether that is in doubt"
+                "{account} is locked by transaction {by}; if it stays locked, check \
+                 `quorate in-doubt`"
             ),
             Self::Insufficient { account } => {
-                write!(f, "there is not so much on {account}, or too much")
+                write!(f, "insufficient funds in {account}, or overflow")
             }
-            Self::Malformed => write!(f, "name at least one account, and each once"),
+            Self::Malformed => write!(f, "name at least one account, and no account twice"),
             Self::Role => write!(
                 f,
-                "the node asked has another role: are all nodes of one cluster?"
+                "the node has the wrong role: check that all nodes belong to the same cluster"
             ),
             Self::Late => write!(
                 f,
-                "a shard did not answer in time: see whether all nodes are up"
+                "a shard did not respond in time: check that all nodes are up"
             ),
         }
     }

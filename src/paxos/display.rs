@@ -104,8 +104,8 @@ impl<V: Debug> Debug for Progress<V> {
                 }
             }
             Progress::Accepting { value } => write!(f, "accepting {value:?}"),
-            Progress::Waiting { heard } => write!(f, "waiting, has heard of {heard:?}"),
-            Progress::Decided { value } => write!(f, "knows {value:?}"),
+            Progress::Waiting { heard } => write!(f, "waiting to retry above {heard:?}"),
+            Progress::Decided { value } => write!(f, "decided {value:?}"),
         }
     }
 }
@@ -126,7 +126,7 @@ impl<V: Debug> Debug for Acceptor<V> {
 impl<V: Debug> Debug for Learner<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Learner::Counting(votes) if votes.is_empty() => write!(f, "has heard nothing"),
+            Learner::Counting(votes) if votes.is_empty() => write!(f, "has received no votes"),
             Learner::Counting(votes) => {
                 let votes = votes.iter().map(|(acceptor, vote)| (acceptor, In(vote)));
                 f.debug_map().entries(votes).finish()

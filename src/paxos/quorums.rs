@@ -56,7 +56,7 @@ pub enum ConfigurationError {
     NoProposers,
     /// A set of acceptors holds ids below [`ProcessSet::PROCESSES_MAX`], and those of proposers come first.
     #[error(
-        "{proposers} proposers are more than one group takes beside its acceptors: give at most {proposers_max}"
+        "too many proposers ({proposers}) for this number of acceptors: use at most {proposers_max}"
     )]
     TooManyProposers {
         /// The number of proposers.
@@ -65,7 +65,7 @@ pub enum ConfigurationError {
         proposers_max: usize,
     },
     /// Ids of processes are 16 bits.
-    #[error("{processes} processes are more than there are ids: give at most 65,535")]
+    #[error("too many processes ({processes}): use at most 65,535")]
     TooManyProcesses {
         /// How many there would be.
         processes: usize,
@@ -75,7 +75,7 @@ pub enum ConfigurationError {
     NoAcceptors,
     /// That quorums intersect is checked on every set of acceptors.
     #[error(
-        "{acceptors} acceptors are more than one group takes: give at most {}",
+        "too many acceptors ({acceptors}): use at most {}",
         Quorums::ACCEPTORS_MAX
     )]
     TooManyAcceptors {
@@ -83,15 +83,15 @@ pub enum ConfigurationError {
         acceptors: usize,
     },
     /// All acceptors together are no quorum.
-    #[error("all acceptors together are no quorum of phase {phase}: ask for less")]
+    #[error("even all acceptors do not form a phase {phase} quorum: use a smaller quorum")]
     NoQuorum {
         /// Of which phase.
         phase: Phase,
     },
     /// A grid whose rows are not full.
     #[error(
-        "{acceptors} acceptors do not fill a grid of {columns} columns: give a number of columns that \
-                 divides them"
+        "{acceptors} acceptors do not fill a grid of {columns} columns: use a number of columns \
+         that divides the number of acceptors"
     )]
     NoGrid {
         /// How many acceptors.
@@ -101,8 +101,8 @@ pub enum ConfigurationError {
     },
     /// Two quorums without a common acceptor: two values could be chosen.
     #[error(
-        "the acceptors {one:?} are a quorum of phase 1, and {two:?} one of phase 2, and they have none in \
-                 common, so that two values could be chosen: ask for more in either phase"
+        "the phase 1 quorum {one:?} and the phase 2 quorum {two:?} do not intersect, so two values \
+         could be chosen: use larger quorums in either phase"
     )]
     Disjoint {
         /// One of the first phase.

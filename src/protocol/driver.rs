@@ -88,7 +88,7 @@ pub trait Outside<P: Protocol> {
 }
 
 impl<P: Protocol> Driver<P> {
-    /// Comes up with what is on its disk: step 1 of [what a driver owes a protocol](crate#what-a-driver-owes-a-protocol).
+    /// Comes up with what is on its disk: step 1 of [the driver contract](crate#the-driver-contract).
     pub fn start(
         protocol: &P,
         me: ProcessId,

@@ -28,7 +28,7 @@ pub enum ConfigurationError {
     NoServers,
     /// There are more than a set of servers takes.
     #[error(
-        "{servers} servers are more than one cluster takes: give at most {}",
+        "too many servers ({servers}): use at most {}",
         ProcessSet::PROCESSES_MAX
     )]
     TooManyServers {
@@ -36,7 +36,7 @@ pub enum ConfigurationError {
         servers: usize,
     },
     /// Nothing could ever happen under a limit.
-    #[error("{limit} 0 would hold up every client for ever: give at least 1")]
+    #[error("{limit} 0 would block every client forever: use at least 1")]
     NothingFits {
         /// The field of [`Limits`](super::Limits).
         limit: &'static str,

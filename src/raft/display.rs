@@ -120,10 +120,10 @@ impl<M: StateMachine> Debug for Message<M> {
                 first,
                 round,
             } => {
-                write!(f, "NotAppended(term {term}, not after {rejected}, ")?;
+                write!(f, "NotAppended(term {term}, mismatch at {rejected}, ")?;
                 match conflict {
-                    Some(conflict) => write!(f, "there is term {conflict} from {first}")?,
-                    None => write!(f, "next is {first}")?,
+                    Some(conflict) => write!(f, "term {conflict} starts at {first}")?,
+                    None => write!(f, "next index {first}")?,
                 }
                 write_round(f, *round)
             }
@@ -136,7 +136,7 @@ impl<M: StateMachine> Debug for Message<M> {
                 round,
             } => {
                 write!(f, "InstallSnapshot(term {term}, up to {last:?}, ")?;
-                write!(f, "part {} of {chunks}: {chunk:?}", u128::from(*number) + 1)?;
+                write!(f, "chunk {} of {chunks}: {chunk:?}", u128::from(*number) + 1)?;
                 write_round(f, *round)
             }
             Message::Received {
@@ -147,7 +147,7 @@ impl<M: StateMachine> Debug for Message<M> {
             } => {
                 write!(
                     f,
-                    "Received(term {term}, snapshot up to {last:?}, {next} parts"
+                    "Received(term {term}, snapshot up to {last:?}, {next} chunks"
                 )?;
                 write_round(f, *round)
             }
@@ -178,7 +178,7 @@ impl<M: StateMachine> Debug for Record<M> {
                 let rest = if *keeps_suffix {
                     ""
                 } else {
-                    ", all else dropped"
+                    ", log discarded"
                 };
                 write!(f, "Snapshot({snapshot:?}{rest})")
             }
@@ -188,7 +188,7 @@ impl<M: StateMachine> Debug for Record<M> {
 
 impl<M: StateMachine> Debug for Snapshot<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "up to {:?}, {} parts", self.last, self.chunks.len())
+        write!(f, "up to {:?}, {} chunks", self.last, self.chunks.len())
     }
 }
 
@@ -224,7 +224,7 @@ impl<M: StateMachine> Debug for Role<M> {
         match self {
             Role::Follower(follower) => follower.fmt(f),
             Role::PreCandidate { votes } => {
-                write!(f, "would campaign, votes {:?}", Servers(*votes))
+                write!(f, "pre-candidate, votes {:?}", Servers(*votes))
             }
             Role::Candidate { votes } => write!(f, "candidate, votes {:?}", Servers(*votes)),
             Role::Leader(leader) => leader.fmt(f),
@@ -244,7 +244,7 @@ impl Debug for Follower {
 impl<M: StateMachine> Debug for Installing<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (last, parts) = (self.last, self.chunks.len());
-        write!(f, "has {parts} parts of the snapshot up to {last:?}")
+        write!(f, "has {parts} chunks of the snapshot up to {last:?}")
     }
 }
 
@@ -262,22 +262,22 @@ impl<M: StateMachine> Debug for Leader<M> {
             match sending {
                 Sending::Probe => write!(f, "?")?,
                 Sending::Pipeline { .. } => {}
-                Sending::Snapshot(sent) => write!(f, " part {}", sent.received + 1)?,
+                Sending::Snapshot(sent) => write!(f, " chunk {}", sent.received + 1)?,
             }
         }
         if !self.reads.is_empty() {
-            write!(f, ", {} reads wait, round {}", self.reads.len(), self.round)?;
+            write!(f, ", {} reads pending, round {}", self.reads.len(), self.round)?;
         }
         if self.unanswered > 0 {
             write!(f, ", {} heartbeats unanswered", self.unanswered)?;
         }
         if let Some(Transfer { to, heartbeats }) = self.transfer {
-            write!(f, ", hands over")?;
+            write!(f, ", transferring leadership")?;
             if let Some(to) = to {
                 write!(f, " to {}", number(to))?;
             }
             if heartbeats > 0 {
-                write!(f, " since {heartbeats} heartbeats")?;
+                write!(f, " for {heartbeats} heartbeats")?;
             }
         }
         Ok(())

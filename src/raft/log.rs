@@ -561,7 +561,7 @@ impl<C: Debug> Debug for Log<C> {
             write!(f, "..{:?} ", self.before)?;
         }
         if self.begin != self.before {
-            write!(f, "with all behind {:?} ", self.begin)?;
+            write!(f, "entries kept after {:?} ", self.begin)?;
         }
         write_entries(f, self.entries())
     }

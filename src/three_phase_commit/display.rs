@@ -134,9 +134,9 @@ impl Debug for Undecided {
 impl Debug for Round {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Round::Votes { yes } => write!(f, "asks for votes (yes {yes:?})"),
-            Round::Reports { reports } => write!(f, "asks for states ({reports:?})"),
-            Round::Acknowledgements { from } => write!(f, "asks for acknowledgements ({from:?})"),
+            Round::Votes { yes } => write!(f, "collecting votes (yes {yes:?})"),
+            Round::Reports { reports } => write!(f, "collecting states ({reports:?})"),
+            Round::Acknowledgements { from } => write!(f, "collecting acknowledgements ({from:?})"),
         }
     }
 }

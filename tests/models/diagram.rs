@@ -61,10 +61,10 @@ fn diagram(model: &Model<Protocol>, sentences: &[&str]) -> String {
 
 const PREPARED: [&str; 8] = [
     "coordinator's oldest pending record becomes durable",
-    "the application asks coordinator to Begin",
-    "the application asks participant 1 to Work(t1.1)",
-    "the application asks participant 2 to Work(t1.1)",
-    "the application asks coordinator to Commit(t1.1 at {1, 2})",
+    "the application submits Begin to coordinator",
+    "the application submits Work(t1.1) to participant 1",
+    "the application submits Work(t1.1) to participant 2",
+    "the application submits Commit(t1.1 at {1, 2}) to coordinator",
     "participant 1 receives Prepare(t1.1) from coordinator",
     "participant 2 receives Prepare(t1.1) from coordinator",
     "participant 2's oldest pending record becomes durable",
@@ -144,7 +144,7 @@ fn stabilisation_is_a_line_across_all_lanes_of_its_own_kind() {
         let x = number(&lane, "x1");
         assert!(number(&lines[0], "x1") < x && x < number(&lines[0], "x2"));
     }
-    assert!(diagram.contains("stable: no faults, accurate timers"));
+    assert!(diagram.contains("stable: no faults, accurate timeouts"));
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_partition_and_its_healing_are_lines_across_all_lanes_and_are_told_in_words(
         ..harsh()
     };
     let model = model(environment);
-    let parts = "the network parts: coordinator, participant 2 | participant 1";
+    let parts = "the network partitions: coordinator, participant 2 | participant 1";
     let path = [&PREPARED[..2], &[parts, "the network heals"]].concat();
     let kinds = ["quorate-partition", "quorate-healing"];
     let lines = |path: &[&str]| {
@@ -183,16 +183,16 @@ fn a_partition_and_its_healing_are_lines_across_all_lanes_and_are_told_in_words(
     };
     let parted = told(&initial, Action::Partition(cut));
     for line in [
-        "no message crosses any more: coordinator, participant 2 | participant 1\n",
+        "messages are blocked: coordinator, participant 2 | participant 1\n",
         "partitions     1 of 2\n",
-        "parted         coordinator, participant 2 | participant 1\n",
+        "partitioned    coordinator, participant 2 | participant 1\n",
     ] {
         assert!(parted.contains(line), "{parted}");
     }
     let state = model.next_state(&initial, Action::Partition(cut));
     let healed = told(&state.expect("it changes something"), Action::Heal);
-    assert!(healed.contains("messages reach all again\n"), "{healed}");
-    assert!(!healed.contains("parted"), "{healed}");
+    assert!(healed.contains("all processes can communicate again\n"), "{healed}");
+    assert!(!healed.contains("partitioned"), "{healed}");
 }
 
 #[test]
@@ -224,7 +224,7 @@ fn a_lost_messages_arrow_goes_to_the_row_in_which_it_was_lost_and_not_to_a_lane(
 
 #[test]
 fn a_crash_is_drawn_with_the_messages_and_the_records_that_it_takes_along() {
-    let crash = "coordinator crashes, and with it go Prepare(t1.1) to participant 2";
+    let crash = "coordinator crashes, losing Prepare(t1.1) to participant 2";
     let diagram = diagram(&model(harsh()), &[&PREPARED[..6], &[crash]].concat());
     let document = Document::parse(&diagram).expect("well-formed XML");
     assert_eq!(ways(&document, "quorate-drop"), [(5, 7)]);

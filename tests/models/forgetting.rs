@@ -353,7 +353,7 @@ fn without_a_run_the_finding_says_so() {
     let finding = finding(Bug::Repeats, Disk::Atomic);
     assert!(finding.holds == Some(false) && finding.shown.is_none());
     let why = finding.violation.last().expect("a reason");
-    assert!(why.starts_with("no run of the whole model"), "{why}");
+    assert!(why.starts_with("no run of the unreduced model"), "{why}");
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn quorums_that_need_not_intersect_are_refused_and_two_of_them_named() {
     };
     assert_eq!((one.len(), two.len()), (2, 2));
     assert!(one.iter().all(|acceptor| !two.contains(acceptor)));
-    assert!(refused.to_string().contains("ask for more in either phase"));
+    assert!(refused.to_string().contains("use larger quorums in either phase"));
     assert!(Quorums::counts(4, 3, 2).is_ok());
     assert!(Quorums::counts(4, 2, 3).is_ok());
     assert!(matches!(
@@ -64,7 +64,7 @@ fn quorums_that_make_no_sense_are_refused_with_a_reason() {
     ];
     for reason in reasons {
         let reason = reason.expect_err("no sense").to_string();
-        assert!(reason.contains("give") || reason.contains("ask for") || reason.contains("needs"));
+        assert!(reason.contains(": use ") || reason.contains("needs"));
     }
     let three = || Quorums::majorities(3).expect("majorities intersect");
     assert!(Paxos::<u8>::new(0, 1, three()).is_err());

@@ -510,18 +510,18 @@ fn a_configuration_that_makes_no_sense_is_refused() {
         let refused = QuorumRegisters::<char, u64>::new(configuration);
         refused.expect_err("it makes no sense").to_string()
     };
-    assert_eq!(quorum(|c| c.replicas = 0), "0 replicas: give 1 to 64");
-    assert_eq!(quorum(|c| c.replicas = 65), "65 replicas: give 1 to 64");
+    assert_eq!(quorum(|c| c.replicas = 0), "cannot have 0 replicas: use 1 to 64");
+    assert_eq!(quorum(|c| c.replicas = 65), "cannot have 65 replicas: use 1 to 64");
     quorums(64, Tags::Queried, Repair::Awaited);
     assert_eq!(
         quorum(|c| c.write_quorum = 4),
-        "a quorum of 4 among 3 replicas: give 1 to 3"
+        "invalid quorum of 4 among 3 replicas: use 1 to 3"
     );
     assert_eq!(
         quorum(|c| c.read_quorum = 0),
-        "a quorum of 0 among 3 replicas: give 1 to 3"
+        "invalid quorum of 0 among 3 replicas: use 1 to 3"
     );
-    assert!(quorum(|c| c.coordinators = u16::MAX).contains("give fewer"));
+    assert!(quorum(|c| c.coordinators = u16::MAX).contains("too many coordinators"));
     let primary = |processes, backups| {
         let configuration = primary_backup::Configuration {
             processes,
@@ -534,9 +534,9 @@ fn a_configuration_that_makes_no_sense_is_refused() {
     };
     assert_eq!(
         primary(0, 0),
-        "0 processes have no primary: give at least 1"
+        "primary-backup needs at least 1 process"
     );
-    assert!(primary(2, 2).ends_with("give fewer backups"));
+    assert!(primary(2, 2).ends_with("use fewer backups"));
 }
 
 /// The late messages are those that forwarded the writes, delivered a second time.

@@ -491,7 +491,7 @@ fn a_process_reads_well() {
     let reads = |process: u16| format!("{:?}", cluster.node(process).state.as_ref().unwrap());
     assert_eq!(
         reads(1),
-        "t1.1 uncertain, asks for states ({1: Uncertain}), suspects {0}"
+        "t1.1 uncertain, collecting states ({1: Uncertain}), suspects {0}"
     );
     assert_eq!(reads(2), "t1.1 uncertain, follows 0");
     assert!(matches!(

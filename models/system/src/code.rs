@@ -213,14 +213,14 @@ impl<P: Protocol + 'static> Stores<P> {
                     }
                     Effect::Emit(output) => consequences.push(format!("emit {output:?}")),
                     Effect::ReportDurable(position) => {
-                        consequences.push(format!("ask for a report of {position}"));
+                        consequences.push(format!("request a durability report for {position}"));
                     }
                     // Timers are a function of the state.
                     Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
                 }
             }
             if state != *before {
-                consequences.push(format!("become {state:?}"));
+                consequences.push(format!("change its state to {state:?}"));
             }
             if !consequences.is_empty() {
                 probed.answers.truncate(known);

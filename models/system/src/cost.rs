@@ -44,7 +44,7 @@ pub struct CostReport {
 pub fn table(costs: &[CostReport]) -> AddedTable {
     let row = |report: &CostReport| {
         let cost = report.cost;
-        let words = [report.model, &report.processes, report.run];
+        let run = format!("{}, {}: {}", report.model, report.processes, report.run);
         let counts = [
             cost.messages,
             cost.between_nodes,
@@ -52,30 +52,24 @@ pub fn table(costs: &[CostReport]) -> AddedTable {
             cost.forced,
             cost.lazy,
         ];
-        let words = words.into_iter().map(|words| Cell::Words(words.to_owned()));
-        words.chain(counts.map(Cell::Number)).collect()
+        let run = std::iter::once(Cell::Words(run));
+        run.chain(counts.map(Cell::Number)).collect()
     };
     AddedTable {
-        heading: "what a decision costs, counted on the model; delays are until the last participant has decided, or \
-                  the learner knows"
-            .to_owned(),
-        columns: vec![
-            "model",
-            "processes",
-            "nothing fails, and it",
-            "messages",
-            "between nodes",
-            "message delays",
-            "forced writes",
-            "lazy writes",
-        ],
+        heading: "Cost of one decision without failures, counted on the model".to_owned(),
+        columns: vec!["run", "msgs", "remote", "delays", "forced", "lazy"],
         rows: costs.iter().map(row).collect(),
-        footing: Some(
-            "messages are between processes of one role each; between nodes go those that are left where one node is \
-             coordinator and participant, or proposer, acceptor and learner\nwhat is bought differs: atomic commit \
-             needs the vote of every participant, and two-phase commit waits for its coordinator; Paxos needs any \
-             majority of its acceptors, and a leader whom they have promised needs no further promises",
-        ),
+        footing: Some(concat!(
+            "msgs    messages, with each role in a separate process\n",
+            "remote  messages between nodes, if one node hosts several roles (coordinator\n",
+            "        and participant, or proposer, acceptor and learner)\n",
+            "delays  message delays until every participant, or the learner, has decided\n",
+            "forced  forced log writes, which later messages wait for\n",
+            "lazy    non-forced log writes\n",
+            "The guarantees differ. Atomic commit needs every participant's vote, and\n",
+            "two-phase commit also depends on its coordinator. Paxos needs any majority of\n",
+            "acceptors, and a leader that already holds their promises skips phase 1.",
+        )),
         objects: costs.iter().map(json_line).collect(),
         is_complete: true,
     }

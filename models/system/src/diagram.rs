@@ -587,10 +587,10 @@ impl TurningPoint {
     fn text(&self) -> String {
         match self {
             Self::Partition(sides) => format!("partition: {sides}"),
-            Self::Healing => "healed: no partition".to_owned(),
-            Self::Stabilisation => "stable: no faults, accurate timers".to_owned(),
-            Self::Cycle => "from here on again and again, for ever".to_owned(),
-            Self::DeadEnd => "nothing fair is left to happen".to_owned(),
+            Self::Healing => "the partition heals".to_owned(),
+            Self::Stabilisation => "stable: no faults, accurate timeouts".to_owned(),
+            Self::Cycle => "the steps below repeat forever".to_owned(),
+            Self::DeadEnd => "stutters forever: no fair action is enabled".to_owned(),
         }
     }
 }

@@ -9,9 +9,9 @@ use super::{NetworkKind, PROCESSES_MAX};
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Disk {
-    /// In the step that writes them.
+    /// A record is durable in the step that writes it.
     Atomic,
-    /// One by one, in order, in steps of their own; a crash drops what is still pending.
+    /// Records become durable later, in order. A crash loses pending records.
     Buffered,
 }
 
@@ -19,14 +19,14 @@ pub enum Disk {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Timers {
-    /// Whenever they are set: nothing is known about delays.
+    /// A running timer may fire at any time.
     Asynchronous,
-    /// Never: nothing is ever late.
+    /// Timers never fire.
     Never,
-    /// Campaigns begin whenever they are set to; all other timers are accurate.
+    /// Election timers may fire at any time. All other timers are accurate.
     CampaignsAsynchronous,
-    /// Only when everything else has come to rest; whoever is suspected is down or cut off, and campaigns come one
-    /// at a time.
+    /// Timers fire only when the system is idle, suspect only crashed or partitioned processes,
+    /// and start one election at a time.
     Accurate,
 }
 
@@ -34,9 +34,9 @@ pub enum Timers {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum FullLinks {
-    /// The oldest are lost.
+    /// The oldest messages on the link are lost.
     PushOut,
-    /// The step does not happen: a bound of the model.
+    /// The sending step is disabled, which bounds the model.
     HoldUp,
 }
 
@@ -44,62 +44,61 @@ pub enum FullLinks {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Campaigns {
-    /// Each live process in its turn: time-outs are of random length.
+    /// Live processes take turns, which models randomised timeouts.
     InTurn,
-    /// Only the first of the live processes: all follow one leader.
+    /// Only the first live process campaigns, which models a stable leader.
     Leader,
 }
 
-/// The environment that processes are placed in. All bounds are guards on actions: nothing is cut off
-/// once it has happened.
+/// The network, disks, timers and faults of a model. Every bound is a guard that disables actions.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Environment {
-    /// The network's treatment of messages
+    /// Delivery guarantees of the network
     #[arg(long, value_enum)]
     pub network: NetworkKind,
-    /// Copies of one message in flight on a bag or FIFO; a send beyond is lost
+    /// Maximum copies of a message in flight (bag, fifo); more are lost
     #[arg(long, value_name = "COUNT")]
     pub copies_max: u8,
-    /// Messages in flight on a FIFO link; 0 for any number
+    /// Maximum messages in flight on a FIFO link (0: no limit)
     #[arg(long, value_name = "COUNT")]
     pub link_max: u8,
-    /// The effect of a send on a full FIFO link
+    /// Effect of sending on a full FIFO link
     #[arg(long, value_enum)]
     pub full_links: FullLinks,
-    /// Messages that the network may lose for good
+    /// Maximum number of messages that the network drops
     #[arg(long, value_name = "COUNT")]
     pub drops: u8,
-    /// Crashes
+    /// Maximum number of crashes
     #[arg(long, value_name = "COUNT")]
     pub crashes: u8,
-    /// Processes that may be down at once
+    /// Maximum number of processes that are down at once
     #[arg(long, value_name = "COUNT")]
     pub down_max: u8,
-    /// Whether a crashed process may restart
+    /// Let crashed processes restart
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub recovery: bool,
-    /// Partitions: the processes are cut in two groups between which no message is delivered
+    /// Maximum number of network partitions, each into two groups
     #[arg(long, value_name = "COUNT")]
     pub partitions: u8,
-    /// Whether partitions are one-way: a group hears nothing of the others, which hear it
+    /// Make partitions asymmetric: block messages in one direction only
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub one_way: bool,
-    /// Whether a partition may heal; otherwise it is for good
+    /// Let partitions heal (false: a partition is permanent)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub heals: bool,
     /// When records become durable
     #[arg(long, value_enum)]
     pub disk: Disk,
-    /// Pending records at which a process takes no input until a flush
+    /// Number of pending records at which a process waits for its disk
     #[arg(long, value_name = "COUNT")]
     pub pending_max: u8,
     /// When timers fire
     #[arg(long, value_enum)]
     pub timers: Timers,
-    /// The processes that campaign where timers are accurate
+    /// Which processes start elections when timers are accurate
     #[arg(long, value_enum)]
     pub campaigns: Campaigns,
-    /// Whether from some point on there are no faults and timers are accurate (partial synchrony)
+    /// Partial synchrony: eventually faults stop and timers are accurate
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, default_missing_value = "true")]
     pub stabilises: bool,
 }
@@ -136,75 +135,74 @@ impl Environment {
     /// A sentence that names the parameter and says what to do.
     pub fn validate(&self, processes: usize) -> Result<(), String> {
         if self.copies_max == 0 {
-            return Err("copies-max 0 would lose every message: give at least 1".into());
+            return Err("--copies-max 0 would lose every message: use at least 1".into());
         }
         if self.network == NetworkKind::Set && self.copies_max != 1 {
             return Err(
-                "copies-max has no meaning on a set network, which holds one copy that can be \
-                 delivered any number of times: leave it at 1, or choose --network bag or fifo"
+                "--copies-max has no meaning on a set network, which can deliver a message any \
+                 number of times: use --copies-max 1, or --network bag or fifo"
                     .into(),
             );
         }
         if self.link_max != 0 && self.network != NetworkKind::Fifo {
             return Err(format!(
-                "link-max {} has a meaning on FIFO only, where a link has an oldest message: leave it at 0, or choose \
-                 --network fifo",
+                "--link-max {} needs FIFO links: use --network fifo, or --link-max 0",
                 self.link_max
             ));
         }
         if self.link_max == 0 && self.full_links != FullLinks::PushOut {
             return Err(
-                "full-links hold-up has no meaning on links that take any number of messages: give link-max at least \
-                 1, or leave it at push-out"
+                "--full-links hold-up needs bounded links: set --link-max to at least 1, or use \
+                 --full-links push-out"
                     .into(),
             );
         }
         if self.pending_max == 0 {
             return Err(
-                "pending-max 0 would never let a process take an input: give at least 1".into(),
+                "--pending-max 0 would never let a process take an input: use at least 1".into(),
             );
         }
         if self.stabilises && self.timers == Timers::Accurate {
             return Err(
-                "stabilises has no meaning with timers that are accurate from the start: leave it off, \
-                 or choose --timers asynchronous"
+                "--stabilises has no effect when timers are accurate from the start: omit it, or \
+                 use --timers asynchronous"
                     .into(),
             );
         }
         if self.stabilises && self.timers == Timers::Never {
             return Err(
-                "stabilises lets timers fire, and timers never forbids it: choose --timers asynchronous, \
-                 or leave stabilises off"
+                "--stabilises conflicts with --timers never: use --timers asynchronous, or omit \
+                 --stabilises"
                     .into(),
             );
         }
         if usize::from(self.down_max) > processes {
             return Err(format!(
-                "down-max {} is more than the {processes} processes there are",
+                "--down-max {} is more than the {processes} processes of this instance",
                 self.down_max
             ));
         }
         if self.crashes > 0 && self.down_max == 0 {
             return Err(format!(
-                "crashes {} with down-max 0 can never happen: give down-max at least 1",
+                "--crashes {} can never happen with --down-max 0: set --down-max to at least 1",
                 self.crashes
             ));
         }
         if self.crashes > 0 && self.down_max > self.crashes {
             return Err(format!(
-                "down-max {} is more than the {} crashes there may be: give both",
+                "--down-max {} is more than --crashes {}: lower --down-max, or raise --crashes",
                 self.down_max, self.crashes
             ));
         }
         if !self.recovery && self.crashes > self.down_max {
             return Err(format!(
-                "without recovery only down-max {} of the crashes {} can happen: give down-max {}",
+                "without recovery, --down-max {} allows fewer than --crashes {}: use --down-max {}",
                 self.down_max, self.crashes, self.crashes
             ));
         }
         if !self.recovery && usize::from(self.crashes) > processes {
             return Err(format!(
-                "crashes {} without recovery is more than the {processes} processes there are",
+                "without recovery, --crashes {} is more than the {processes} processes allow",
                 self.crashes
             ));
         }
@@ -212,7 +210,7 @@ impl Environment {
             self.validate_partitions(processes)?;
         } else if self.one_way {
             return Err(
-                "one-way is about partitions: give partitions at least 1, or leave it off".into(),
+                "--one-way needs a partition: set --partitions to at least 1, or omit --one-way".into(),
             );
         }
         Ok(())
@@ -222,26 +220,25 @@ impl Environment {
         let partitions = self.partitions;
         if processes < 2 {
             return Err(format!(
-                "partitions {partitions} needs at least 2 processes, one on each side: leave it at 0"
+                "--partitions {partitions} needs at least 2 processes: use --partitions 0"
             ));
         }
         if processes > usize::from(PROCESSES_MAX) {
             return Err(format!(
-                "partitions {partitions} of {processes} processes are more than a model can have: \
-                 give at most {} processes, or leave it at 0",
+                "--partitions {partitions} supports at most {} processes, but this instance has \
+                 {processes}: use fewer processes, or --partitions 0",
                 PROCESSES_MAX
             ));
         }
         if !self.heals && partitions > 1 {
             return Err(format!(
-                "with heals false only one of the partitions {partitions} can happen: give \
-                 partitions 1"
+                "--heals false allows only one partition, not {partitions}: use --partitions 1"
             ));
         }
         if !self.heals && self.stabilises {
             return Err(
-                "a partition is a fault, and stabilising ends it, which heals false forbids: leave \
-                 heals at true, or leave stabilises off"
+                "--stabilises conflicts with --heals false, because stabilising ends a partition: \
+                 omit one of them"
                     .into(),
             );
         }

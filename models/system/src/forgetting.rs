@@ -158,30 +158,30 @@ impl<P: Protocol + 'static> Violation<P> {
             Some(knows) => format!("{}, {knows:?}", name(process.id)),
             None => format!("{}, down, disk: {:?}", name(process.id), process.durable),
         };
-        let mut sentences = vec![format!("{} counts as spent", envelope(&self.message))];
+        let mut sentences = vec![format!("{} is treated as obsolete", envelope(&self.message))];
         sentences.extend(match &self.fault {
             Fault::Revived { before, after } => vec![
-                format!("so it does at {}", known(before)),
-                format!("and no more at {}, one step later", known(after)),
+                format!("it is obsolete at {}", known(before)),
+                format!("but one step later it is not obsolete at {}", known(after)),
             ],
             Fault::RevivedByView => {
-                vec!["and no more after a later request to the application, or its answer".into()]
+                vec!["but it stops being obsolete after a later request or output".into()]
             }
             Fault::Changes {
                 receiver,
                 consequences,
             } => vec![
-                format!("delivered at {}", known(receiver)),
-                format!("it makes the process {}", consequences.join(", ")),
+                format!("if it is delivered to {}", known(receiver)),
+                format!("the process will {}", consequences.join(", ")),
             ],
             Fault::Answered { receiver, answer } => vec![
-                format!("delivered at {}", known(receiver)),
-                format!("it is answered with {}, not spent", envelope(answer)),
+                format!("if it is delivered to {}", known(receiver)),
+                format!("the reply is {}, which is not obsolete", envelope(answer)),
             ],
-            Fault::Endless => vec!["and its answers are answered without end".into()],
+            Fault::Endless => vec!["but it starts an endless chain of replies".into()],
             Fault::Panics { receiver, message } => vec![
-                format!("delivered at {}", known(receiver)),
-                format!("it makes the protocol's own code panic: {message}"),
+                format!("if it is delivered to {}", known(receiver)),
+                format!("the protocol's code panics: {message}"),
             ],
         });
         sentences

@@ -14,7 +14,7 @@ const PERMUTATIONS_MAX: usize = 5040;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Framework {
-    /// Quorate's own.
+    /// Quorate's environment, with disks, crashes and partitions.
     System,
     /// Stateright's `ActorModel`, with its duplicating network.
     ActorModel,
@@ -24,7 +24,7 @@ pub enum Framework {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum RequestOrder {
-    /// As it should: what makes sense, when it does. It repeats what may have got lost.
+    /// Requests in the intended order, with retries.
     Orderly,
     /// Any request at any time.
     Any,
@@ -45,16 +45,16 @@ impl Framework {
             let expressible = Environment::default();
             if *environment != expressible {
                 return Err(
-                    "Stateright's ActorModel expresses only a set network without drops, crashes or \
-                     partitions, an atomic disk and asynchronous timers: leave these at their \
-                     defaults, or choose --framework system"
+                    "--framework actor-model (Stateright's ActorModel) supports only the default \
+                     environment: a set network, atomic disks, asynchronous timers, and no drops, \
+                     crashes or partitions. Use these defaults, or --framework system"
                         .into(),
                 );
             }
             if requests != RequestOrder::Any {
                 return Err(
-                    "in Stateright's ActorModel actors do not see each other's outputs: choose \
-                     --requests any"
+                    "Stateright's ActorModel cannot order requests, because actors do not see each \
+                     other's outputs: use --requests any"
                         .into(),
                 );
             }
@@ -77,20 +77,22 @@ impl Framework {
             .fold(1_usize, usize::saturating_mul);
         if ways > PERMUTATIONS_MAX {
             return Err(format!(
-                "there are {ways} ways to exchange interchangeable processes, and symmetry takes at most {PERMUTATIONS_MAX}: give fewer \
-                 processes, or leave symmetry off"
+                "--symmetry supports at most {PERMUTATIONS_MAX} permutations of processes, but this \
+                 instance has {ways}: use fewer processes, or omit --symmetry"
             ));
         }
         if *self == Self::ActorModel {
             return Err(
-                "Stateright's ActorModel takes no states for one: choose --framework system, or leave symmetry off"
+                "--symmetry does not work with Stateright's ActorModel: use --framework system, or \
+                 omit --symmetry"
                     .into(),
             );
         }
         if environment.stabilises || environment.timers == Timers::Accurate {
             return Err(
-                "accurate timers let processes campaign in the order of their ids, and are for claims about fair runs, which symmetry \
-                 leaves out: choose --timers asynchronous without stabilises, or leave symmetry off"
+                "--symmetry does not work with accurate timers, because they make processes \
+                 campaign in id order: use --timers asynchronous without --stabilises, or omit \
+                 --symmetry"
                     .into(),
             );
         }

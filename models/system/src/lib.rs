@@ -1,26 +1,38 @@
-//! Processes in an environment: a `stateright::Model` of any [`Protocol`].
+//! Turns any [`Protocol`] into a `stateright::Model` with a network, disks, timers and faults.
 //!
-//! A [`System`]'s state is, per process, what it knows or that it is down, what its disk holds and which
-//! records are pending; the network, and where it is cut; what the application has asked and been told; and the
-//! used-up budgets of faults. Timers are read off the states of processes. Everything that an environment can do
-//! is an [`Action`], and every bound is a guard on an action: what can happen is explored, what
-//! cannot is never generated.
+//! A [`System`] combines three parts:
 //!
-//! *Changes nothing* is defined here and only here: an action whose next state equals the state is no
-//! step ([`Model::next_state`] returns `None`).
+//! * The [`Protocol`] is the same code that runs on nodes.
+//! * The [`Application`] submits requests and records outputs. Properties are stated over its view.
+//! * The [`Environment`] sets the kind of network, disks and timers, and bounds the faults.
 //!
-//! [`System`] is the typed face of an engine that works on ids and look-up tables. The protocol's
-//! own code computes each distinct step of a process once. [`explore`] searches with that engine,
-//! and [`scoped`] has the properties that it evaluates fastest.
+//! The documentation of [`System`] has a complete example.
 //!
-//! * [`mutant`] puts a bug into a protocol, from outside.
-//! * [`mod@entry`] puts a system on a command line.
-//! * [`reduction`] checks that forgetting messages and symmetry lose nothing.
-//! * [`renumbering`] and [`other_words`] make quotients for unbounded ballots and terms.
-//! * [`actor`] makes any protocol a `stateright::actor::Actor`, and [`framework`] chooses between
-//!   that environment and this one.
+//! # States and steps
+//!
+//! A state holds each process's volatile state (unless the process is down), its disk and its
+//! pending records. It also holds the messages in flight, the current partition, the application's
+//! view and the number of faults so far. The running timers are derived from the processes' states.
+//!
+//! Every step is an [`Action`], such as a delivery, a timeout or a crash. Every bound is a guard
+//! that disables actions, so the search never generates a state beyond a bound. An action that
+//! leaves the state unchanged is not a step: [`Model::next_state`] returns `None` for it.
+//!
+//! [`System`] is the typed interface to an engine that works on interned ids and look-up tables.
+//! The engine runs the protocol's code once for each distinct step of a process, and caches the
+//! result. [`explore`] searches with this engine, and [`scoped`] builds the properties that it
+//! evaluates fastest.
+//!
+//! # Modules
+//!
+//! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
+//! * [`mod@entry`] adds a system to the checker's command line.
+//! * [`reduction`] checks that symmetry and the removal of obsolete messages lose no behaviour.
+//! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.
+//! * [`actor`] wraps a protocol as a `stateright::actor::Actor`, and [`framework`] chooses between
+//!   Stateright's `ActorModel` and [`System`].
 //! * [`adversary`] partitions a protocol's network, as in the proof of the CAP theorem.
-//! * [`mod@cost`] counts the messages and writes of a decision.
+//! * [`mod@cost`] counts the messages, message delays and log writes of one decision.
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;

@@ -20,13 +20,11 @@ use super::interned::{Identity, Interned};
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum NetworkKind {
-    /// A message once sent may be delivered at any time, any number of times, or never: loss,
-    /// duplication and reordering come for free.
+    /// Messages may be lost, duplicated and reordered.
     Set,
-    /// Each copy sent is delivered once, in any order.
+    /// Messages may be reordered, but are not duplicated.
     Bag,
-    /// Each copy sent is delivered once, in the order of sending on each link from one process to
-    /// another.
+    /// Each link delivers messages in order, without duplicates.
     Fifo,
 }
 

@@ -193,9 +193,10 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
     let states = exploration.progress.unique;
     let why = match exploration.end {
         End::Exhausted => format!(
-            "no run of the whole model, of {states} states, shows it: a condition is too weak for parts that never meet"
+            "no run of the unreduced model ({states} states) shows this: the rule for obsolete \
+             messages fails only for local states that never occur together"
         ),
-        _ => format!("no run of the whole model shows it among its first {states} states"),
+        _ => format!("no run of the unreduced model shows this in its first {states} states"),
     };
     let verdict = exploration.verdicts.pop();
     let witness = verdict.and_then(|verdict| verdict.witness);

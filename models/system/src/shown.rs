@@ -149,7 +149,7 @@ fn down(name: &str, disk: Value) -> Panel {
     let (mut panel, on_disk) = (Panel::new(name), Fact::new("on disk", disk));
     panel.belief = format!("down, {on_disk}");
     panel.down = true;
-    panel.with(on_disk.meaning("The process starts with this when it recovers."))
+    panel.with(on_disk.meaning("The process recovers from this state."))
 }
 
 /// The panel of a process that is up.
@@ -167,11 +167,11 @@ fn up(name: &str, facts: Vec<Fact>, pending: Vec<PendingText>) -> Panel {
         );
         let (name, meaning) = match pending.forced {
             true => (
-                "being written, forced",
-                "What depends on this record waits until it is on disk.",
+                "pending forced write",
+                "Later messages and outputs wait until this record is durable.",
             ),
             false => (
-                "being written, lazily",
+                "pending lazy write",
                 "Nothing waits for this record. A crash may lose it.",
             ),
         };

@@ -173,7 +173,7 @@ fn write_rest(
         write!(f, "\nstable")?;
     }
     if let Some(id) = counters.campaigned {
-        write!(f, "\nthe last to campaign: process {id:?}")?;
+        write!(f, "\nmost recent campaign: process {id:?}")?;
     }
     Ok(())
 }

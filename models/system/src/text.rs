@@ -168,7 +168,7 @@ impl Narrator<'_> {
             }
             ActionText::Timeout(id, timer) => format!("{}'s timer {timer} fires", name(id)),
             ActionText::Submit(id, request) => {
-                format!("the application asks {} to {request}", name(id))
+                format!("the application submits {request} to {}", name(id))
             }
             ActionText::Flush(id) => {
                 format!("{}'s oldest pending record becomes durable", name(id))
@@ -177,10 +177,10 @@ impl Narrator<'_> {
             ActionText::Crash(id, lost) => {
                 let mut lost =
                     (lost.iter()).map(|lost| format!("{} to {}", lost.message, name(&lost.to)));
-                format!("{} crashes, and with it go {}", name(id), lost.join(", "))
+                format!("{} crashes, losing {}", name(id), lost.join(", "))
             }
             ActionText::Recover(id) => format!("{} recovers", name(id)),
-            ActionText::Partition(cut) => format!("the network parts: {}", self.sides(*cut)),
+            ActionText::Partition(cut) => format!("the network partitions: {}", self.sides(*cut)),
             ActionText::Heal => "the network heals".to_owned(),
             ActionText::Stabilise => "the system stabilises".to_owned(),
         }
@@ -190,31 +190,31 @@ impl Narrator<'_> {
         let name = |id: &ProcessId| &self.names[id.index()];
         match event {
             EventText::Wrote(id, record, forced) => {
-                let writes = if *forced { "forces" } else { "writes" };
+                let writes = if *forced { "force-writes" } else { "writes" };
                 format!("{} {writes} {record}", name(id))
             }
             EventText::Durable(id, record) => format!("{} has {record} on disk", name(id)),
             EventText::Lost(id, record) => {
-                format!("{} loses {record}: it was not durable", name(id))
+                format!("{} loses {record}, which was not yet durable", name(id))
             }
             EventText::Sent(Envelope { from, to, message }, went_out) => {
                 let lost = match went_out {
                     true => "",
-                    false => ": enough copies are in flight",
+                    false => " (not queued: already in flight)",
                 };
                 format!("{} sends {message} to {}{lost}", name(from), name(to))
             }
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
-                format!("{message} from {from} to {to} is lost: enough messages are in flight")
+                format!("{message} from {from} to {to} is lost: the link is full")
             }
-            EventText::Told(id, output) => format!("{} tells: {output}", name(id)),
+            EventText::Told(id, output) => format!("{} outputs {output}", name(id)),
             EventText::Partitioned(cut) => {
-                format!("no message crosses any more: {}", self.sides(*cut))
+                format!("messages are blocked: {}", self.sides(*cut))
             }
-            EventText::Healed => "messages reach all again".to_owned(),
+            EventText::Healed => "all processes can communicate again".to_owned(),
             EventText::Stabilised => {
-                "from now on nothing fails, and timers are accurate".to_owned()
+                "no more faults occur, and timeouts are accurate".to_owned()
             }
         }
     }
@@ -265,14 +265,14 @@ impl Narrator<'_> {
             .map(|(name, used, most)| (name, format!("{used} of {most}")))
             .collect();
         if counters.cut != 0 {
-            facts.push(("parted", self.sides(cut_set(counters.cut))));
+            facts.push(("partitioned", self.sides(cut_set(counters.cut))));
         }
         if counters.stable {
-            facts.push(("time", "stable: no more faults, accurate timers".to_owned()));
+            facts.push(("time", "stable: no more faults, accurate timeouts".to_owned()));
         }
         if let Some(id) = counters.campaigned {
             let last = &self.names[id.index()];
-            facts.push(("campaigns", format!("the last is {last}'s")));
+            facts.push(("campaigns", format!("most recently by {last}")));
         }
         facts
     }

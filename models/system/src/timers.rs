@@ -42,7 +42,7 @@ impl<P: Protocol> TimersRunning<P> {
         // No timer is running twice.
         assert!(
             running.len() == read_off.len() && running.iter().all(|timer| read_off.contains(timer)),
-            "timers set are {running:?}, and timers read off {state:?} are {read_off:?}"
+            "the running timers are {running:?}, but `Protocol::timers` of {state:?} is {read_off:?}"
         );
     }
 }

@@ -50,7 +50,7 @@ impl<K: Data, T: DataType> Debug for State<K, T> {
         }
         match self.early.is_empty() {
             true => Ok(()),
-            false => write!(f, "; too early: {:?}", self.early),
+            false => write!(f, "; awaiting dependencies: {:?}", self.early),
         }
     }
 }

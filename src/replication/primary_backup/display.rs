@@ -74,12 +74,12 @@ impl<K: Debug, V: Debug> Debug for Primary<K, V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{:?}; backups have all up to {:?}",
+            "{:?}; backups have writes up to {:?}",
             self.copies, self.backups
         )?;
         match self.waiting.is_empty() {
             true => Ok(()),
-            false => write!(f, "; writes that wait for them: {:?}", self.waiting),
+            false => write!(f, "; writes awaiting backups: {:?}", self.waiting),
         }
     }
 }

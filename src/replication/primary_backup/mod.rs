@@ -91,11 +91,11 @@ pub struct Configuration {
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 pub enum ConfigurationError {
     /// There is no primary.
-    #[error("0 processes have no primary: give at least 1")]
+    #[error("primary-backup needs at least 1 process")]
     NoPrimary,
     /// There are not so many processes.
     #[error(
-        "{backups} backups and a primary are more than {processes} processes: give fewer backups"
+        "{backups} backups and a primary do not fit in {processes} processes: use fewer backups"
     )]
     Backups {
         /// The number of backups.

@@ -122,13 +122,13 @@ pub struct Configuration {
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 pub enum ConfigurationError {
     /// There is no replica, or there are too many.
-    #[error("{0} replicas: give 1 to {max}", max = ProcessSet::PROCESSES_MAX)]
+    #[error("cannot have {0} replicas: use 1 to {max}", max = ProcessSet::PROCESSES_MAX)]
     Replicas(u16),
     /// There are more processes than ids.
-    #[error("{0} coordinators are more than there are ids for: give fewer")]
+    #[error("too many coordinators ({0}): process ids have only 16 bits")]
     Coordinators(u16),
     /// No operation, or every one, would end.
-    #[error("a quorum of {quorum} among {replicas} replicas: give 1 to {replicas}")]
+    #[error("invalid quorum of {quorum} among {replicas} replicas: use 1 to {replicas}")]
     Quorum {
         /// The size of the quorum.
         quorum: u16,

@@ -25,7 +25,7 @@ impl<K: Data, T: DataType> Debug for State<K, T> {
         self.copies.fmt(f)?;
         match self.behind.is_empty() {
             true => Ok(()),
-            false => write!(f, "; not known to be at {:?}", self.behind),
+            false => write!(f, "; unacknowledged: {:?}", self.behind),
         }
     }
 }

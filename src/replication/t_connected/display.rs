@@ -66,7 +66,7 @@ impl<K: Debug, V: Debug> Debug for State<K, V> {
         }
         match self.behind.is_empty() {
             true => Ok(()),
-            false => write!(f, "; not known to be at {:?}", self.behind),
+            false => write!(f, "; unacknowledged: {:?}", self.behind),
         }
     }
 }

@@ -349,10 +349,10 @@ fn partitions_that_cannot_be_are_refused_with_the_reason() {
     assert!(refused(17, |_| {}).contains("at most 16 processes"));
     assert_eq!(refused(3, |e| e.heals = false), "");
     let more = |e: &mut Environment| (e.heals, e.partitions) = (false, 2);
-    assert!(refused(3, more).contains("give partitions 1"));
+    assert!(refused(3, more).contains("use --partitions 1"));
     assert_eq!(refused(3, |e| e.stabilises = true), "");
     let for_good = |e: &mut Environment| (e.heals, e.stabilises) = (false, true);
-    assert!(refused(3, for_good).contains("leave heals at true"));
+    assert!(refused(3, for_good).contains("conflicts with --heals false"));
     // Where nothing parts, it does not matter whether it would heal.
     let nothing = |e: &mut Environment| (e.heals, e.partitions) = (false, 0);
     assert_eq!(refused(1, nothing), "");

@@ -442,7 +442,7 @@ impl<P: AnyRaft> Cluster<P> {
     }
 
     pub fn submit(&mut self, me: ProcessId, request: Request) -> Vec<Effect<P>> {
-        let happens = || format!("a client asks {} to {request:?}", name(me));
+        let happens = || format!("a client submits {request:?} to {}", name(me));
         self.transcript.happens(happens);
         self.step(me, Input::Submit(request))
     }
@@ -477,7 +477,7 @@ impl<P: AnyRaft> Cluster<P> {
             true => self.receive(from, to, message),
             false => {
                 self.transcript
-                    .happens(|| format!("{message:?} from {} reaches nobody", name(from)));
+                    .happens(|| format!("{message:?} from {} is not delivered", name(from)));
                 Vec::new()
             }
         }

@@ -50,7 +50,7 @@ impl Transcript {
     pub fn wrote<P: AnyRaft>(&mut self, me: ProcessId, effect: &Effect<P>) {
         match effect {
             Effect::Persist(record) => {
-                self.line(|| format!("       {} forces {record:?}", name(me)));
+                self.line(|| format!("       {} force-writes {record:?}", name(me)));
             }
             Effect::Append(record) => {
                 self.line(|| format!("       {} writes {record:?}", name(me)));
@@ -71,7 +71,7 @@ impl Transcript {
 
     /// An output is released, which waited for a record, or for none.
     pub fn told(&mut self, me: ProcessId, output: &Output) {
-        self.line(|| format!("       {} tells: {output:?}", name(me)));
+        self.line(|| format!("       {} outputs {output:?}", name(me)));
     }
 
     /// A step has changed a server's state, if it has.

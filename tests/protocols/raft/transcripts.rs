@@ -66,7 +66,7 @@ fn an_election_is_split_and_the_next_is_won() {
     let mut cluster = telling(Cluster::new(3));
     cluster
         .transcript
-        .part("both campaign, and each votes for itself");
+        .part("both become candidates, and each votes for itself");
     cluster.campaign(ONE);
     cluster.campaign(TWO);
     cluster.crash(THREE);
@@ -83,14 +83,14 @@ fn a_candidate_whose_log_is_behind_raises_the_term_and_is_not_elected() {
     let mut cluster = telling(Cluster::led(3));
     cluster
         .transcript
-        .part("server 3 is cut off, and misses an entry");
+        .part("server 3 is partitioned, and misses an entry");
     cluster.propose(ONE, [command(1)]);
     cluster.lose(|envelope| envelope.to == THREE);
     cluster.settle();
-    cluster.transcript.part("it campaigns");
+    cluster.transcript.part("server 3 campaigns");
     cluster.campaign(THREE);
     cluster.settle();
-    cluster.transcript.part("who has the entry campaigns");
+    cluster.transcript.part("a server that has the entry campaigns");
     cluster.campaign(TWO);
     cluster.settle();
     assert_golden("election_stale_candidate.txt", &cluster);
@@ -105,13 +105,13 @@ fn entries_are_replicated_ahead_of_disks_and_answers() {
     cluster.settle();
     cluster
         .transcript
-        .part("a follower's disk, and the leader's");
+        .part("one follower and the leader flush their disks");
     cluster.flush(TWO, 2);
     cluster.settle();
     cluster.flush(ONE, 1);
     cluster.flush(ONE, 1);
     cluster.settle();
-    cluster.transcript.part("the other follower's");
+    cluster.transcript.part("the other follower flushes its disk");
     cluster.flush(THREE, 2);
     cluster.settle();
     assert_golden("replication.txt", &cluster);
@@ -164,14 +164,14 @@ fn a_follower_that_lags_is_sent_a_snapshot_in_chunks_and_crashes_meanwhile() {
     cluster.compact(ONE);
     cluster.propose(ONE, [command(3)]);
     cluster.settle();
-    cluster.transcript.part("server 3 comes up");
+    cluster.transcript.part("server 3 starts");
     cluster.start(THREE);
     cluster.beat(ONE);
     for _ in 0..3 {
         cluster.deliver(ONE, THREE);
         cluster.deliver(THREE, ONE);
     }
-    cluster.transcript.part("it crashes, and begins anew");
+    cluster.transcript.part("server 3 crashes and restarts");
     cluster.restart(THREE);
     cluster.lose_all();
     cluster.beat(ONE);
@@ -192,10 +192,10 @@ fn a_new_leader_reads_when_it_knows_how_far_and_that_it_still_leads() {
     cluster.lose_all();
     cluster
         .transcript
-        .part("it has not committed an entry of its own");
+        .part("the new leader has not committed an entry in its term");
     cluster.read(TWO, 5);
     cluster.settle();
-    cluster.transcript.part("now it has");
+    cluster.transcript.part("the new leader has committed an entry in its term");
     cluster.read(TWO, 6);
     cluster.settle();
     assert_golden("reads.txt", &cluster);
@@ -227,7 +227,7 @@ fn a_server_crashes_with_records_that_are_not_durable_and_comes_up_again() {
     cluster.disks_are_slow = false;
     cluster.flush_all();
     cluster.settle();
-    cluster.transcript.part("what it has lost it is sent again");
+    cluster.transcript.part("the leader resends the lost entry");
     cluster.beat(ONE);
     cluster.settle();
     assert_golden("crash.txt", &cluster);
@@ -243,14 +243,14 @@ fn a_command_is_sent_again_and_applied_once_and_a_session_ends() {
     let mut cluster = telling(Cluster::led_with(3, limits));
     cluster.propose(ONE, [open_session(70)]);
     cluster.settle();
-    cluster.transcript.part("a command, and the same again");
+    cluster.transcript.part("a command and its retry");
     cluster.propose(ONE, [numbered(2, 1, 7)]);
     cluster.settle();
     cluster.propose(ONE, [numbered(2, 1, 7)]);
     cluster.settle();
     cluster
         .transcript
-        .part("another session is opened: there may be one");
+        .part("a second session evicts the first, because the limit is one");
     cluster.propose(ONE, [open_session(80)]);
     cluster.propose(ONE, [numbered(2, 2, 8)]);
     cluster.settle();

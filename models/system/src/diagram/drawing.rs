@@ -470,7 +470,7 @@ fn legend(layout: &Layout<'_>) -> (Vec<Entry>, i32) {
             svg.line("quorate-drop", (x - 12, y), (x + 4, y));
             svg.cross("quorate-drop-end", (x + 4, y), 5);
         }),
-        ("in flight, can change nothing any more", |svg, at| {
+        ("in flight but obsolete (has no effect)", |svg, at| {
             svg.ring("quorate-spent", at, 3);
         }),
         ("held back until a record is on disk", held_back),
@@ -479,7 +479,7 @@ fn legend(layout: &Layout<'_>) -> (Vec<Entry>, i32) {
         ("timer", |svg, at| svg.clock("quorate-timeout", at)),
         ("writing", |svg, at| svg.disk("quorate-written", at, 5)),
         ("on disk", |svg, at| svg.disk("quorate-flush", at, 5)),
-        ("told to the application", |svg, at| {
+        ("output to the application", |svg, at| {
             svg.told("quorate-told", at)
         }),
     ];

@@ -61,13 +61,13 @@ where
                 let names = [process, other].map(|process| self.protocol.name(process.id));
                 let [one, another] = names;
                 vec![
-                    format!("{one}, {:?}, is not like {another}, {:?}", *process, *other),
+                    format!("{one}, {:?}, is not symmetric to {another}, {:?}", *process, *other),
                     what,
                 ]
             };
             let timers = self.permitted_timers(id, self.permutation(at));
             if self.permitted_timers(other_id, self.permutation(0)) != timers {
-                return Err(differ("other timers may fire".to_owned()));
+                return Err(differ("different timers are enabled".to_owned()));
             }
             for (input, outcome) in &steps {
                 self.compare_step(other, *input, *outcome, at)
@@ -111,7 +111,7 @@ where
         let expected = permuted_process(&stores.processes.get(outcome.process), to);
         if after != expected {
             return Err(format!(
-                "{what}: one comes to {after:?}, and the other to {expected:?}",
+                "{what}: one reaches {after:?}, but the other reaches {expected:?}",
             ));
         }
         let (mut sent, mut told) = (Vec::new(), Vec::new());
@@ -131,7 +131,7 @@ where
         expected.sort_by_key(Envelope::link);
         if sent != expected {
             return Err(format!(
-                "{what}: one sends {sent:?}, and the other {expected:?}"
+                "{what}: one sends {sent:?}, but the other sends {expected:?}"
             ));
         }
         let expected = outcome
@@ -141,7 +141,7 @@ where
         match told == expected {
             true => Ok(()),
             false => Err(format!(
-                "{what}: one emits {told:?}, and the other {expected:?}"
+                "{what}: one outputs {told:?}, but the other outputs {expected:?}"
             )),
         }
     }
@@ -160,7 +160,7 @@ where
             let differ = |what| {
                 vec![
                     format!(
-                        "the application's view {:?} is not like {:?}",
+                        "the application's view {:?} is not symmetric to {:?}",
                         *view, *other
                     ),
                     what,
@@ -183,7 +183,7 @@ where
             let [expected, found] = [requests(id, to), requests(other_id, self.permutation(0))];
             if expected != found {
                 return Err(differ(format!(
-                    "it requests {expected:?} of one, and {found:?} of the other"
+                    "one enables the requests {expected:?}, but the other enables {found:?}"
                 )));
             }
             for (news, next) in record.known_steps() {
@@ -203,7 +203,7 @@ where
                 let found = self.views.get(system.view_after(other_id, news));
                 if expected != *found {
                     return Err(differ(format!(
-                        "one becomes {expected:?}, and the other {:?}",
+                        "one becomes {expected:?}, but the other becomes {:?}",
                         *found
                     )));
                 }
