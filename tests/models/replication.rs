@@ -264,26 +264,26 @@ fn what_objects_cannot_do_is_refused() {
     };
     let error = refused("state-based", "counter", "--clients 0:wx");
     assert!(
-        error.contains("the objects of this model, counters, do not have"),
+        error.contains("has an operation that counters do not support"),
         "{error}"
     );
     let error = refused("primary-backup", "default", "--clients 0:+xa");
     assert!(
-        error.contains("the objects of this model, registers, do not have"),
+        error.contains("has an operation that registers do not support"),
         "{error}"
     );
     let error = refused("primary-backup", "default", "--terms 2");
-    assert!(error.contains("only where processes campaign"), "{error}");
+    assert!(error.contains("apply only to Raft and Paxos"), "{error}");
     let error = refused("log-based", "default", "--terms 0");
-    assert!(error.contains("give at least 1"), "{error}");
+    assert!(error.contains("must be at least 1"), "{error}");
     let error = refused("log-based", "default", "--terms-left 1");
     assert!(
-        error.contains("only where the network parts and heals"),
+        error.contains("requires a partition that heals"),
         "{error}"
     );
     let error = refused("operation-based", "default", "--keeps regular-strong");
     assert!(
-        error.contains("regular-strong is about registers"),
+        error.contains("regular-strong applies only to read/write registers"),
         "{error}"
     );
 }

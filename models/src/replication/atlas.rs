@@ -17,7 +17,7 @@ use quorate_checker::svg::{Attribute, Svg};
 
 use super::atlas_table::{
     self, ASYNCHRONOUS, CUT, Checked, ENVIRONMENTS, LOCAL_READS, OBJECTS, Surroundings, Technique,
-    is_kept, property, steps,
+    is_kept, property, steps, title,
 };
 use super::delays::Delays;
 use super::entry::{AnyReplication, ReplicationEntry};
@@ -32,7 +32,7 @@ use super::write_once::entry::WriteOnce;
 
 /// A row: a replicated object.
 pub struct Row {
-    /// The object in a few words.
+    /// The object's name in JSON.
     pub name: &'static str,
     /// Its model.
     pub model: &'static dyn AnyReplication,
@@ -78,7 +78,7 @@ pub static ROWS: [Row; 22] = {
 
 /// Pairs the object at this index of [`OBJECTS`] with its model.
 const fn row(index: usize) -> Row {
-    let (name, technique, instance) = OBJECTS[index];
+    let (name, _, technique, instance) = OBJECTS[index];
     let model = match technique {
         Technique::Primary => PRIMARY,
         Technique::Centre => CENTRE,
@@ -138,14 +138,9 @@ impl AddedCommand for AtlasCommand {
                 .value_parser(value_parser!(PathBuf))
         };
         Command::new("atlas")
-            .about(
-                "Computes what clients of each replicated object can rely on, in each environment",
-            )
-            .arg(file(
-                "markdown",
-                "Writes the atlas into this file, as a page of Markdown",
-            ))
-            .arg(file("svg", "Draws all verdicts into this file"))
+            .about("Compute the guarantees of each replicated object (slow)")
+            .arg(file("markdown", "Write the atlas to FILE as Markdown"))
+            .arg(file("svg", "Draw the verdicts to FILE as SVG"))
     }
 
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
@@ -156,12 +151,16 @@ impl AddedCommand for AtlasCommand {
                 if let Some(claim) = failed_premises(report).first() {
                     let arguments = report.arguments().join(" ");
                     eprintln!(
-                        "no atlas, because \"{claim}\" fails: see `cargo models check {arguments}`"
+                        "error: cannot compute the atlas, because \"{claim}\" is violated\n\
+                         For details, run: cargo models check {arguments}"
                     );
                     return Ok(Outcome::NotAsExpected);
                 }
             }
-            let table = table(environment.heading(), named(&reports));
+            let table = AddedTable {
+                heading: environment.heading.to_owned(),
+                ..table(environment.name.to_owned(), named(&reports))
+            };
             match format {
                 Format::Table => tables(std::slice::from_ref(&table)),
                 Format::Json => table.objects.iter().for_each(|object| print(object)),
@@ -245,39 +244,60 @@ impl Row {
 const PREFACE: &str = "\
 # The atlas of consistency
 
-What clients of each replicated object can rely on, in four environments. `cargo models atlas --markdown docs/atlas.md --svg
-docs/atlas.svg` computes this page: each verdict is from a search that visited every reachable state.
+The atlas shows which guarantees each replicated object gives its clients in four environments. Every verdict comes from
+an exhaustive search. [Consistency](consistency.md) discusses the results.
 
-![All verdicts in an asynchronous network](atlas.svg)
+```sh
+cargo models atlas --markdown docs/atlas.md --svg docs/atlas.svg  # slow; generates this page
+cargo models --format json atlas                # slow; includes each counterexample's Explorer address
+cargo models --format json list primary-backup  # prints a model's instances with their workloads
+cargo models lattice                            # shows which consistency model implies which
+```
 
-* *Clients can rely on* the strongest consistency models that all histories satisfy, and so on all weaker ones (`cargo models
-  lattice`). They cannot rely on the models of the next column, nor on any stronger one. In brackets is the length of a shortest run
-  that violates the model. Counters, sets and write-once registers are checked against six models:
-  the others are defined only for registers that take every write.
-* *Available*: every request at a process that stays up is answered in the end; *at once*, if no other process is asked. *Copies
-  converge*: from some time on they are equal. In brackets is the length of a run after which that does not happen. Both are asked of a
-  log only where timers do not err: otherwise nobody need be elected (`cargo models check raft --instance split-votes`). So it is with
-  decrees of Paxos (`cargo models check paxos --instance duel`). *Eventual delivery* has no column: a process that takes a write has it, so
-  copies become equal only if the others get it, or a later one in its place.
-  Copies that converge *agree in the end*, so that has no column either. *At once* also excludes waiting for a disk.
-* *Writes-follow-reads* and *monotonic-writes*, each taken alone, ask very little of a history of registers: a read shows one write, and not
-  what else was visible to it. That a row keeps them says nothing about the order of writes inside its replicas.
-* *Message delays* are those of a lone write, and of a lone read, when nothing fails, at the process where they take longest. A read of ABD
-  that meets a write under way has a second phase, and so has one of Paxos: these are not counted.
-* `cargo models --format json atlas` also says how to see each run in the Explorer.
-* The clients of a run are few, make 2 to 8 operations on at most 3 objects, and each stays at one process. `cargo models --format
-  json list primary-backup`, and the same of the other models, prints them. There are 2 or 3 replicas, or a primary and a backup. Five
-  rows of quorums also have a client without a replica. The clocks of *last writer wins* are logical ones. No process crashes: instances of their own have crashes, and messages that are lost for good.
-* A log has many states. So its clients are fewer, links keep messages in order and do not repeat them, and there
-  is one term, or two with a cut and two more after it. Where the cut heals one client writes and one reads the same register, and a link
-  holds one message: a further one takes its place. With local reads there are also two clients that write one register and read another.
-  `cargo models cap` has no bound on terms.
-* Write-once registers, each a decree, have few clients and links in order, too, and ballots of two rounds. Where the cut heals, two
-  clients write, or one writes and one reads; there are four rounds, and a link holds two messages.
-* In the asynchronous rows of Raft and Paxos, campaigns begin at any moment, but heartbeats and resends wait until all messages have arrived.
-* During a cut no process and no oracle looks across it. Time is common to both sides: an accurate timer waits for the messages within each
-  side, and processes of both sides campaign in one round of turns.
-* [Consistency](consistency.md) says what follows.
+![Verdicts in an asynchronous network](atlas.svg)
+
+Blue means that the property holds, red that it is violated, and grey that it was not checked. A number in a red cell,
+or in brackets in a table, is the length of a shortest counterexample.
+
+## Reading the tables
+
+| column | meaning |
+| --- | --- |
+| object | LWW is last writer wins, with logical clocks. ABD is the quorum register of Attiya, Bar-Noy and Dolev. |
+| satisfies | The strongest consistency models that every history satisfies. All weaker models also hold. |
+| violates | The weakest consistency models that some history violates. All stronger models are also violated. |
+| available | Every request to a process that stays up is eventually answered. |
+| converges | The replicas eventually become equal and stay equal. |
+| always equal | The replicas are equal in every state. |
+| delays | The message delays of a write and of a read, without faults or contention, at the slowest process. |
+| states | The number of reachable states. |
+
+* An asterisk marks a session guarantee with one order of writes for all sessions (`-in-one-order`).
+* *Immediate* means available without waiting for another process or for a disk.
+* Counters, sets and write-once registers are checked against six consistency models. The others are defined only for
+  read/write registers.
+* For Raft and Paxos, availability and convergence are checked only with accurate timeouts. Otherwise elections may fail
+  forever (`cargo models check raft --instance split-votes`, `cargo models check paxos --instance duel`).
+* Convergence implies eventual agreement. It also implies eventual delivery: the process that accepts a write stores it,
+  so the replicas become equal only if the others receive that write or a later one.
+* Writes-follow-reads and monotonic-writes are each very weak for registers, because a read reveals only one of the
+  writes visible to it. They say nothing about the order of writes inside a replica.
+* In ABD and Paxos, a read that overlaps a write may need a second phase, which the delays do not include.
+
+## Bounds and assumptions
+
+* A workload has 2 to 8 operations on at most 3 objects. Each client stays at one process.
+* There are 2 or 3 replicas, or a primary and a backup. Five quorum rows also have a client without a local replica.
+* No process crashes. Other instances of the models cover crashes and permanent message loss.
+* No process or oracle sees across a partition, but both sides share one notion of time. An accurate timer waits for the
+  messages within each side, and the processes of both sides take turns to campaign.
+* Raft and Paxos have large state spaces, so they have smaller workloads and FIFO links without duplicates. In the
+  asynchronous environment, elections start at any time, but heartbeats and resends wait until all messages arrive.
+* Raft has one term, or two with a partition and two more after it heals. (`cargo models cap` does not bound terms.)
+  With a healed partition, one client writes a register and another reads it. A link then holds one message, which a
+  newer message replaces. Local reads add a workload in which two clients each write one register and read the other.
+* Paxos has two rounds of ballots. With a healed partition it has four, and a link holds two messages. Either two
+  clients then write, or one writes and one reads.
 ";
 
 /// The atlas as a page of Markdown.
@@ -293,7 +313,7 @@ fn markdown<'a>(tables: impl Iterator<Item = &'a AddedTable>) -> String {
         let rows: String = rows.collect();
         let heading = &table.heading;
         text.push_str(&format!(
-            "\n**{heading}**\n\n| {columns} |\n| {rule} |\n{rows}"
+            "\n## {heading}\n\n| {columns} |\n| {rule} |\n{rows}"
         ));
     }
     text
@@ -310,16 +330,16 @@ fn svg(asynchronous: &[CheckReport], cut: &[CheckReport]) -> String {
         .map(|model| (model.name().to_owned(), asynchronous, model))
         .chain([
             (
-                "equal at every moment".to_owned(),
+                "always equal".to_owned(),
                 asynchronous,
                 Promise::SameAtEveryMoment,
             ),
             (
-                "copies converge".to_owned(),
+                "converges".to_owned(),
                 asynchronous,
                 Promise::Convergent,
             ),
-            ("available while cut".to_owned(), cut, Promise::Available),
+            ("available in a partition".to_owned(), cut, Promise::Available),
         ])
         .collect();
     let width = LEFT + CELL * columns.len() as i32 + TOP / 2;
@@ -374,7 +394,7 @@ fn svg(asynchronous: &[CheckReport], cut: &[CheckReport]) -> String {
     }
     for (row, object) in (0..).zip(&ROWS) {
         let y = TOP + CELL * row + CELL / 2 + 5;
-        svg.text("text", &[("x", &8), ("y", &y)], object.name);
+        svg.text("text", &[("x", &8), ("y", &y)], title(object.name));
     }
     svg.close("svg");
     svg.finish()

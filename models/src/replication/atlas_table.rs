@@ -46,50 +46,135 @@ impl Technique {
 
 pub const LOCAL_READS: &str = "local-reads";
 
-/// The objects of the atlas: a description, a technique, and an instance of the technique's model.
-pub const OBJECTS: [(&str, Technique, &str); 22] = [
-    ("one copy", Primary, "one-copy"),
-    ("primary and backup, synchronous", Primary, "default"),
-    ("… synchronous, reads anywhere", Primary, "reads-anywhere"),
-    ("… asynchronous", Primary, "asynchronous"),
+/// The objects of the atlas: a name for JSON, a title for people, a technique, and an instance of
+/// the technique's model.
+pub const OBJECTS: [(&str, &str, Technique, &str); 22] = [
+    ("one copy", "single copy", Primary, "one-copy"),
+    (
+        "primary and backup, synchronous",
+        "primary-backup, sync",
+        Primary,
+        "default",
+    ),
+    (
+        "… synchronous, reads anywhere",
+        "primary-backup, sync, backup reads",
+        Primary,
+        "reads-anywhere",
+    ),
+    (
+        "… asynchronous",
+        "primary-backup, async",
+        Primary,
+        "asynchronous",
+    ),
     (
         "… asynchronous, reads anywhere",
+        "primary-backup, async, backup reads",
         Primary,
         "asynchronous-reads-anywhere",
     ),
-    ("a centre, or a time-out (t-connected)", Centre, "default"),
-    ("a log by consensus (Raft)", Log, "default"),
-    ("… reads of the process's own replica", Log, LOCAL_READS),
-    ("written once, a decree each (Paxos)", Decrees, "default"),
-    ("quorums, two phases (ABD)", Quorums, "default"),
-    ("… one writer, without query phase", Quorums, "one-writer"),
-    ("… reads without write-back", Quorums, "no-write-back"),
-    ("quorums, last writer wins", Quorums, "last-writer-wins"),
-    ("… one writer", Quorums, "last-writer-wins-one-writer"),
+    (
+        "a centre, or a time-out (t-connected)",
+        "t-connected register",
+        Centre,
+        "default",
+    ),
+    ("a log by consensus (Raft)", "Raft log", Log, "default"),
+    (
+        "… reads of the process's own replica",
+        "Raft log, local reads",
+        Log,
+        LOCAL_READS,
+    ),
+    (
+        "written once, a decree each (Paxos)",
+        "write-once register (Paxos)",
+        Decrees,
+        "default",
+    ),
+    ("quorums, two phases (ABD)", "ABD", Quorums, "default"),
+    (
+        "… one writer, without query phase",
+        "ABD, single writer",
+        Quorums,
+        "one-writer",
+    ),
+    (
+        "… reads without write-back",
+        "ABD, no write-back",
+        Quorums,
+        "no-write-back",
+    ),
+    (
+        "quorums, last writer wins",
+        "LWW quorums",
+        Quorums,
+        "last-writer-wins",
+    ),
+    (
+        "… one writer",
+        "LWW quorums, single writer",
+        Quorums,
+        "last-writer-wins-one-writer",
+    ),
     (
         "one replica of several, last writer wins",
+        "LWW, any one replica",
         Quorums,
         "any-replica",
     ),
     (
         "… each client at a replica of its own",
+        "LWW, local replica",
         Quorums,
         "own-replica",
     ),
-    ("causal memory", ByOperation, "memory"),
-    ("… last writer wins", ByOperation, "register"),
-    ("set by operation (OR-set)", ByOperation, "default"),
-    ("register by state, last writer wins", ByState, "register"),
-    ("counter by state (PN-counter)", ByState, "counter"),
-    ("set by state (OR-set)", ByState, "default"),
+    ("causal memory", "causal memory", ByOperation, "memory"),
+    (
+        "… last writer wins",
+        "op-based LWW register",
+        ByOperation,
+        "register",
+    ),
+    (
+        "set by operation (OR-set)",
+        "op-based OR-set",
+        ByOperation,
+        "default",
+    ),
+    (
+        "register by state, last writer wins",
+        "state-based LWW register",
+        ByState,
+        "register",
+    ),
+    (
+        "counter by state (PN-counter)",
+        "state-based PN-counter",
+        ByState,
+        "counter",
+    ),
+    (
+        "set by state (OR-set)",
+        "state-based OR-set",
+        ByState,
+        "default",
+    ),
 ];
+
+/// The title of the object with this name. Any other name, such as a mutant's, is its own title.
+pub fn title(name: &str) -> &str {
+    let object = OBJECTS.into_iter().find(|object| object.0 == name);
+    object.map_or(name, |object| object.1)
+}
 
 /// An environment, in which all objects are checked.
 pub struct Surroundings {
-    /// Its name.
-    name: &'static str,
-    /// Its assumptions.
-    summary: &'static str,
+    /// The value of `environment` in JSON.
+    pub name: &'static str,
+    /// The heading of its table.
+    pub heading: &'static str,
     /// The flags that make it.
     pub flags: &'static str,
     /// Further flags for objects on a log, whose state spaces are larger: bounds.
@@ -102,32 +187,32 @@ pub struct Surroundings {
 
 pub const ENVIRONMENTS: [Surroundings; 4] = [
     Surroundings {
-        name: "timely",
-        summary: "no timer fires before all messages have arrived",
+        name: "timely: no timer fires before all messages have arrived",
+        heading: "Timely: no timer fires while a message is in flight",
         flags: "--timers accurate",
         of_logs: "",
         of_local_reads: "",
         of_decrees: "",
     },
     Surroundings {
-        name: "asynchronous",
-        summary: "messages are late, repeated and overtaken, and each arrives in the end",
+        name: "asynchronous: messages are late, repeated and overtaken, and each arrives in the end",
+        heading: "Asynchronous: messages are delayed, duplicated and reordered, but not lost",
         flags: "",
         of_logs: "",
         of_local_reads: "",
         of_decrees: "",
     },
     Surroundings {
-        name: "cut for good",
-        summary: "at some moment the network parts into two groups, any two, for ever",
+        name: "cut for good: at some moment the network parts into two groups, any two, for ever",
+        heading: "Permanent partition: the network splits into any two groups at any time",
         flags: "--timers accurate --partitions 1 --heals false",
         of_logs: "--terms 2",
         of_local_reads: "",
         of_decrees: "",
     },
     Surroundings {
-        name: "cut and healed",
-        summary: "the network parts and heals, and what was sent across the cut arrives then",
+        name: "cut and healed: the network parts and heals, and what was sent across the cut arrives then",
+        heading: "Healed partition: messages sent across the partition arrive after it heals",
         flags: "--timers accurate --partitions 1",
         of_logs: "--terms 2 --terms-left 2 --link-max 1 --clients 0:wx/1:rx,rx",
         of_local_reads: "--clients 0:wx,ry/1:wy,rx",
@@ -138,12 +223,6 @@ pub const ENVIRONMENTS: [Surroundings; 4] = [
 /// The places of two of them.
 pub const ASYNCHRONOUS: usize = 1;
 pub const CUT: usize = 2;
-
-impl Surroundings {
-    pub fn heading(&self) -> String {
-        format!("{}: {}", self.name, self.summary)
-    }
-}
 
 /// The results for one object.
 pub struct Checked<'a> {
@@ -160,8 +239,8 @@ pub fn of_model(
     delays: &dyn Fn(&str) -> Result<Delays, UsageError>,
 ) -> Vec<AddedTable> {
     let objects = OBJECTS.into_iter();
-    let objects = objects.filter(|(_, technique, _)| technique.model() == model);
-    let checked = objects.filter_map(|(name, _, instance)| {
+    let objects = objects.filter(|(_, _, technique, _)| technique.model() == model);
+    let checked = objects.filter_map(|(name, _, _, instance)| {
         let report = reports.iter().find(|report| report.instance == instance)?;
         let delays = delays(instance).expect("each row has an instance");
         Some(Checked {
@@ -170,8 +249,11 @@ pub fn of_model(
             report,
         })
     });
-    let heading = ENVIRONMENTS[ASYNCHRONOUS].heading();
-    vec![table(heading, &checked.collect_vec())]
+    let environment = &ENVIRONMENTS[ASYNCHRONOUS];
+    vec![AddedTable {
+        heading: environment.heading.to_owned(),
+        ..table(environment.name.to_owned(), &checked.collect_vec())
+    }]
 }
 
 /// The consistency models that hold, or those that do not, without those whose verdict follows from that on another.
@@ -194,12 +276,17 @@ fn extremes(
     needed.map(|(_, property)| *property).collect()
 }
 
+/// The name of a consistency model, shortened to fit a column: see [`LEGEND`].
+fn abbreviated(property: &PropertyReport) -> String {
+    property.name.replace("-in-one-order", "*")
+}
+
 /// The strongest consistency models that hold.
 fn kept(report: &CheckReport) -> String {
     let kept = extremes(report, true, |of, from| from.implies(of));
     match &kept[..] {
         [] => "–".to_owned(),
-        kept => kept.iter().map(|property| property.name).join(", "),
+        kept => kept.iter().copied().map(abbreviated).join(", "),
     }
 }
 
@@ -208,7 +295,7 @@ fn broken(report: &CheckReport) -> String {
     let broken = extremes(report, false, |of, from| of.implies(from));
     let broken = broken
         .iter()
-        .map(|property| format!("{} ({})", property.name, steps(property)));
+        .map(|property| format!("{} ({})", abbreviated(property), steps(property)));
     let broken = broken.collect_vec();
     match broken.is_empty() {
         true => "–".to_owned(),
@@ -238,7 +325,7 @@ pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
 fn verdict(report: &CheckReport, promise: Promise) -> String {
     match property(report, promise) {
         _ if promise == Promise::Available && is_kept(report, Promise::AtOnce) => {
-            "at once".to_owned()
+            "immediate".to_owned()
         }
         None => "–".to_owned(),
         Some(property) => match property.holds {
@@ -249,6 +336,13 @@ fn verdict(report: &CheckReport, promise: Promise) -> String {
     }
 }
 
+/// The note below a table on a terminal.
+const LEGEND: &str = "\
+satisfies: the strongest models that hold; violates: the weakest that do not
+(n): steps in a shortest counterexample; –: none, or not checked
+*: with one order of writes for all sessions; LWW: last writer wins
+delays: message delays of a write and of a read";
+
 /// Tabulates the checks, one row each.
 pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
     let row = |&Checked {
@@ -258,7 +352,7 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
                }: &Checked<'_>| {
         let Delays { write, read } = delays;
         let words = [
-            name.to_owned(),
+            title(name).to_owned(),
             kept(report),
             broken(report),
             verdict(report, Promise::Available),
@@ -310,17 +404,17 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
     };
     AddedTable {
         columns: vec![
-            "replicated objects",
-            "clients can rely on",
-            "and not on (steps)",
+            "object",
+            "satisfies",
+            "violates",
             "available",
-            "copies converge",
-            "equal at every moment",
-            "message delays of a write, a read",
+            "converges",
+            "always equal",
+            "delays",
             "states",
         ],
         rows: checked.iter().map(row).collect(),
-        footing: None,
+        footing: Some(LEGEND),
         objects: checked.iter().map(object).collect(),
         is_complete: checked.iter().all(|row| row.report.exhausted),
         heading,
@@ -330,9 +424,10 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
 /// Why a row has no verdict on a promise.
 fn why_not_defined(promise: Promise) -> &'static str {
     match promise {
-        Promise::Consistency(_) => "it is defined only for registers that take every write",
+        Promise::Consistency(_) => "defined only for read/write registers",
         _ => {
-            "with asynchronous timers campaigns may fail for ever, and the bound on terms would hide that"
+            "with inaccurate timeouts, elections may fail forever, and the bound on terms would \
+             hide that"
         }
     }
 }

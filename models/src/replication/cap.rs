@@ -7,6 +7,7 @@ use quorate_checker::report::{AddedTable, Cell, Outcome, RunReport, json_line};
 use serde::Serialize;
 
 use super::atlas::{ROWS, WAYS};
+use super::atlas_table::title;
 use super::cut::ToAttack;
 use super::interface::Visitor;
 use super::object::WriteOnceRegisters;
@@ -23,9 +24,7 @@ pub struct CapCommand;
 
 impl AddedCommand for CapCommand {
     fn command(&self) -> Command {
-        Command::new("cap").about(
-            "Cuts the network of each replicated object, and finds out what the object gives up (the CAP theorem)",
-        )
+        Command::new("cap").about("Show what each replicated object gives up in a partition")
     }
 
     fn run(&self, _: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
@@ -44,11 +43,11 @@ impl AddedCommand for CapCommand {
         if format == Format::Table {
             print(&match &escapes[..] {
                 [] => format!(
-                    "none escapes, nor does any of their {} mutants",
+                    "All objects and all {} mutants give up availability or linearizability.",
                     mutants.len()
                 ),
                 _ => format!(
-                    "AGAINST CAP, these neither wait nor miss the write: {}",
+                    "UNEXPECTED: found neither blocking nor a stale read (contrary to CAP) in: {}",
                     escapes.join(", ")
                 ),
             });
@@ -187,27 +186,24 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
 pub fn cap(objects: &[Attacks]) -> AddedTable {
     let row = |attacks: &Attacks| {
         let given_up = |what| match attacks.given_up(what) {
-            Some((count, steps)) => format!("in {count} ({steps})"),
+            Some((count, steps)) => format!("{count} ({steps})"),
             None => "–".to_owned(),
         };
         vec![
-            Cell::Words(attacks.name.to_owned()),
+            Cell::Words(title(attacks.name).to_owned()),
             Cell::Number(attacks.attacks.len()),
             Cell::Words(given_up(GivenUp::Availability)),
             Cell::Words(given_up(GivenUp::Linearizability)),
         ]
     };
     AddedTable {
-        heading: "the network is cut, something is written on one side, and then read on the other"
-            .to_owned(),
-        columns: vec![
-            "",
-            "attacks",
-            "somebody waits for ever (steps)",
-            "the read misses the write (steps)",
-        ],
+        heading: "CAP: partition the network, write on one side, then read on the other".to_owned(),
+        columns: vec!["object", "scenarios", "unavailable", "stale read"],
         rows: objects.iter().map(row).collect(),
-        footing: None,
+        footing: Some(
+            "A scenario is a choice of partition, writer and reader.\n\
+             n (k): in n scenarios, with a shortest run of k steps; LWW: last writer wins",
+        ),
         objects: objects
             .iter()
             .map(|attacks| json_line(&attacks.line()))

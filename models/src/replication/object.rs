@@ -120,7 +120,7 @@ impl Object for WriteOnceRegisters {
     type Asked = register::Operation;
     type Told = Value;
     type Specification = register::Register;
-    const NAME: &'static str = "registers that are written once";
+    const NAME: &'static str = "write-once registers";
 
     fn specification() -> register::Register {
         register::Register {
@@ -148,7 +148,7 @@ impl Object for WriteOnceRegisters {
         match (asked, told) {
             (register::Operation::Write(value), None) => format!("writes {key} = {value}"),
             (register::Operation::Write(value), Some(told)) => {
-                format!("writes {key} = {value}, which has {told}")
+                format!("writes {key} = {value} and gets {told}")
             }
             (register::Operation::Read, None) => format!("reads {key}"),
             (register::Operation::Read, Some(told)) => format!("reads {key} = {told}"),

@@ -74,7 +74,7 @@ impl FromStr for Promise {
 
     fn from_str(name: &str) -> Result<Self, UsageError> {
         let named = Self::all().find(|promise| promise.name() == name);
-        named.ok_or_else(|| UsageError::unknown("promise", name, Self::all().map(Self::name)))
+        named.ok_or_else(|| UsageError::unknown("guarantee", name, Self::all().map(Self::name)))
     }
 }
 

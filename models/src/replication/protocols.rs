@@ -55,52 +55,46 @@ macro_rules! replication {
 replication! {
     PrimaryBackup in primary_backup, objects: Registers, published: cores::primary_backup::Published;
     const NAME: &'static str = "primary-backup";
-    const SUMMARY: &'static str =
-        "registers at a primary, with copies at backups; without backups, one copy";
+    const SUMMARY: &'static str = "primary-backup replication of registers";
 }
 
 replication! {
     TConnected in t_connected, objects: Registers, published: cores::t_connected::Published;
     const NAME: &'static str = "t-connected";
-    const SUMMARY: &'static str =
-        "registers that are linearizable while messages arrive in time, and always available";
+    const SUMMARY: &'static str = "available registers, linearizable on a timely network";
 }
 
 replication! {
     QuorumRegisters in quorum, objects: Registers, published: cores::quorum::Published;
     const NAME: &'static str = "quorum-registers";
-    const SUMMARY: &'static str =
-        "registers at quorums of replicas: linearizable ones, and those where the last writer wins";
+    const SUMMARY: &'static str = "quorum registers: ABD and last-writer-wins";
     const TOURS: &'static str = include_str!("quorum/tours.txt");
 }
 
 replication! {
     LogBased in log_based, objects: Registers, published: cores::log_based::Published;
     const NAME: &'static str = "log-based";
-    const SUMMARY: &'static str = "registers on a log that all replicas share (Raft)";
+    const SUMMARY: &'static str = "registers on a replicated log (Raft)";
     const CAMPAIGNS: bool = true;
 }
 
 replication! {
     WriteOnce in write_once, objects: WriteOnceRegisters, published: paxos::Published;
     const NAME: &'static str = "write-once";
-    const SUMMARY: &'static str =
-        "what clients of registers that are written once can rely on (Paxos)";
+    const SUMMARY: &'static str = "consistency of write-once registers (Paxos)";
     const CAMPAIGNS: bool = true;
 }
 
 replication! {
     OperationBased in operation_based, show: show_operation_based;
     const NAME: &'static str = "operation-based";
-    const SUMMARY: &'static str =
-        "causal memory, and sets and registers whose copies become equal (CRDTs by operation)";
+    const SUMMARY: &'static str = "operation-based CRDTs and causal memory";
 }
 
 replication! {
     StateBased in state_based, show: show_state_based;
     const NAME: &'static str = "state-based";
-    const SUMMARY: &'static str =
-        "counters, registers and sets whose copies are merged, and become equal (CRDTs by state)";
+    const SUMMARY: &'static str = "state-based CRDTs: counters, registers and sets";
 }
 
 fn show_operation_based<V: Visitor>(
@@ -176,7 +170,7 @@ fn wrong_rules<R: Copy, P: Protocol>(
     match mutant(name, mutants, Framework::System)?.bug {
         Bug::Rule(_, wrong) => Ok(Some(wrong)),
         _ => Err(UsageError(format!(
-            "{name} is a mutant of sets: choose --objects set"
+            "mutant {name} applies only to sets: use --objects set"
         ))),
     }
 }

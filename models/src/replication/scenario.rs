@@ -33,20 +33,26 @@ const WORKLOADS_OF_CONSENSUS: [&str; 4] = [
 /// The clients, the environment, and what is expected.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Scenario {
-    /// Clients with their processes and operations, as in 0:wx,ry/1:wy,rx: one writes x and reads y, the other writes y and reads x;
-    /// of counters, as in 0:+x,-x,rx; of sets, as in 0:+xa,-xb,rx. Several times: any one of these
+    /// Clients and their operations, such as 0:wx,ry/1:wy,rx
+    ///
+    /// In this example, a client at process 0 writes x and reads y, and a client at process 1
+    /// writes y and reads x. For counters, write 0:+x,-x,rx. For sets, write 0:+xa,-xb,rx. Repeat
+    /// the flag to check several workloads. Each run uses one of them.
     #[arg(long, value_name = "WORKLOAD")]
     pub clients: Vec<Workload>,
-    /// The strongest promises that are expected to be kept. All that none of them implies are expected to be broken
-    #[arg(long, value_name = "PROMISES", value_delimiter = ',')]
+    /// Strongest guarantees that are expected to hold
+    ///
+    /// A guarantee is a consistency model, available, at-once, convergent or same-at-every-moment.
+    /// Every guarantee that the listed ones do not imply is expected to be violated.
+    #[arg(long, value_name = "GUARANTEES", value_delimiter = ',')]
     pub keeps: Vec<Promise>,
-    /// Whether spent messages, which can change nothing any more, are forgotten
+    /// Discard obsolete messages, which cannot change any state
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub forgets_spent: bool,
-    /// Terms, or rounds of ballots, in which processes campaign, where they do
+    /// Number of Raft terms or Paxos rounds (0 for other protocols)
     #[arg(long, value_name = "COUNT")]
     pub terms: u64,
-    /// Further terms after the last cut has healed
+    /// Additional terms after the last partition heals
     #[arg(long, value_name = "COUNT")]
     pub terms_left: u64,
     #[serde(flatten)]
@@ -102,7 +108,8 @@ impl Scenario {
             let mut clients = workload.0.iter();
             if let Some(client) = clients.find(|client| client.process.index() >= processes) {
                 return Err(format!(
-                    "clients {workload} has a client at process {}, and the {processes} processes are numbered from 0",
+                    "--clients {workload}: process {} does not exist; the {processes} processes \
+                     are numbered from 0",
                     client.process.0
                 ));
             }
@@ -116,13 +123,13 @@ impl Scenario {
             .find(|workload| actions(workload).any(|(_, action)| O::operation(action).is_none()))
         {
             return Err(format!(
-                "clients {workload} has operations that the objects of this model, {}, do not have",
+                "--clients {workload} has an operation that {} do not support",
                 O::NAME
             ));
         }
         if let Some(promise) = self.keeps.iter().find(|promise| !promise.is_about::<O>()) {
             return Err(format!(
-                "{promise} is about registers, and the objects of this model are {}: keep another promise",
+                "--keeps {promise} applies only to read/write registers, not to {}",
                 O::NAME
             ));
         }
@@ -136,13 +143,13 @@ impl Scenario {
     /// See [`Scenario::validate`].
     pub fn validate_terms(&self, campaigns: bool) -> Result<(), String> {
         match (campaigns, self.terms, self.terms_left) {
-            (true, 0, _) => Err("terms 0 leaves nobody to lead: give at least 1".into()),
+            (true, 0, _) => Err("--terms must be at least 1 for Raft and Paxos".into()),
             (false, 0, 0) => Ok(()),
             (false, ..) => Err(
-                "terms have a meaning only where processes campaign: leave terms and terms-left at 0".into(),
+                "--terms and --terms-left apply only to Raft and Paxos: leave both at 0".into(),
             ),
             (true, _, left) if left > 0 && !(self.environment.partitions > 0 && self.environment.heals) => Err(
-                "terms-left has a meaning only where the network parts and heals: give --partitions 1, or leave it at 0".into(),
+                "--terms-left requires a partition that heals: use --partitions 1 --heals".into(),
             ),
             (true, ..) => Ok(()),
         }

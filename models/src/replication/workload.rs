@@ -49,8 +49,8 @@ impl FromStr for Workload {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = |part: &str| {
             format!(
-                "'{part}' is no client with its operations: give a process, a colon, and reads and writes of registers, \
-                 as in 0:wx,ry/1:wy,rx; of counters, as in 0:+x,-x,rx; or of sets, as in 0:+xa,-xb,rx"
+                "invalid client '{part}': expected PROCESS:OPERATIONS, as in 0:wx,ry/1:wy,rx \
+                 (registers), 0:+x,-x,rx (counters) or 0:+xa,-xb,rx (sets)"
             )
         };
         let mut changes: Value = 0;
@@ -63,7 +63,7 @@ impl FromStr for Workload {
             let (process, operations) = part.split_once(':').ok_or_else(|| wrong(part))?;
             let process = process.parse().map(ProcessId).map_err(|_| wrong(part))?;
             let operations = operations.split(',').map(|operation| {
-                let mut next = || next().ok_or("there are more than 255 writes");
+                let mut next = || next().ok_or("a workload may have at most 255 writes");
                 let operation: Vec<char> = operation.chars().collect();
                 Ok(match operation[..] {
                     ['r', key] => (key, Action::Read),

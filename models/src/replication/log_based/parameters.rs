@@ -16,19 +16,19 @@ use super::Registers;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadOf {
-    /// The newest.
+    /// The latest committed value.
     Newest,
-    /// That of the process's own replica, at once.
+    /// The local replica's value, which may be stale.
     Local,
 }
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// Processes: each has a replica
+    /// Number of processes; each holds a replica
     #[arg(long, value_name = "COUNT")]
     pub processes: u16,
-    /// The value that a read returns: the newest, or that of the process's own replica, at once
+    /// Which value a read returns
     #[arg(long, value_enum)]
     pub reads: ReadOf,
     #[serde(flatten)]

@@ -36,35 +36,35 @@ wrong_rule!(
 pub const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "delivered-twice",
-        summary: "a process applies an update again that arrives again",
+        summary: "a process applies a duplicate update twice",
         breaks: "convergent",
         instance: "default",
         bug: DeliversAgain::BUG,
     },
     Mutant {
         name: "delivered-before-its-causes",
-        summary: "a process applies an update although it lacks one that its writer had applied",
+        summary: "a process applies an update before its causal dependencies",
         breaks: "causal",
         instance: "memory",
         bug: DeliversAtOnce::BUG,
     },
     Mutant {
         name: "set-without-causal-delivery",
-        summary: "a process applies updates of a set in any order, and takes a later one for all before it",
+        summary: "set updates are applied out of order, and earlier ones are skipped",
         breaks: "convergent",
         instance: "default",
         bug: DeliversAtOnce::BUG,
     },
     Mutant {
         name: "equal-tags",
-        summary: "two additions have equal tags, and who removes one removes the other, too",
+        summary: "two adds share a tag, so removing one removes both",
         breaks: "convergent",
         instance: "default",
         bug: ReusesTheNumber::BUG,
     },
     Mutant {
         name: "writes-lazily",
-        summary: "a process answers and sends before its disk has the update",
+        summary: "a process responds and sends an update before it is durable",
         breaks: "sequential",
         instance: "crash",
         bug: Bug::Effects(|_, _, effects| {
@@ -73,14 +73,14 @@ pub const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "replica-forgets",
-        summary: "a process comes up again with an empty disk",
+        summary: "a process restarts with an empty disk",
         breaks: "sequential",
         instance: "crash",
         bug: Bug::Recovered(|_, durable: &mut Durable<_, _>| *durable = Durable::default()),
     },
     Mutant {
         name: "sends-once",
-        summary: "a process never sends an update again",
+        summary: "a process never resends an update",
         breaks: "convergent",
         instance: "lossy",
         bug: Bug::Forgotten(|Timer::Resend| true),

@@ -16,15 +16,16 @@ pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Ve
         numbers.collect::<Vec<_>>()
     };
     let clock = Fact::new("clock", numbers(&state.stored.clock)).meaning(
-        "The vector clock: for each process, the number of its updates that this one has applied.",
+        "The vector clock: the number of updates from each process that have been applied here.",
     );
     let objects = state.stored.objects.iter().map(|(key, object)| {
-        Fact::new(key.to_string(), Value::of(object)).meaning("The object after these updates.")
+        Fact::new(key.to_string(), Value::of(object)).meaning("The state of the object after the applied updates.")
     });
     let mut facts: Vec<_> = std::iter::once(clock).chain(objects).collect();
     if !state.stored.unconfirmed.is_empty() {
         facts.push(Fact::new("delivered", numbers(&state.delivered)).meaning(
-            "For each process, the number of this one's updates that it is known to have applied. Later ones are resent.",
+            "The number of this process's updates that each process has acknowledged. Later \
+             updates are resent.",
         ));
     }
     if !state.early.is_empty() {
@@ -35,9 +36,9 @@ pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Ve
                 words(update)
             )
         });
-        facts.push(Fact::new("too early", Vec::from_iter(early)).meaning(
-            "Each of these updates was made after another one that this process lacks. The process applies it after that one: \
-             causal delivery.",
+        facts.push(Fact::new("buffered", Vec::from_iter(early)).meaning(
+            "Causal delivery buffers these updates until the updates that they depend on have \
+             been applied.",
         ));
     }
     facts

@@ -18,9 +18,9 @@ use super::Registers;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Acknowledgement {
-    /// Once all backups have it.
+    /// After all backups have stored the write.
     Synchronous,
-    /// Once the primary has it.
+    /// After the primary has stored the write.
     Asynchronous,
 }
 
@@ -28,25 +28,25 @@ pub enum Acknowledgement {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadAt {
-    /// The primary.
+    /// Only the primary.
     Primary,
-    /// Any process that has a copy.
+    /// The primary or any backup.
     Any,
 }
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// Processes: the first is the primary
+    /// Number of processes; process 0 is the primary
     #[arg(long, value_name = "COUNT")]
     pub processes: u16,
-    /// Backups: the processes behind the primary. The others have no copy
+    /// Number of backups; the remaining processes hold no replica
     #[arg(long, value_name = "COUNT")]
     pub backups: u16,
-    /// When the primary responds to a write: once all backups have it, or at once
+    /// When the primary acknowledges a write
     #[arg(long, value_enum)]
     pub replication: Acknowledgement,
-    /// The processes that answer reads
+    /// Which replicas serve reads
     #[arg(long, value_enum)]
     pub reads: ReadAt,
     #[serde(flatten)]

@@ -24,11 +24,13 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
             });
             let mut facts = copies(&primary.copies);
             facts.extend([
-                Fact::new("backups have", Vec::from_iter(backups)).meaning(
-                    "The number up to which each backup has all writes on disk. A backup that has not answered is not listed.",
+                Fact::new("backup progress", Vec::from_iter(backups)).meaning(
+                    "The last write up to which each backup has stored all writes durably. A \
+                     backup that has not responded is not listed.",
                 ),
-                Fact::new("wait for backups", Vec::from_iter(waiting)).meaning(
-                    "Replication is synchronous: the client of a write has its response when all backups have the write on disk.",
+                Fact::new("awaiting backups", Vec::from_iter(waiting)).meaning(
+                    "With synchronous replication, the primary acknowledges a write after all \
+                     backups have stored it durably.",
                 ),
             ]);
             facts
@@ -42,11 +44,11 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
                     Operation::Read => format!("read {key}"),
                 };
                 Fact::new(format!("request {ticket}"), operation)
-                    .meaning("The process has forwarded the request to the primary, and has no response yet.")
+                    .meaning("The request was forwarded to the primary, which has not responded yet.")
             }));
             facts.extend(member.reads.iter().map(|(ticket, key)| {
                 Fact::new(format!("request {ticket}"), format!("read {key}")).meaning(
-                    "The backup reads its own copy when it has caught up with the primary.",
+                    "The backup serves this read after it has caught up with the primary.",
                 )
             }));
             facts
@@ -60,11 +62,12 @@ fn copies(copies: &Copies<Key, Value>) -> Vec<Fact> {
         false => copies.number.to_string(),
     };
     let last = Fact::new("last write", last).meaning(
-        "The primary numbers the writes of all registers. The copies are those after this write.",
+        "The sequence number of the last write applied here. The primary numbers the writes to \
+         all registers in one sequence.",
     );
     let registers = copies.registers.iter().map(|(key, written)| {
         Fact::new(key.to_string(), words(written))
-            .meaning("The register's value, and the number of the write that has made it.")
+            .meaning("The register's value, and the sequence number of the write that set it.")
     });
     std::iter::once(last).chain(registers).collect()
 }

@@ -15,9 +15,9 @@ use super::super::scenario::Scenario;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum TagsFrom {
-    /// A query phase.
+    /// Query a read quorum for the highest tag.
     Query,
-    /// The clock of the coordinator: the last writer wins.
+    /// Use the coordinator's logical clock (last writer wins).
     Clock,
 }
 
@@ -25,34 +25,34 @@ pub enum TagsFrom {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadRepair {
-    /// Once a write quorum holds what it returns.
+    /// Return after a write quorum has stored the value.
     Awaited,
-    /// At once.
+    /// Return immediately, and write back in the background.
     Background,
 }
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// Replicas: the first processes
+    /// Number of replicas
     #[arg(long, value_name = "COUNT")]
     pub replicas: u16,
-    /// Processes without a replica, which coordinate operations of clients
+    /// Number of additional coordinators that hold no replica
     #[arg(long, value_name = "COUNT")]
     pub coordinators: u16,
-    /// Replicas that a query phase waits for
+    /// Number of replicas that a query phase waits for
     #[arg(long, value_name = "COUNT")]
     pub read_quorum: u16,
-    /// Replicas that a propagation phase waits for
+    /// Number of replicas that a propagation phase waits for
     #[arg(long, value_name = "COUNT")]
     pub write_quorum: u16,
-    /// The origin of a write's tag, by which the latest version is told
+    /// How a write gets the tag that orders its version
     #[arg(long, value_enum)]
     pub tags: TagsFrom,
-    /// When a read returns: once a write quorum holds what it returns, or at once
+    /// Whether a read waits for its write-back
     #[arg(long, value_enum)]
     pub read_repair: ReadRepair,
-    /// Whether a coordinator goes on sending a version, once it has responded, until all replicas hold it
+    /// Keep resending a version until all replicas have it
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub hinted_handoff: bool,
     #[serde(flatten)]

@@ -18,8 +18,8 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     };
     let versions = state.versions.iter().map(|(key, version)| {
         Fact::new(key.to_string(), words(version)).meaning(
-            "The latest version that the process has stored: its value, and its tag. The tag is a number, the coordinator of the \
-             write, and its request. The version with the highest tag wins (Lynch, Shvartsman 1997).",
+            "The value and tag of the latest stored version. A tag consists of a number, the \
+             coordinator and the request id. The highest tag wins (Lynch and Shvartsman, 1997).",
         )
     });
     let pending = state.pending.iter().map(|(ticket, operation)| {
@@ -32,20 +32,21 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
             } => (
                 vec![
                     format!("writes {key} = {value}: query phase"),
-                    format!("answered: {}", names(*answered)),
+                    format!("responses: {}", names(*answered)),
                     format!("highest number: {number}"),
                 ],
-                "The coordinator asks a read quorum for the highest tag. The new version gets a higher one.",
+                "The coordinator queries a read quorum for the highest tag. The new version gets \
+                 a higher tag.",
             ),
             Phase::QueryVersion {
                 answered, latest, ..
             } => (
                 vec![
                     format!("reads {key}: query phase"),
-                    format!("answered: {}", names(*answered)),
+                    format!("responses: {}", names(*answered)),
                     format!("latest: {}", latest.as_ref().map_or("none".to_owned(), words)),
                 ],
-                "The coordinator asks a read quorum for the latest version.",
+                "The coordinator queries a read quorum for the latest version.",
             ),
             Phase::Propagate {
                 version,
@@ -59,7 +60,7 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
                         format!("version: {}", words(version)),
                         format!("stored by: {}", names(*stored)),
                     ],
-                    "The coordinator sends the version until a write quorum has stored it. Every later query phase finds it then.",
+                    "The coordinator resends the version until a write quorum has stored it.",
                 )
             }
         };
@@ -67,9 +68,9 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     });
     let hints = state.hints.iter().map(|(key, hint)| {
         let lines = vec![words(&hint.version), format!("to {}", names(hint.lacking))];
-        Fact::new(format!("hands off {key}"), lines).meaning(
-            "The operation has ended, and these replicas may lack its version. The coordinator resends it (DeCandia et al. 2007, \
-             §4.6).",
+        Fact::new(format!("handoff of {key}"), lines).meaning(
+            "The operation is complete, but these replicas may lack its version, so the \
+             coordinator resends it (hinted handoff; DeCandia et al., 2007, §4.6).",
         )
     });
     versions.chain(pending).chain(hints).collect()

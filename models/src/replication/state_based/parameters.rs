@@ -17,21 +17,21 @@ use super::Objects;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// Counters to which processes add.
+    /// Counters with increment and decrement (PN-counters).
     Counter,
-    /// Registers where the last writer wins.
+    /// Last-writer-wins registers.
     Register,
-    /// Sets from which a removal takes the additions that it has observed.
+    /// Observed-remove sets: an add wins over a concurrent remove.
     Set,
 }
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// Processes: each has a copy of all objects
+    /// Number of processes; each replicates all objects
     #[arg(long, value_name = "COUNT")]
     pub processes: NonZeroU16,
-    /// The objects: counters, registers where the last writer wins, or sets where an addition wins against a removal
+    /// Data type of the objects
     #[arg(long, value_enum)]
     pub objects: Kind,
     #[serde(flatten)]

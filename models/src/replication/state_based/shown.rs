@@ -14,10 +14,10 @@ pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Ve
         let version = format!("version of {key}");
         [
             Fact::new(key.to_string(), Value::of(&copy.state)).meaning(
-                "The copy of the object. A process merges the copies of others into its own.",
+                "The local state of the object. The process merges other replicas' states into it.",
             ),
             Fact::new(version, copy.version.to_string())
-                .meaning("The number of changes of this copy."),
+                .meaning("The number of times that the local state has changed."),
         ]
     });
     copies.chain(resent(protocol, &state.behind)).collect()
@@ -33,6 +33,6 @@ pub(in crate::replication) fn resent(
             format!("resends to {}", protocol.name(process)),
             keys.iter().join(", "),
         )
-        .meaning("The other process has not acknowledged the last change of these objects.")
+        .meaning("The other process has not acknowledged the latest change to these objects.")
     })
 }

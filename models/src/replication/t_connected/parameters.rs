@@ -16,7 +16,7 @@ use super::Registers;
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// Processes: the first is the centre
+    /// Number of processes; process 0 is the central node
     #[arg(long, value_name = "COUNT")]
     pub processes: NonZeroU16,
     #[serde(flatten)]

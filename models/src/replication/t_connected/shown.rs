@@ -12,11 +12,12 @@ use crate::replication::{Key, Value};
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     let copies = state.copies.iter().flat_map(|(key, copy)| {
         let version = Fact::new(key.to_string(), words(&copy.version)).meaning(
-            "The last version of the centre that the process has, and the number of writes of each process that it includes.",
+            "The latest version received from the central node, with the number of each process's \
+             writes that it includes.",
         );
         let own = copy.own.as_ref().map(|own| {
             Fact::new(format!("own {key}"), words(own)).meaning(
-                "The process's own last write. No version that the process has includes it.",
+                "This process's latest write, which its latest version does not include yet.",
             )
         });
         std::iter::once(version).chain(own)
@@ -24,7 +25,8 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     let pending = state.pending.iter().map(|(ticket, read)| {
         let operation = read.map_or("write".to_owned(), |key| format!("read {key}"));
         Fact::new(format!("request {ticket}"), operation).meaning(
-            "The process has asked the centre. If the centre does not respond in time, the process responds itself.",
+            "The request was sent to the central node. After a timeout, the process answers it \
+             locally.",
         )
     });
     let resent = resent(protocol, &state.behind);

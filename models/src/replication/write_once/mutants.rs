@@ -17,21 +17,21 @@ pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 pub const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "each-node-alone",
-        summary: "one acceptor counts as a quorum, so that each node chooses alone",
+        summary: "a single acceptor counts as a quorum",
         breaks: "linearizable",
         instance: "default",
         bug: Bug::Rule("is_quorum", &OneIsEnough),
     },
     Mutant {
         name: "node-forgets",
-        summary: "a node comes up again with an empty disk",
+        summary: "a node restarts with an empty disk",
         breaks: "linearizable",
         instance: "crash",
         bug: Bug::Recovered(|_, durable| *durable = Durable::default()),
     },
     Mutant {
         name: "reads-once",
-        summary: "a read that finds a value half written waits for others to choose it",
+        summary: "a read never completes a partial write, but waits for other nodes",
         breaks: "available",
         instance: "lossy",
         bug: Bug::Forgotten(|timer| matches!(timer, Timer::Read(_))),

@@ -16,7 +16,7 @@ use super::Registers;
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// Nodes: each has all roles of Paxos
+    /// Number of nodes; each is a proposer, acceptor and learner
     #[arg(long, value_name = "COUNT")]
     pub nodes: u16,
     #[serde(flatten)]
