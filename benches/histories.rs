@@ -121,17 +121,17 @@ fn judged(text: &[u8]) -> bool {
 }
 
 fn large(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("a register's history, each value written once");
+    let mut group = criterion.benchmark_group("register history with unique values");
     group.sample_size(10);
     group.throughput(Throughput::Elements(OPERATIONS as u64));
-    for (name, is_wrong) in [("right", false), ("a violation near the end", true)] {
+    for (name, is_wrong) in [("linearizable", false), ("a violation near the end", true)] {
         let text = lines(SESSIONS, OPERATIONS, is_wrong);
         ALLOCATOR.reset_peak_usage();
         let before = ALLOCATOR.current_usage();
         assert_eq!(judged(text.as_bytes()), !is_wrong);
         let peak = ALLOCATOR.peak_usage() - before;
         println!(
-            "{name}: {OPERATIONS} operations of {SESSIONS} sessions, {} MB of JSON, at most {} MiB of memory",
+            "{name}: {OPERATIONS} operations, {SESSIONS} sessions, {} MB of JSON, peak memory {} MiB",
             text.len() / 1_000_000,
             peak >> 20
         );
@@ -153,12 +153,12 @@ fn public() -> Option<PathBuf> {
 
 fn etcd(criterion: &mut Criterion) {
     let Some(directory) = public() else {
-        eprintln!("Public histories are not judged: set QUORATE_HISTORIES to their directory.");
+        eprintln!("Skipping public histories: set QUORATE_HISTORIES to their directory.");
         return;
     };
     let files = fs::read_dir(directory).expect("it can be read");
     let paths: Vec<PathBuf> = files.map(|file| file.expect("a file").path()).collect();
-    let name = format!("{} logs of etcd, files included", paths.len());
+    let name = format!("{} etcd logs, including file reads", paths.len());
     criterion.bench_function(&name, |bencher| {
         bencher.iter(|| {
             let texts = paths.iter().map(|path| fs::read(path).expect("a file"));
@@ -193,7 +193,7 @@ fn beside_stateright(criterion: &mut Criterion) {
         }
     });
     let operations: &[Call<Register<u32>>] = ours.operations();
-    let name = format!("{OPERATIONS} operations of {SESSIONS} sessions");
+    let name = format!("{OPERATIONS} operations in {SESSIONS} sessions");
     let mut group = criterion.benchmark_group(name);
     group.bench_function("Quorate", |bencher| {
         let register = Register { initial: 0 };

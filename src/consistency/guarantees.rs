@@ -13,16 +13,18 @@ use super::search::{Budget, Exhausted};
 /// A session guarantee.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Guarantee {
-    /// To a read are visible the earlier writes of its session.
+    /// A read sees all earlier writes of its session.
     ReadYourWrites,
-    /// To a read is visible what was visible to the earlier reads of its session.
+    /// A read sees every write that an earlier read of its session saw.
     MonotonicReads,
-    /// Where a write is visible, so are the earlier writes of its session; and they are ordered before it. Taken alone, it asks
-    /// nothing of reads of a single register, but that what they return was written: nobody says that a read sees more than
-    /// its source and what comes before that.
+    /// A read that sees a write also sees the earlier writes of the writer's session, and those are
+    /// ordered before it. On its own, this requires only that a read of a single register returns a
+    /// value that was written, because the read need not see more than its source write and that
+    /// write's predecessors.
     MonotonicWrites,
-    /// Where a write is visible, so is what was visible to the earlier reads of its session; and that is ordered before it. Taken
-    /// alone, it asks of reads of a single register that nothing is read before its own cause.
+    /// A read that sees a write also sees every write that the writer's earlier reads saw, and
+    /// those are ordered before it. On its own, this requires only that no read of a single
+    /// register returns a write that causally depends on that read.
     WritesFollowReads,
 }
 

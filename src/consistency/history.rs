@@ -60,10 +60,10 @@ pub struct History<Q, A> {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Error)]
 pub enum HistoryError {
     /// The session has invoked an operation that has not returned.
-    #[error("session {0} invokes an operation before its last one has returned")]
+    #[error("session {0} already has a pending operation")]
     IsPending(Session),
     /// The session has no operation that could return.
-    #[error("session {0} has no pending operation that could return")]
+    #[error("session {0} has no pending operation")]
     IsIdle(Session),
 }
 

@@ -22,50 +22,64 @@ use super::verdict::{Finding, LeaveOut, Stop, Verdict, Violation};
 
 /// A consistency model: a set of histories.
 ///
-/// In each definition, a *write* is an operation that changes the object, a *read* one that does not. An operation whose
-/// outcome is unknown happened at some moment, or never. *Session order* is the order of the operations of one session: an
-/// operation comes before another if it returned before that was invoked. So one whose outcome is unknown comes before none.
+/// In these definitions, a *write* is an operation that changes the object, and a *read* is one
+/// that does not. An operation with an unknown outcome takes effect at some point or never.
+/// *Session order* orders the operations of one session: an operation precedes another if it
+/// returned before the other was invoked. An operation with an unknown outcome therefore precedes
+/// no other. An order *explains* a response if executing the operations sequentially in that order
+/// produces the response.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Consistency {
-    /// Each operation takes effect at one moment between its invocation and its return. (Herlihy, Wing: *Linearizability: A
-    /// Correctness Condition for Concurrent Objects*, TOPLAS 12(3), 1990. For a register: *atomic*, Lamport 1986.)
+    /// Each operation takes effect atomically at some point between its invocation and its
+    /// response. (Herlihy, Wing: *Linearizability: A Correctness Condition for Concurrent Objects*,
+    /// TOPLAS 12(3), 1990. Lamport (1986) calls such a register *atomic*.)
     Linearizable,
-    /// One order of all operations, which extends session order, explains all responses. (Lamport: *How to Make a
-    /// Multiprocessor Computer That Correctly Executes Multiprocess Programs*, IEEE ToC C-28(9), 1979.)
+    /// A single total order of all operations respects session order and explains every response.
+    /// (Lamport: *How to Make a Multiprocessor Computer That Correctly Executes Multiprocess
+    /// Programs*, IEEE ToC C-28(9), 1979.)
     Sequential,
-    /// Causal consistency, CC: there is a causal order, a partial order that extends session order, such that for each
-    /// operation an order of its causal past explains its response. (Bouajjani, Enea, Guerraoui, Hamza: *On Verifying Causal
-    /// Consistency*, POPL 2017, section 3.)
+    /// Causal consistency (CC). There is a causal order, a partial order that extends session
+    /// order, such that each response is explained by some order of the operation's causal past.
+    /// (Bouajjani, Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017,
+    /// section 3.)
     Causal,
-    /// Causal convergence, CCv: causal, and all sessions order all writes in one way: each response is explained by that order
-    /// of its causal past. (The same; Burckhardt: *Principles of Eventual Consistency*, 2014.)
+    /// Causal convergence (CCv). The history is causal, and all sessions agree on one total order
+    /// of the writes. Each response is explained by the operation's causal past in that order.
+    /// (Bouajjani et al. 2017; Burckhardt: *Principles of Eventual Consistency*, 2014.)
     CausalConvergence,
-    /// Causal memory, CM: causal, and for each session one order of its causal past explains all its responses. (The same;
-    /// Ahamad, Neiger, Burns, Kohli, Hutto: *Causal Memory*, Distributed Computing 9, 1995.)
+    /// Causal memory (CM). The history is causal, and for each session a single order of its causal
+    /// past explains all its responses. (Bouajjani et al. 2017; Ahamad, Neiger, Burns, Kohli,
+    /// Hutto: *Causal Memory*, Distributed Computing 9, 1995.)
     CausalMemory,
-    /// Pipelined RAM: for each session, an order of its operations and of all other sessions' writes, which extends session
-    /// order, explains its responses. (Lipton, Sandberg: *PRAM: A Scalable Shared Memory*, CS-TR-180-88, Princeton 1988.)
+    /// Pipelined RAM. For each session, some order of its own operations and all other sessions'
+    /// writes respects session order and explains its responses. (Lipton, Sandberg: *PRAM: A
+    /// Scalable Shared Memory*, CS-TR-180-88, Princeton 1988.)
     Pram,
-    /// A session guarantee (Terry et al.: *Session Guarantees for Weakly Consistent Replicated Data*, PDIS 1994). Each read has
-    /// a set of *visible* writes, none of which its own session makes later, and returns the one that is last in the
-    /// *arbitration*, an order of all writes.
+    /// A session guarantee. Each read has a set of *visible* writes, which excludes the later
+    /// writes of its own session. The read returns the visible write that comes last in the
+    /// *arbitration* order, a total order of all writes. (Terry et al.: *Session Guarantees for
+    /// Weakly Consistent Replicated Data*, PDIS 1994.)
     Guarantee(Guarantee, Arbitration),
-    /// One order of all writes, which extends session order, and each read sees the state after a prefix of it. (Terry:
-    /// *Replicated Data Consistency Explained Through Baseball*, CACM 56(12), 2013.) It asks nothing of reads of a single object.
+    /// A single total order of all writes respects session order, and each read sees the state
+    /// after some prefix of it. The model constrains only reads of several objects at once. (Terry:
+    /// *Replicated Data Consistency Explained Through Baseball*, CACM 56(12), 2013.)
     ConsistentPrefix,
-    /// A read returns what was written last before it began, or something that is written meanwhile. (Lamport: *On Interprocess
-    /// Communication*, Distributed Computing 1, 1986, part II; for many writers: Shao, Welch, Pierce, Lee: *Multiwriter
-    /// Consistency Conditions for Shared Memory Registers*, SIAM J. Comput. 40(1), 2011.) It is said of one register, and of
-    /// several if it is true of each.
+    /// A read returns the value of the latest preceding write or of a concurrent write. A history
+    /// of several registers is regular if each register is. (Lamport: *On Interprocess
+    /// Communication*, Distributed Computing 1, 1986, part II. For multiple writers, see Shao,
+    /// Welch, Pierce, Lee: *Multiwriter Consistency Conditions for Shared Memory Registers*, SIAM
+    /// J. Comput. 40(1), 2011.)
     Regular(Agreement),
-    /// Regular, but asked only of reads that overlap no write. (The same.)
+    /// Like [`Consistency::Regular`], but reads that overlap a write are unconstrained. (Lamport
+    /// 1986; Shao et al. 2011.)
     Safe(Agreement),
-    /// Linearizable, once each read is invoked so much earlier: what a read returns may be so old. (Golab, Li, Shah: *Analyzing
-    /// Consistency Properties for Fun and Profit*, PODC 2011.) With 0 it is [`Consistency::Linearizable`].
+    /// Δ-atomicity. The history is linearizable once each read's invocation is moved Δ earlier, so
+    /// a read may be stale by at most Δ. With Δ = 0 this is [`Consistency::Linearizable`]. (Golab,
+    /// Li, Shah: *Analyzing Consistency Properties for Fun and Profit*, PODC 2011.)
     DeltaAtomic(Moment),
-    /// One order of all operations, which extends real time, in which each read returns one of so many values that were written
-    /// last. (Aiyer, Alvisi, Bazzi: *On the Availability of Non-strict Quorum Systems*, DISC 2005.) With 1 it is
-    /// [`Consistency::Linearizable`].
+    /// k-atomicity. In some total order of all operations that respects real time, each read
+    /// returns one of the last k values written. With k = 1 this is [`Consistency::Linearizable`].
+    /// (Aiyer, Alvisi, Bazzi: *On the Availability of Non-strict Quorum Systems*, DISC 2005.)
     KAtomic(NonZeroU32),
 }
 
@@ -76,8 +90,9 @@ use Consistency::{
 use thiserror::Error;
 
 impl Consistency {
-    /// All models but the two families, [`Consistency::DeltaAtomic`] and [`Consistency::KAtomic`]. Of monotonic writes and of
-    /// writes that follow reads, one arbitration for all sessions asks no more than one for each.
+    /// All models except the two families, [`Consistency::DeltaAtomic`] and
+    /// [`Consistency::KAtomic`]. Monotonic writes and writes-follow-reads appear only once, because
+    /// a shared arbitration order makes them no stronger than one order per session.
     pub const ALL: [Self; 17] = [
         Linearizable,
         Sequential,
@@ -210,7 +225,7 @@ impl fmt::Display for Consistency {
 
 /// The model is about registers that are read and written, and nothing else.
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
-#[error("{} is about registers that are read and written, and these operations do more", .0.name())]
+#[error("{} applies only to reads and writes of registers", .0.name())]
 pub struct Inapplicable(pub Consistency);
 
 /// Whether a history satisfies a model, without a reason, which costs more than the answer; `None` if the budget, for each

@@ -1,12 +1,12 @@
 //! Histories of operations, and the consistency models that they satisfy.
 //!
-//! * [`History`] is what sessions requested and how they were answered, in real-time order.
-//! * [`Specification`] is how an object behaves sequentially; [`Register`], [`MultiRegister`], [`Map`], [`Counter`], [`Set`],
-//!   [`Queue`] and [`Mutex`] are some.
-//! * [`Consistency`] has the models, each with its definition.
-//! * [`judge`] judges a history, and gives its reason: an order of the operations, or a small violation. [`satisfies`] gives
-//!   none.
-//! * [`least_delta`] and [`least_k`] say how stale its reads are.
+//! * [`History`] records the invocations and responses of sessions in real-time order.
+//! * [`Specification`] defines the sequential behaviour of an object. [`Register`],
+//!   [`MultiRegister`], [`Map`], [`Counter`], [`Set`], [`Queue`] and [`Mutex`] implement it.
+//! * [`Consistency`] lists and defines the models.
+//! * [`judge`] checks a history and returns evidence: an order of the operations, or a small
+//!   violation. [`satisfies`] returns only the verdict.
+//! * [`least_delta`] and [`least_k`] measure how stale the reads are.
 //!
 //! ```
 //! use quorate::consistency::{
@@ -21,9 +21,9 @@
 //!
 //! let register = Register { initial: '-' };
 //! let verdicts = judge(Consistency::Linearizable, &register, history.operations(), Budget::new(1_000))?;
-//! // An object by itself.
+//! // Linearizability is local, so each object has its own verdict.
 //! assert!(matches!(&verdicts[&Some(0)], Verdict::Violated(violation) if violation.operations.len() == 2));
-//! // Session 2 does not know of session 1.
+//! // Sequential consistency may order the read before the write.
 //! let verdicts = judge(Consistency::Sequential, &register, history.operations(), Budget::new(1_000))?;
 //! assert!(matches!(&verdicts[&None], Verdict::Holds(_)));
 //! # Ok::<(), Box<dyn core::error::Error>>(())

@@ -14,10 +14,12 @@ use super::verdict::{Explanation, Finding, Stop, WrongPart};
 /// Whether reads agree on the order of writes. With a single writer there is no difference.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Agreement {
-    /// Each read has an order of the writes in real-time order, in which it finds the last before it (weak: MWRegWeak).
+    /// Weak regularity (MWRegWeak). Each read may order the writes differently, provided that the
+    /// order respects real time. The read returns the last write before it in that order.
     None,
-    /// All reads have the same order (strong: MWRegWO, write order; it asks that any two reads agree on the writes that began
-    /// before both returned. These sets lie one in the other, so that the order of the largest is one for all).
+    /// Strong regularity (MWRegWO, for write order). All reads use the same order. The paper
+    /// requires any two reads to agree on the writes that began before both returned. These sets of
+    /// writes are nested, so the order of the largest set serves for all reads.
     OnWrites,
 }
 

@@ -176,7 +176,7 @@ fn bad_files_are_refused_with_their_line() -> Result<(), Failed> {
     let files: &[(&str, &str, &str)] = &[
         ("nothing", "", "the file has no events"),
         ("blank lines", "\n \n", "the file has no events"),
-        ("some text", "\nhello\n", "line 2: neither JSON"),
+        ("some text", "\nhello\n", "line 2: expected JSON, EDN or a Jepsen log line"),
         ("half a line", "{\"process\": 0, \"ty", "line 1: EOF"),
         (
             "no type",
@@ -186,67 +186,67 @@ fn bad_files_are_refused_with_their_line() -> Result<(), Failed> {
         (
             "another type",
             "{\"process\": 0, \"type\": \"begin\", \"f\": \"read\"}",
-            "line 1: an event's type is invoke, ok, fail or info, not begin",
+            "line 1: type must be invoke, ok, fail or info, not begin",
         ),
         (
             "another function",
             "{\"process\": 0, \"type\": \"invoke\", \"f\": \"jump\"}",
-            "line 1: no object here has the function jump",
+            "line 1: unknown function jump",
         ),
         (
             "a process that is a list",
             "{\"process\": [], \"type\": \"invoke\", \"f\": \"read\"}",
-            "line 1: a process is a number or a name",
+            "line 1: process must be a number or a name",
         ),
         (
             "a time that is too late",
             "{\"process\": 0, \"type\": \"invoke\", \"f\": \"read\", \"time\": 18446744073709551615}",
-            "line 1: a time is at most 4611686018427387904 nanoseconds",
+            "line 1: time must be at most 4611686018427387904 nanoseconds",
         ),
         (
             "a return before all",
             ok,
-            "line 1: process 0 ends an operation, and has invoked none",
+            "line 1: process 0 completes an operation but has none pending",
         ),
         (
             "a return of another function",
             &format!("{invoke}\n{}", ok.replace("write", "read")),
-            "line 2: process 0 ends another operation than it invoked on line 1",
+            "line 2: process 0 completes a different operation from the one it invoked on line 1",
         ),
         (
             "a return of another key",
             &format!("{invoke}\n{}", ok.replace("\"f\"", "\"key\": \"x\", \"f\"")),
-            "line 2: process 0 ends another operation than it invoked on line 1",
+            "line 2: process 0 completes a different operation from the one it invoked on line 1",
         ),
         (
             "a return of another value",
             &format!("{invoke}\n{}", ok.replace('1', "2")),
-            "line 2: process 0 ends its write with another value than it invoked it with, on line 1",
+            "line 2: process 0 completes its write with a different value from the one on line 1",
         ),
         (
             "two invocations",
             &format!("{invoke}\n{invoke}"),
-            "line 2: process 0 invokes an operation before the last one, of line 1, has ended",
+            "line 2: process 0 invokes an operation while its operation from line 1 is pending",
         ),
         (
             "a function of another object",
             &format!("{invoke}\n{ok}\n{}", invoke.replace("write", "acquire")),
-            "line 3: a register has no function acquire",
+            "line 3: a register does not support the function acquire",
         ),
         (
             "a cas of one value",
             &invoke.replace("write", "cas"),
-            "line 1: cas needs the expected and the new value",
+            "line 1: cas requires two values, [expected new]",
         ),
         (
             "a cas of three values",
             &invoke.replace("write", "cas").replace('1', "[1, 2, 3]"),
-            "line 1: cas needs the expected and the new value, not 3 values",
+            "line 1: cas requires two values, [expected new], but has 3",
         ),
         (
             "a transaction that is a number",
             &invoke.replace("write", "txn"),
-            "line 1: txn needs its reads and writes",
+            "line 1: txn requires a list like",
         ),
         (
             "a vector without an end",
@@ -256,7 +256,7 @@ fn bad_files_are_refused_with_their_line() -> Result<(), Failed> {
         (
             "a map without an end",
             "[{:process 0, :type :invoke, :f :read}\n{:process 0",
-            "line 2: not Clojure's notation: UnexpectedEOF",
+            "line 2: invalid EDN: UnexpectedEOF",
         ),
         (
             "a vector in a vector",
@@ -271,7 +271,7 @@ fn bad_files_are_refused_with_their_line() -> Result<(), Failed> {
         (
             "a type that is a text",
             ";\n{:process 1, :type \"ok\", :f :read}",
-            "line 2: its :type should be a keyword",
+            "line 2: :type must be a keyword",
         ),
         (
             "half a line of a log",
@@ -281,12 +281,12 @@ fn bad_files_are_refused_with_their_line() -> Result<(), Failed> {
         (
             "a type without its colon",
             "INFO  jepsen.util - 3\tinvoke\t:read\tnil\n",
-            "line 1: invoke should be a keyword, like :invoke",
+            "line 1: expected a keyword like :invoke, found invoke",
         ),
         (
             "more behind the value",
             "INFO  jepsen.util - 3\t:invoke\t:write\t1\t2\n",
-            "line 1: there is more behind the value: 2",
+            "line 1: unexpected text after the value: 2",
         ),
     ];
     let mut wrong = String::new();
@@ -303,7 +303,7 @@ fn bad_files_are_refused_with_their_line() -> Result<(), Failed> {
         b"{:process\n\xff}",
     ] {
         match read(text, &Reading::default()) {
-            Err(error) if error.message == "this is not UTF-8" => {}
+            Err(error) if error.message == "invalid UTF-8" => {}
             other => writeln!(wrong, "bytes: {:?}", other.err())?,
         }
     }
@@ -439,7 +439,7 @@ fn small_histories_show_the_lattice() -> Result<(), Failed> {
     let documented = include_str!("../../docs/lattice.svg");
     assert_eq!(
         drawing, documented,
-        "draw it anew: cargo models lattice --svg docs/lattice.svg"
+        "regenerate it: cargo models lattice --svg docs/lattice.svg"
     );
     let drawing = roxmltree::Document::parse(&drawing)?;
     let names = drawing
@@ -463,7 +463,7 @@ fn public_histories() -> Vec<Trial> {
     };
     let Ok(verdicts) = fs::read_to_string(directory.join("verdicts.tsv")) else {
         eprintln!(
-            "Public histories are not judged: set {PUBLIC} to a directory with verdicts.tsv."
+            "Skipping public histories: set {PUBLIC} to a directory with verdicts.tsv."
         );
         let name = "public histories have their verdicts";
         return vec![Trial::test(name, || Ok(())).with_ignored_flag(true)];

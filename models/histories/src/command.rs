@@ -40,28 +40,41 @@ const ENDINGS: [&str; 6] = ["edn", "json", "jsonl", "log", "ndjson", "txt"];
 const PICTURE_MAX: usize = 24;
 
 const AFTER_HELP: &str = "\
-A file has one event a line, as JSON:
+A history file contains one JSON event per line:
 
-  {\"process\": 3, \"type\": \"invoke\", \"f\": \"write\", \"key\": \"x\", \"value\": 5, \"time\": 12000}
+  {\"process\":3, \"type\":\"invoke\", \"f\":\"write\", \"key\":\"x\", \"value\":5}
 
-A process does one operation after the other. The type is invoke; ok, if it was done; fail, if it was not done and will not
-be; or info, if nobody knows. key names the object, and may be missing where there is one only; so may value and time
-(nanoseconds). A cas that is ok with the value false found another value than it expected. Other fields are ignored. Jepsen's
-EDN (the same fields in maps) and the lines of its log are read, too.
+Fields (others are ignored):
+  process  The client's number or name. It runs one operation at a time.
+  type     invoke: the operation started
+           ok:     it took effect
+           fail:   it did not take effect, and never will
+           info:   its outcome is unknown
+  f        The function, such as read, write or cas (see --object).
+  key      The object's name. Optional if there is only one object.
+  value    The argument or the result. Optional. A cas that ends with ok and
+           the value false did not find the expected value.
+  time     The timestamp in nanoseconds. Required only for delta-atomic.
 
-Exit codes: 0 every history satisfies the model (with --consistency all: every model was decided), 1 one does not, 2 wrong
-usage or a file that is no history, 3 undecided.";
+Jepsen's EDN histories (maps with the same fields) and logs are also accepted.
+
+Exit status:
+  0  Every history satisfies the model (with --consistency all: every model
+     was decided)
+  1  A history violates the model
+  2  Invalid usage, or a file is not a valid history
+  3  Undecided";
 
 impl AddedCommand for HistoryCommand {
     fn command(&self) -> Command {
         let models = Consistency::ALL.iter().map(|model| model.name());
         Command::new("history")
-            .about("Judges histories of anybody's system by a consistency model")
+            .about("Check recorded histories against a consistency model")
             .after_long_help(AFTER_HELP)
             .arg(
                 Arg::new("file")
                     .value_name("FILE")
-                    .help("Files, directories of files, or - for standard input")
+                    .help("History files, directories of them, or - for standard input")
                     .required(true)
                     .num_args(1..),
             )
@@ -69,14 +82,14 @@ impl AddedCommand for HistoryCommand {
                 Arg::new("object")
                     .long("object")
                     .value_name("OBJECT")
-                    .help("The object that operations are about [default: what their functions tell]")
+                    .help("Type of object [default: inferred from the operations]")
                     .value_parser(EnumValueParser::<ObjectKind>::new()),
             )
             .arg(
                 Arg::new("consistency")
                     .long("consistency")
                     .value_name("MODEL")
-                    .help("The consistency model, or all: the strongest that hold")
+                    .help("Consistency model, or `all` to find the strongest that hold")
                     .value_parser(clap::builder::PossibleValuesParser::new(
                         models.chain([DELTA_ATOMIC, K_ATOMIC, ALL]),
                     ))
@@ -86,34 +99,34 @@ impl AddedCommand for HistoryCommand {
                 Arg::new("delta")
                     .long("delta")
                     .value_name("NANOSECONDS")
-                    .help("How much earlier reads may be invoked, of delta-atomic [default: the least that holds]")
+                    .help("Staleness bound for delta-atomic [default: find the smallest]")
                     .value_parser(value_parser!(u64)),
             )
             .arg(
                 Arg::new("k")
                     .long("k")
                     .value_name("COUNT")
-                    .help("Of how many last writes a read may return one, of k-atomic [default: the least that holds]")
+                    .help("Staleness bound for k-atomic, in writes [default: find the smallest]")
                     .value_parser(value_parser!(NonZeroU32)),
             )
             .arg(
                 Arg::new("keyed")
                     .long("keyed")
-                    .help("Each value is a pair of a key and a value, [3 [1 2]], as Jepsen's independent keys have it")
+                    .help("Read values as [key value] pairs (Jepsen's independent keys)")
                     .action(ArgAction::SetTrue),
             )
             .arg(
                 Arg::new("initial")
                     .long("initial")
                     .value_name("VALUE")
-                    .help("The value that an object has at first, as EDN [default: nil; 0 of a counter]")
+                    .help("Initial value of each object, in EDN [default: nil; 0 for a counter]")
                     .allow_hyphen_values(true),
             )
             .arg(
                 Arg::new("failed-cas")
                     .long("failed-cas")
                     .value_name("MEANING")
-                    .help("What it means that a compare-and-swap failed")
+                    .help("How to interpret a failed compare-and-swap")
                     .value_parser(EnumValueParser::<FailedCas>::new())
                     .default_value("not-done"),
             )
@@ -121,7 +134,7 @@ impl AddedCommand for HistoryCommand {
                 Arg::new("steps")
                     .long("steps")
                     .value_name("COUNT")
-                    .help("Steps of a search after which an object is undecided")
+                    .help("Limit on search steps, after which the verdict is undecided")
                     .value_parser(value_parser!(u64))
                     .default_value("10000000"),
             )
@@ -129,7 +142,7 @@ impl AddedCommand for HistoryCommand {
                 Arg::new("svg")
                     .long("svg")
                     .value_name("FILE")
-                    .help("Draws the violations into this file")
+                    .help("Draw the violations in this SVG file")
                     .value_parser(value_parser!(PathBuf))
                     .action(ArgAction::Set),
             )
@@ -178,8 +191,8 @@ impl AddedCommand for HistoryCommand {
         match bad_files {
             0 => Ok(outcome),
             _ => Err(UsageError(format!(
-                "of {} files, {bad_files} could not be judged",
-                files.len()
+                "could not check {bad_files} of {}",
+                counted(files.len(), "file")
             ))),
         }
     }
@@ -195,7 +208,7 @@ fn question(consistency: &str, matches: &ArgMatches) -> Result<Question, UsageEr
     ] {
         if is_given && consistency != of {
             return Err(UsageError(format!(
-                "{flag} has a meaning for --consistency {of} only"
+                "{flag} applies to --consistency {of} only"
             )));
         }
     }
@@ -214,7 +227,7 @@ fn question(consistency: &str, matches: &ArgMatches) -> Result<Question, UsageEr
 
 fn datum(text: &str) -> Result<Datum, UsageError> {
     let read = edn::read_string(text);
-    let read = read.map_err(|_| UsageError(format!("--initial: {text} is no EDN value")))?;
+    let read = read.map_err(|_| UsageError(format!("--initial: {text} is not a valid EDN value")))?;
     Ok(Datum::from(&read))
 }
 
@@ -233,7 +246,7 @@ fn files_of(directory: &Path, files: &mut Vec<String>) -> Result<(), UsageError>
         } else if ending.is_some_and(|ending| ENDINGS.contains(&ending)) {
             files.push(path.to_string_lossy().into_owned());
         } else {
-            eprintln!("{}: not read, by its name", path.display());
+            eprintln!("{}: skipped (unknown file extension)", path.display());
         }
     }
     Ok(())
@@ -320,7 +333,7 @@ impl Judging {
         })?;
         if history.operations() == 0 {
             return Err(UsageError(format!(
-                "{file}: there is nothing to judge, for no client has done an operation"
+                "{file}: the history has no operations to check"
             )));
         }
         let asks_of_time = matches!(
@@ -329,7 +342,7 @@ impl Judging {
         );
         if asks_of_time && !history.has_times() {
             return Err(UsageError(format!(
-                "{file}: delta-atomic is about nanoseconds, and not every event has its time"
+                "{file}: delta-atomic requires a time field in every event"
             )));
         }
         match self.question {
@@ -369,12 +382,12 @@ impl Judging {
         let (verdict, told, outcome) = match least {
             Least::Is(least) => (
                 "holds",
-                format!("{family}: the least {parameter} is {least}"),
+                format!("{family}: the smallest {parameter} is {least}"),
                 Outcome::AsExpected,
             ),
             Least::None => (
                 "violated",
-                format!("not {family}, for any {parameter}"),
+                format!("not {family} for any {parameter}"),
                 Outcome::NotAsExpected,
             ),
             Least::Undecided => (
@@ -515,7 +528,8 @@ impl Judging {
                     let hidden = operations.len().saturating_sub(PICTURE_MAX);
                     if hidden > 0 {
                         print(&format!(
-                            "    {hidden} operations before these: --format json and --svg show all"
+                            "    {} omitted (--format json and --svg show all)",
+                            counted(hidden, "earlier operation")
                         ));
                     }
                     for line in picture::text(&operations[hidden..]).lines() {

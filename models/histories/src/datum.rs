@@ -80,7 +80,7 @@ impl<'de> Visitor<'de> for DatumVisitor {
     type Value = Datum;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("null, a boolean, a whole number, a text, or a list of such")
+        f.write_str("null, a boolean, a number, a string, or an array of these")
     }
 
     fn visit_unit<E: de::Error>(self) -> Result<Datum, E> {

@@ -37,7 +37,7 @@ impl Event {
             }
             // How it ended may be told in another way.
             other if self.kind != EventKind::Invoke => self.value = other,
-            other => return Err(format!("its value should be [key value], and is {other}")),
+            other => return Err(format!("--keyed requires [key value], not {other}")),
         }
         Ok(self)
     }
@@ -66,7 +66,7 @@ impl TryFrom<Datum> for Process {
         match datum {
             Datum::Integer(number) => Ok(Self::Number(number)),
             Datum::Text(name) | Datum::Name(name) => Ok(Self::Name(name)),
-            other => Err(format!("a process is a number or a name, not {other}")),
+            other => Err(format!("process must be a number or a name, not {other}")),
         }
     }
 }
@@ -103,7 +103,7 @@ impl FromStr for EventKind {
             "fail" => Ok(Self::Fail),
             "info" => Ok(Self::Info),
             other => Err(format!(
-                "an event's type is invoke, ok, fail or info, not {other}"
+                "type must be invoke, ok, fail or info, not {other}"
             )),
         }
     }
@@ -149,7 +149,7 @@ macro_rules! functions {
                     $($name => Ok(Self::$function),)*
                     other => {
                         let known = [$($name),*].join(", ");
-                        Err(format!("no object here has the function {other}; known are {known}"))
+                        Err(format!("unknown function {other}; expected one of: {known}"))
                     }
                 }
             }

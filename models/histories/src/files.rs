@@ -95,7 +95,7 @@ pub fn events<'a>(input: impl BufRead + 'a) -> Result<Events<'a>, FileError> {
         rest.map_err(|error| FileError::at(number, error))?;
         let text = String::from_utf8(text).map_err(|error| {
             let before = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-            FileError::at(number + newlines(before), "this is not UTF-8")
+            FileError::at(number + newlines(before), "invalid UTF-8")
         })?;
         check_nesting(&text, number)?;
         return Ok(Box::new(EdnEvents {
@@ -169,7 +169,7 @@ fn check_nesting(text: &str, mut line: u64) -> Result<(), FileError> {
             tags = 0;
         }
         if open + tags > NESTING_MAX {
-            let message = format_args!("values are nested deeper than {NESTING_MAX}");
+            let message = format_args!("values are nested more than {NESTING_MAX} levels deep");
             return Err(FileError::at(line, message));
         }
     }
@@ -198,11 +198,11 @@ impl<R: BufRead> Lines<R> {
             0 => Ok(None),
             LINE_MAX => Err(FileError::at(
                 self.line,
-                format_args!("longer than {LINE_MAX} bytes"),
+                format_args!("the line is longer than {LINE_MAX} bytes"),
             )),
             _ => match std::str::from_utf8(&self.buffer) {
                 Ok(line) => Ok(Some(line)),
-                Err(_) => Err(FileError::at(self.line, "this is not UTF-8")),
+                Err(_) => Err(FileError::at(self.line, "invalid UTF-8")),
             },
         }
     }
@@ -297,7 +297,7 @@ fn log_event(line: &str) -> Result<Option<Event>, String> {
         let is_log = is_log.iter().any(|level| line.contains(level));
         return match is_log {
             true => Ok(None),
-            false => Err("neither JSON, nor Clojure's notation, nor a line of Jepsen's log".into()),
+            false => Err("expected JSON, EDN or a Jepsen log line".into()),
         };
     };
     let mut rest = told.trim_start_matches([' ', '-', ':']);
@@ -330,7 +330,7 @@ fn log_event(line: &str) -> Result<Option<Event>, String> {
         (value, after) if after.trim().is_empty() => value,
         (_, after) => {
             let after = after.trim();
-            return Err(format!("there is more behind the value: {after}"));
+            return Err(format!("unexpected text after the value: {after}"));
         }
     };
     Ok(Some(Event {
@@ -345,11 +345,11 @@ fn log_event(line: &str) -> Result<Option<Event>, String> {
 
 fn name(keyword: &str) -> Result<&str, String> {
     let name = keyword.strip_prefix(':');
-    name.ok_or_else(|| format!("{keyword} should be a keyword, like :invoke"))
+    name.ok_or_else(|| format!("expected a keyword like :invoke, found {keyword}"))
 }
 
 fn edn_message(error: &clojure_reader::error::Error) -> String {
-    format!("not Clojure's notation: {:?}", error.code)
+    format!("invalid EDN: {:?}", error.code)
 }
 
 /// Events in Clojure's notation.
@@ -460,7 +460,7 @@ fn edn_event(form: &Edn<'_>) -> Result<Option<Event>, String> {
     };
     let keyword = |name| match required(name)? {
         Edn::Key(keyword) => Ok(&**keyword),
-        other => Err(format!("its :{name} should be a keyword, not {other}")),
+        other => Err(format!(":{name} must be a keyword, not {other}")),
     };
     let process = Process::try_from(Datum::from(required("process")?))?;
     if process.is_nemesis() {

@@ -25,7 +25,7 @@ use crate::notation::Notation;
 pub enum ObjectKind {
     /// read, write, cas
     Register,
-    /// txn: reads and writes of several registers at once
+    /// txn (atomic reads and writes of several registers)
     MultiRegister,
     /// get, put, append, delete, cas
     Map,
@@ -42,10 +42,10 @@ pub enum ObjectKind {
 /// The meaning of a compare-and-swap that failed.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, ValueEnum)]
 pub enum FailedCas {
-    /// It was not done, for whatever reason: it says nothing of the value (Jepsen's definition)
+    /// It had no effect and implies nothing about the value (as in Jepsen)
     #[default]
     NotDone,
-    /// It found another value than the expected one
+    /// It found a value other than the expected one
     FoundAnother,
 }
 
@@ -353,7 +353,7 @@ impl<S: Notation> Reader<S> {
         let pending = &mut self.pending[session as usize];
         let data = &mut history.data;
         if event.time.is_some_and(|time| time > TIME_MAX) {
-            return Err(format!("a time is at most {TIME_MAX} nanoseconds"));
+            return Err(format!("time must be at most {TIME_MAX} nanoseconds"));
         }
         // In the order of the file: events of one time are a nanosecond apart, and one that is said to be earlier is not.
         history.has_times &= event.time.is_some();
@@ -361,7 +361,7 @@ impl<S: Notation> Reader<S> {
         if event.kind == EventKind::Invoke {
             if let Some((pending, _)) = pending {
                 return Err(format!(
-                    "process {} invokes an operation before the last one, of line {}, has ended",
+                    "process {} invokes an operation while its operation from line {} is pending",
                     event.process, history.lines[*pending]
                 ));
             }
@@ -391,7 +391,7 @@ impl<S: Notation> Reader<S> {
         }
         let Some((place, function)) = pending.take() else {
             return Err(format!(
-                "process {} ends an operation, and has invoked none",
+                "process {} completes an operation but has none pending",
                 event.process
             ));
         };
@@ -400,7 +400,7 @@ impl<S: Notation> Reader<S> {
             && (event.key == Datum::Nil || event.key == history.objects[operation.object as usize]);
         if !is_its {
             return Err(format!(
-                "process {} ends another operation than it invoked on line {}",
+                "process {} completes a different operation from the one it invoked on line {}",
                 event.process, history.lines[place]
             ));
         }
@@ -416,7 +416,7 @@ impl<S: Notation> Reader<S> {
                     let request = history.specification.request(function, event.value, data);
                     if request.as_ref() != Ok(&operation.request) {
                         return Err(format!(
-                            "process {} ends its {} with another value than it invoked it with, on line {}",
+                            "process {} completes its {} with a different value from the one on line {}",
                             event.process,
                             function.name(),
                             history.lines[place]
@@ -467,7 +467,7 @@ const TIME_MAX: u64 = 1 << 62;
 
 /// The number of one more.
 fn number(count: usize) -> Result<u32, String> {
-    u32::try_from(count).map_err(|_| "more processes or objects than can be numbered".into())
+    u32::try_from(count).map_err(|_| "too many processes or objects".into())
 }
 
 impl<S: Notation> FileHistory for Read<S> {

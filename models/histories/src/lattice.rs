@@ -13,7 +13,7 @@ use quorate::consistency::{
     Budget, Call, Consistency, MultiRegister, Part, Register, RegisterRequest, RegisterResponse,
     Specification, satisfies,
 };
-use quorate_checker::cli::{AddedCommand, Format, json, print};
+use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
 use quorate_checker::svg::Svg;
@@ -373,27 +373,27 @@ impl AddedCommand for LatticeCommand {
                 .default_value(default)
         };
         Command::new("lattice")
-            .about("Shows which consistency model is stronger than which, on all small histories")
+            .about("Compare the strength of consistency models on all small histories")
             .arg(size(
                 "timed",
-                "Operations of the largest histories in real time",
+                "Maximum operations in a history with real-time order",
                 "4",
             ))
             .arg(size(
                 "untimed",
-                "Operations of the largest histories in session order",
+                "Maximum operations in a history with session order only",
                 "6",
             ))
             .arg(size(
                 "snapshots",
-                "Operations of the largest histories that read several registers at once",
+                "Maximum operations in a history with multi-register reads",
                 "4",
             ))
             .arg(
                 Arg::new("svg")
                     .long("svg")
                     .value_name("FILE")
-                    .help("Draws the lattice into this file")
+                    .help("Draw the lattice in this SVG file")
                     .value_parser(value_parser!(std::path::PathBuf)),
             )
     }
@@ -509,28 +509,28 @@ fn report(relations: &[Relation], witnesses: &Witnesses) {
         let (model, other) = (relation.model, relation.other);
         match (&relation.history, relation.finding) {
             (Some(history), _) => {
-                print(&format!("  {model}, and not {other}:"));
+                print(&format!("  {model} but not {other}:"));
                 for line in picture::text(history).lines() {
                     print(&format!("    {line}"));
                 }
             }
             (None, Finding::Missing) => {
-                print(&format!(
-                    "  {model}, and not {other}: no history of these sizes"
-                ));
+                print(&format!("  {model} but not {other}:"));
+                print("    no such history within the size limits");
             }
             (None, _) => {}
         }
     };
-    print(&format!("Looked at {} histories.", witnesses.histories));
+    print(&format!("Checked {} histories.", witnesses.histories));
     let prefix = Consistency::ConsistentPrefix;
     let compared =
         Consistency::ALL.map(|other| are_compared(prefix, other).then_some(other.name()));
-    print(&format!(
-        "{prefix} is about reads of several registers at once, and is compared with these only: {}.\n",
+    paragraph(&format!(
+        "{prefix} constrains only reads of several registers at once, so it is compared only \
+         with these models: {}.",
         compared.iter().flatten().join(", ")
     ));
-    print("Stronger and weaker, with a smallest history that only the weaker admits:\n");
+    print("\nStronger > weaker, with a smallest history that only the weaker model admits:\n");
     for model in Consistency::ALL {
         for weaker in model.weaker() {
             print(&format!("{model} > {weaker}"));
@@ -540,7 +540,7 @@ fn report(relations: &[Relation], witnesses: &Witnesses) {
                 .for_each(show);
         }
     }
-    print("\nNeither is stronger, with a smallest history for each:\n");
+    print("\nIncomparable models, with a smallest history that only one of them admits:\n");
     for [model, other] in Consistency::ALL.into_iter().array_combinations() {
         if are_compared(model, other) && !model.implies(other) && !other.implies(model) {
             print(&format!("{model} | {other}"));

@@ -1,12 +1,13 @@
-//! Histories in files, and what consistency models say of them: `cargo models history`.
+//! Checks recorded histories of operations against consistency models.
 //!
-//! * [`files`] reads events: lines of JSON, Clojure's notation, lines of Jepsen's log.
-//! * [`notation`] is how objects' operations are written there.
-//! * [`read`] makes a history of them, which [`FileHistory::judge`] judges by a consistency model of
-//!   [`quorate::consistency`].
-//! * [`picture`] draws a few operations.
-//! * [`lattice`] says which model is stronger than which: `cargo models lattice`.
-//! * [`HistoryCommand`] and [`LatticeCommand`] are the commands.
+//! This crate implements `cargo models history` ([`HistoryCommand`]) and `cargo models lattice`
+//! ([`LatticeCommand`]). The consistency models are defined in [`quorate::consistency`].
+//!
+//! * [`files`] parses events from JSON Lines, EDN or a Jepsen log.
+//! * [`notation`] maps those events to the operations of an object, such as a register or a queue.
+//! * [`read`] builds a history from a file, and [`FileHistory::judge`] checks it against a model.
+//! * [`picture`] draws the operations of a violation on a timeline, as text or SVG.
+//! * [`lattice`] compares the strength of the models by enumerating small histories.
 
 mod command;
 pub mod datum;

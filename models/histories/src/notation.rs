@@ -64,7 +64,7 @@ pub trait Notation: Specification + Sized {
 
 /// The object has no such function.
 fn unknown<T>(object: &str, function: Function) -> Result<T, String> {
-    Err(format!("a {object} has no function {}", function.name()))
+    Err(format!("a {object} does not support the function {}", function.name()))
 }
 
 /// The object has one value at first.
@@ -72,7 +72,7 @@ fn without_initial(initial: Option<Datum>, object: &str) -> Result<(), String> {
     match initial {
         None => Ok(()),
         Some(_) => Err(format!(
-            "a {object} has one value at first: leave out --initial"
+            "a {object} has a fixed initial state, so --initial does not apply"
         )),
     }
 }
@@ -83,12 +83,12 @@ fn pair(argument: Datum) -> Result<(Datum, Datum), String> {
         Datum::List(values) => match <[Datum; 2]>::try_from(values) {
             Ok([expected, new]) => Ok((expected, new)),
             Err(values) => Err(format!(
-                "cas needs the expected and the new value, not {} values",
+                "cas requires two values, [expected new], but has {}",
                 values.len()
             )),
         },
         other => Err(format!(
-            "cas needs the expected and the new value, [1 2], not {other}"
+            "cas requires two values, [expected new], not {other}"
         )),
     }
 }
@@ -96,14 +96,14 @@ fn pair(argument: Datum) -> Result<(Datum, Datum), String> {
 fn number(datum: &Datum) -> Result<i64, String> {
     match datum {
         Datum::Integer(number) => Ok(*number),
-        other => Err(format!("a counter counts in whole numbers, not {other}")),
+        other => Err(format!("a counter value must be an integer, not {other}")),
     }
 }
 
 /// A compare-and-swap as text. `is_swapped` is `None` if the outcome is unknown.
 fn told_swap(expected: &str, new: &str, is_swapped: Option<bool>) -> String {
     match is_swapped {
-        Some(false) => format!("cas {expected} {new}: no"),
+        Some(false) => format!("cas {expected} {new}: failed"),
         _ => format!("cas {expected} {new}"),
     }
 }
@@ -223,7 +223,7 @@ impl Notation for Map {
             Function::Put | Function::Write => Ok(MapRequest::Put(text(argument))),
             Function::Append => match text(argument) {
                 Some(text) => Ok(MapRequest::Append(text)),
-                None => Err("append needs a text".into()),
+                None => Err("append requires a string".into()),
             },
             Function::Delete => Ok(MapRequest::Put(None)),
             Function::Cas => {
@@ -277,14 +277,14 @@ type ReadPart = (Part<DatumId, DatumId>, Datum);
 fn parts(datum: Datum, data: &mut Data) -> Result<Vec<ReadPart>, String> {
     let Datum::List(parts) = datum else {
         return Err(format!(
-            "txn needs its reads and writes, [[:read :x nil] [:write :y 1]], not {datum}"
+            "txn requires a list like [[:read :x nil] [:write :y 1]], not {datum}"
         ));
     };
     let mut part = |datum: Datum| {
         let told = datum.to_string();
         let Datum::List(fields) = datum else {
             return Err(format!(
-                "a part of txn is [:read :x nil] or [:write :y 1], not {told}"
+                "expected [:read key value] or [:write key value] in txn, found {told}"
             ));
         };
         match <[Datum; 3]>::try_from(fields) {
@@ -294,12 +294,12 @@ fn parts(datum: Datum, data: &mut Data) -> Result<Vec<ReadPart>, String> {
                     "read" | "r" => Ok((Part::Read(key), value)),
                     "write" | "w" => Ok((Part::Write(key, data.id(value)), Datum::Nil)),
                     other => Err(format!(
-                        "a part of txn reads or writes, and {other} is neither"
+                        "txn supports only read and write, not {other}"
                     )),
                 }
             }
             _ => Err(format!(
-                "a part of txn is [:read :x nil] or [:write :y 1], not {told}"
+                "expected [:read key value] or [:write key value] in txn, found {told}"
             )),
         }
     };
@@ -341,7 +341,7 @@ impl Notation for MultiRegister<DatumId> {
     ) -> Result<Self::Response, String> {
         let parts = parts(result, data)?;
         if !parts.iter().map(|(part, _)| part).eq(request) {
-            return Err("its result has other parts than the request".into());
+            return Err("the reads and writes of the txn differ from its invocation".into());
         }
         let reads = parts.into_iter();
         let reads = reads.filter(|(part, _)| matches!(part, Part::Read(_)));
@@ -462,7 +462,7 @@ impl Notation for Set<DatumId> {
             (SetRequest::Read, Datum::Nil) => Vec::new(),
             (SetRequest::Read, Datum::List(elements)) => elements,
             (SetRequest::Read, other) => {
-                return Err(format!("a read of a set returns its elements, not {other}"));
+                return Err(format!("a read of a set must return a list of elements, not {other}"));
             }
         };
         let elements = elements.into_iter().map(|element| data.id(element));
