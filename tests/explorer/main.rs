@@ -154,7 +154,7 @@ async fn a_click_takes_a_step(page: &Page) -> Result {
     page.open("").await?;
     browser.click("Init 0").await?;
     page.wait_for_path(2).await?;
-    let action = "the application asks coordinator to Begin";
+    let action = "the application submits Begin to coordinator";
     browser.click(action).await?;
     page.wait_for_path(3).await?;
     let address = browser.client.current_url().await?;
@@ -187,10 +187,10 @@ async fn opens_a_run(page: &Page) -> Result {
 async fn draws_every_event(page: &Page) -> Result {
     let run = page.follow(&[
         "coordinator's oldest pending record becomes durable",
-        "the application asks coordinator to Begin",
-        "the application asks participant 1 to Work(t1.1)",
-        "the application asks participant 2 to Work(t1.1)",
-        "the application asks coordinator to Commit(t1.1 at {1, 2})",
+        "the application submits Begin to coordinator",
+        "the application submits Work(t1.1) to participant 1",
+        "the application submits Work(t1.1) to participant 2",
+        "the application submits Commit(t1.1 at {1, 2}) to coordinator",
         "participant 1 receives Prepare(t1.1) from coordinator",
         "participant 2 receives Prepare(t1.1) from coordinator",
         "participant 2's oldest pending record becomes durable",
@@ -287,7 +287,9 @@ async fn shows_partition_and_suspicion(page: &Page<ThreePhaseCommit>) -> Result 
     page.open_run(&run).await?;
     assert_eq!(page.drawn("partition").await?, 1);
     let browser = &page.browser;
-    browser.see("the network parts: coordinator | ").await?;
+    browser
+        .see("the network partitions: coordinator | ")
+        .await?;
     let text = browser.texts("body").await?.concat();
     assert!(
         text.contains("suspects {0}"),

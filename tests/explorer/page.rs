@@ -2,7 +2,8 @@
 
 use fantoccini::Locator;
 use fantoccini::key::Key;
-use quorate_models::catalogue::MODELS;
+use quorate_models::catalogue::{self, MODELS};
+use quorate_models::two_phase_commit::liveness::NON_BLOCKING;
 use serde_json::{Value, json};
 
 use super::browser::{Result, Scheme};
@@ -42,6 +43,9 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
         "nothing_overlaps_or_is_out_of_the_window_and_all_can_be_read",
         |page| Box::pin(fits(page)),
     ),
+    ("the_page_shows_titles_and_json_keeps_names", |page| {
+        Box::pin(shows_titles(page))
+    }),
     ("a_tour_leads_from_run_to_run", |page| {
         Box::pin(guides(page))
     }),
@@ -88,15 +92,60 @@ impl Page {
         Ok(found.text().await?)
     }
 
+    /// The response of the API at this path and query.
+    async fn json(&self, path: &str) -> Result<Value> {
+        let script = format!("return fetch('/api/{path}').then(response => response.json())");
+        self.browser.value(&script).await
+    }
+
     async fn fragment(&self) -> Result<String> {
         let address = self.browser.client.current_url().await?;
         Ok(address.fragment().unwrap_or_default().to_owned())
     }
 }
 
+/// The title of a model's property or fairness assumption.
+fn title(model: &str, name: &str) -> Result<String> {
+    let presentation = catalogue::model(model)?.presentation();
+    Ok(presentation.title(name).to_owned())
+}
+
+async fn shows_titles(page: &Page) -> Result {
+    let name = NON_BLOCKING;
+    let shown = title("two-phase-commit", name)?;
+    assert_ne!(shown, name);
+    page.show(BLOCKED).await?;
+    for part in ["#violated", "#claims", "#examples"] {
+        let text = page.text(part).await?;
+        assert!(text.contains(&shown), "{part}: {text}");
+        assert!(!text.contains(name), "{part}: {text}");
+    }
+    let subject = "subject?model=two-phase-commit&instance=gone-for-good";
+    let subject = page.json(subject).await?;
+    let mut properties = subject["claims"].as_array().ok_or("a list")?.iter();
+    let property = properties.find(|property| property["name"] == name);
+    assert_eq!(property.ok_or("the name is kept")?["title"], shown);
+
+    let models = page.json("models").await?;
+    assert_eq!(models.as_array().map(Vec::len), Some(MODELS.len()));
+    for (place, entry) in MODELS.iter().enumerate() {
+        for (index, mutant) in entry.mutants().iter().enumerate() {
+            let mut expected = serde_json::to_value(mutant)?;
+            expected["breaks_title"] = title(entry.name(), mutant.breaks)?.into();
+            assert_eq!(models[place]["mutants"][index], expected);
+        }
+    }
+    let subject = page.json("subject?model=raft&mutant=figure-8").await?;
+    let mutant = &subject["about"]["mutant"];
+    let breaks = mutant["breaks"].as_str().ok_or("a name")?;
+    assert_eq!(mutant["breaks_title"], title("raft", breaks)?);
+    Ok(())
+}
+
 async fn opens_a_mutant(page: &Page) -> Result {
     page.show("?model=raft&mutant=any-log-will-do").await?;
-    page.browser.see("violated: Leader Completeness").await?;
+    let banner = "violated (expected): Leader Completeness";
+    page.browser.see(banner).await?;
     // An initial state and 8 steps. Of several shortest runs it is any.
     let run = page.fragment().await?;
     assert_eq!(run.split('/').skip(2).count(), 1 + 8, "{run}");
@@ -154,24 +203,26 @@ async fn moves(page: &Page) -> Result {
 async fn shows_a_loop(page: &Page) -> Result {
     page.show(DUEL).await?;
     let cycle = page.text(".cycle").await?;
-    assert!(cycle.starts_with("again and again, for ever"), "{cycle}");
+    assert!(cycle.starts_with("these steps repeat forever"), "{cycle}");
     assert_eq!(page.browser.count(".cycle button").await?, 14);
     let why = page.text("#loop").await?;
-    assert!(
-        why.contains("each timer of each process (strong fairness)"),
-        "{why}"
-    );
+    let timers = title("paxos", "each timer of each process")?;
+    let assumption = format!("{timers} (strong fairness)");
+    assert!(why.contains(&assumption), "{why}");
     assert_eq!(page.browser.count("#diagram .quorate-cycle").await?, 1);
     Ok(())
 }
 
 async fn shows_a_dead_end(page: &Page) -> Result {
     page.show(BLOCKED).await?;
-    page.browser.see("Nothing fair is left to happen").await?;
+    page.browser
+        .see("no fair action is enabled in its last state")
+        .await?;
     assert_eq!(page.browser.count("#diagram .quorate-dead-end").await?, 1);
     let next = page.text("#next").await?;
-    assert!(next.contains("asks participant 2 to Abort(t1.1)"), "{next}");
-    assert!(next.contains("more would change nothing"), "{next}");
+    let abort = "submits Abort(t1.1) to participant 2";
+    assert!(next.contains(abort), "{next}");
+    assert!(next.contains("actions without effect"), "{next}");
     Ok(())
 }
 
@@ -195,7 +246,7 @@ async fn takes_a_step(page: &Page) -> Result {
     page.show("?model=two-phase-commit&instance=small").await?;
     assert_eq!(page.browser.count("mark").await?, 0);
     page.browser
-        .click("the application asks coordinator to Begin")
+        .click("the application submits Begin to coordinator")
         .await?;
     page.browser
         .wait_for("//*[@id='place'][.='step 1 of 1']")
@@ -215,16 +266,15 @@ async fn takes_a_step(page: &Page) -> Result {
 
 async fn finds_a_state(page: &Page) -> Result {
     page.show("?model=two-phase-commit&instance=small").await?;
-    page.browser
-        .click("a state where: a participant in doubt")
-        .await?;
+    let property = title("two-phase-commit", "a participant in doubt")?;
+    page.browser.click(&format!("example: {property}")).await?;
     page.browser
         .wait_for("//*[contains(@class, 'standing') and contains(@class, 'example')]")
         .await?;
     assert!(page.fragment().await?.starts_with("/steps/0/"));
-    page.browser.click("check all claims").await?;
-    page.browser.see("Every state was visited").await?;
-    page.browser.see("holds in all").await?;
+    page.browser.click("check all properties").await?;
+    page.browser.see("The search visited every state").await?;
+    page.browser.see("Search verdict: holds. All").await?;
     Ok(())
 }
 
@@ -313,19 +363,22 @@ async fn all_fit(page: &Page) -> Result {
 
 async fn guides(page: &Page) -> Result {
     page.show("?model=two-phase-commit&tour=blocking").await?;
-    page.browser.see("Why two-phase commit blocks").await?;
-    for _ in 0..4 {
-        page.browser.click("go on").await?;
+    let tours = catalogue::model("two-phase-commit")?.tours();
+    let tour = tours.iter().find(|tour| tour.name == "blocking");
+    let tour = tour.ok_or("the tour exists")?;
+    let (_, blocked) = tour.runs[0].texts.last().ok_or("a text")?;
+    let (_, recovers) = &tour.runs[1].texts[0];
+    page.browser.see(tour.title).await?;
+    for _ in 1..tour.runs[0].texts.len() {
+        page.browser.click("next").await?;
     }
-    page.browser.see("The coordinator is gone for good").await?;
+    page.browser.see(blocked).await?;
     assert_eq!(page.text("#place").await?, "step 8 of 8");
     // The next text is about another instance.
-    page.browser.click("go on").await?;
-    page.browser
-        .see("A coordinator that recovers ends the doubt")
-        .await?;
+    page.browser.click("next").await?;
+    page.browser.see(recovers).await?;
     page.browser.click("back").await?;
-    page.browser.see("The coordinator is gone for good").await?;
+    page.browser.see(blocked).await?;
     Ok(())
 }
 
@@ -334,7 +387,7 @@ async fn refuses(page: &Page) -> Result {
         .client
         .goto(&format!("http://{}/#/steps/0/99", page.address))
         .await?;
-    page.browser.see("step 1 cannot be action 99").await?;
+    page.browser.see("step 1 has no action 99").await?;
     page.browser
         .client
         .goto(&format!("http://{}/?model=rafd", page.address))

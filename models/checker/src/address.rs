@@ -142,21 +142,19 @@ impl FromStr for RunNumbers {
 #[derive(Clone, Debug, Eq, Error, PartialEq)]
 pub enum NoSuchRun {
     /// The text is no list of numbers.
-    #[error("“{0}” is no run: give numbers such as 0/3/1")]
+    #[error("invalid run “{0}”: expected numbers such as 0/3/1")]
     Text(String),
     /// The model has fewer initial states.
     #[error("there is no initial state {0}: the model has {1}, numbered from 0")]
     Initial(usize, usize),
     /// Fewer actions change something in that state.
-    #[error(
-        "step {0} cannot be action {1}: the model has changed since, or the run is of another instance"
-    )]
+    #[error("step {0} has no action {1}: the run may be from another instance or version")]
     Step(usize, usize),
     /// No action of that step reads like this.
-    #[error("step {0} cannot be “{1}”: give the action in the model's own words")]
+    #[error("step {0} has no action “{1}”: use the exact text that the Explorer shows")]
     Action(usize, String),
     /// The last state is not that one.
-    #[error("the run does not come back to where it was after {0} steps: it has no such cycle")]
+    #[error("the run has no such cycle: it does not end in the state after step {0}")]
     Cycle(usize),
 }
 

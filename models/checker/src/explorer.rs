@@ -15,6 +15,7 @@ mod stateright_page;
 mod stops;
 #[cfg(test)]
 mod tests;
+mod titled;
 
 pub use crate::address::{DEFAULT_ADDRESS, NoSuchRun, RunNumbers, address_of_run};
 pub use claims::{Here, Kept, Standing};

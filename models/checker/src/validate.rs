@@ -34,7 +34,7 @@ where
     }
     for (number, (from, _, to)) in (1..).zip(steps(run)) {
         if !leads_to(model, from, to) {
-            return Err(format!("step {number} is no step of the model"));
+            return Err(format!("step {number} is not a transition of the model"));
         }
     }
     let last = run.last();
@@ -54,7 +54,7 @@ where
     };
     match shows {
         true => Ok(()),
-        false => Err("the run does not end where the property says".into()),
+        false => Err("the run does not end in an example or a violation".into()),
     }
 }
 
@@ -114,16 +114,14 @@ where
     M::Action: Clone,
 {
     let Some(begins) = run.cycle else {
-        return Err(
-            "the run ends, and a claim about what happens some time takes one that does not".into(),
-        );
+        return Err("the run is finite, so it cannot violate a liveness property".into());
     };
     let states: Vec<&M::State> = run.states().collect();
     let Some(cycle) = states.get(begins..).filter(|cycle| !cycle.is_empty()) else {
-        return Err("the cycle begins behind the end of the run".into());
+        return Err("the cycle begins after the end of the run".into());
     };
     if cycle[0] != run.last() {
-        return Err("the cycle does not close".into());
+        return Err("the cycle does not return to its first state".into());
     }
     is_fair(model, fairness, cycle)?;
     let condition = &property.condition;
@@ -147,7 +145,7 @@ where
     });
     match refutes {
         true => Ok(()),
-        false => Err("the run meets its goal".into()),
+        false => Err("the run satisfies the property".into()),
     }
 }
 
@@ -162,7 +160,7 @@ where
     for (assumption, treated) in treated {
         if treated == Treated::PutOffForEver {
             return Err(format!(
-                "the cycle is not fair: {} is put off for ever",
+                "the cycle is not fair: it violates the assumption “{}”",
                 assumption.name
             ));
         }

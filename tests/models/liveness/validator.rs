@@ -64,16 +64,22 @@ fn what_is_no_counterexample_is_refused_with_the_reason() {
     let graph = graph();
     let refusals = [
         (refusal(&graph, &[1, 2, 1], Some(0)), "initial state"),
-        (refusal(&graph, &[0, 2, 1, 2], Some(1)), "step 1 is no step"),
-        (refusal(&graph, &[0, 1, 2], Some(1)), "does not close"),
+        (
+            refusal(&graph, &[0, 2, 1, 2], Some(1)),
+            "step 1 is not a transition",
+        ),
+        (refusal(&graph, &[0, 1, 2], Some(1)), "does not return"),
         (
             refusal(&graph, &[0, 1, 2, 1], Some(1)),
-            "the first is put off",
+            "violates the assumption “the first”",
         ),
-        (refusal(&graph, &[0, 4], Some(2)), "behind the end"),
-        (refusal(&graph, &[0, 4], None), "the run ends"),
-        (refusal(&graph, &[0, 1], Some(1)), "put off"),
-        (refusal(&graph, &[0, 1, 3], Some(2)), "meets its goal"),
+        (refusal(&graph, &[0, 4], Some(2)), "after the end"),
+        (refusal(&graph, &[0, 4], None), "the run is finite"),
+        (refusal(&graph, &[0, 1], Some(1)), "is not fair"),
+        (
+            refusal(&graph, &[0, 1, 3], Some(2)),
+            "satisfies the property",
+        ),
     ];
     for (refusal, reason) in refusals {
         assert!(refusal.contains(reason), "{refusal:?} says {reason:?}");
@@ -88,9 +94,9 @@ fn a_goal_after_its_trigger_refutes_nothing() {
     };
     let to_the_goal = [0, 1, 3];
     let refused = refusal(&triggered(&[0, 1]), &to_the_goal, Some(2));
-    assert!(refused.contains("meets its goal"));
+    assert!(refused.contains("satisfies the property"));
     // A dead end that nothing has triggered.
-    assert!(refusal(&triggered(&[1]), &[0, 4], Some(1)).contains("meets its goal"));
+    assert!(refusal(&triggered(&[1]), &[0, 4], Some(1)).contains("satisfies the property"));
     let graph = triggered(&[0]);
     let dead_end = run(&graph, &[0, 4], Some(1));
     let validated = validate(&graph, &graph.property(), &graph.fairness(), &dead_end);

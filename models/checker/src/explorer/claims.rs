@@ -69,9 +69,9 @@ where
 /// The reason why a run that goes on for ever violates a claim.
 fn never<M: Model>(condition: &Condition<M>) -> &'static str {
     match condition {
-        Condition::EventuallyAlways(_) => "this run goes on for ever, and it does not stay true",
-        Condition::InfinitelyOften(_) => "this run goes on for ever, and it is never true again",
-        _ => "this run goes on for ever, and it never comes",
+        Condition::EventuallyAlways(_) => "false infinitely often in this run",
+        Condition::InfinitelyOften(_) => "never true again in this infinite run",
+        _ => "this infinite run never reaches the goal",
     }
 }
 
@@ -91,30 +91,30 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
     };
     match &claim.condition {
         Condition::Always(holds) => of_states(&|_, state| match holds(model, state) {
-            true => Here::new(Standing::Holds, "true of this state"),
+            true => Here::new(Standing::Holds, "true in this state"),
             false => Here::new(Standing::Violated, "false in this state"),
         }),
         Condition::Sometimes(holds) => of_states(&|_, state| match holds(model, state) {
             true => Here::new(Standing::Example, "this state is an example"),
-            false => Here::new(Standing::Elsewhere, "not so in this state"),
+            false => Here::new(Standing::Elsewhere, "this state is not an example"),
         }),
         Condition::EveryStep(holds) => of_steps(
             holds,
             Here::new(Standing::Holds, "no step has been taken yet"),
-            Here::new(Standing::Holds, "true of the step to this state"),
-            Here::new(Standing::Violated, "the step to this state violates it"),
+            Here::new(Standing::Holds, "true for the last step"),
+            Here::new(Standing::Violated, "false for the last step"),
         ),
         Condition::SomeStep(holds) => of_steps(
             holds,
             Here::new(Standing::Elsewhere, "no step has been taken yet"),
-            Here::new(Standing::Example, "the step to this state is an example"),
-            Here::new(Standing::Elsewhere, "not so in the step to this state"),
+            Here::new(Standing::Example, "the last step is an example"),
+            Here::new(Standing::Elsewhere, "the last step is not an example"),
         ),
         Condition::Eventually(goal) => {
             let met = states.iter().position(|state| goal(model, state));
             of_states(&|at, _| match met.filter(|met| *met <= at) {
-                Some(met) => Here::new(Standing::Met, format!("came true {}", after(met))),
-                None => Here::new(Standing::Pending, "has not come true yet"),
+                Some(met) => Here::new(Standing::Met, format!("became true {}", after(met))),
+                None => Here::new(Standing::Pending, "not true yet"),
             })
         }
         Condition::LeadsTo {
@@ -137,7 +137,7 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
                 };
                 if let Some((since, case)) = (0..*cases).filter_map(waits).min() {
                     let words = format!(
-                        "asked for {}{}, and still to come",
+                        "triggered {}{}; the goal is not reached yet",
                         after(since),
                         case_of(case)
                     );
@@ -146,22 +146,19 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
                 let was_asked =
                     (0..*cases).any(|case| so_far.iter().any(|s| trigger(model, s, case)));
                 match was_asked {
-                    true => Here::new(Standing::Met, "came each time that it was asked for"),
-                    false => Here::new(Standing::Idle, "nothing has asked for it yet"),
+                    true => Here::new(Standing::Met, "the goal followed every trigger so far"),
+                    false => Here::new(Standing::Idle, "the trigger has not occurred yet"),
                 }
             })
         }
         Condition::InfinitelyOften(goal) => of_states(&|at, state| {
             if goal(model, state) {
-                return Here::new(
-                    Standing::Met,
-                    "true here; it must come true again and again",
-                );
+                return Here::new(Standing::Met, "true here; it must be true infinitely often");
             }
             let last = states[..at].iter().rposition(|state| goal(model, state));
             let words = match last {
-                Some(last) => format!("last true {}; it must come true again", after(last)),
-                None => "has not come true yet".to_owned(),
+                Some(last) => format!("last true {}; it must become true again", after(last)),
+                None => "not true yet".to_owned(),
             };
             Here::new(Standing::Pending, words)
         }),
@@ -169,7 +166,7 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
             if !goal(model, state) {
                 return Here::new(
                     Standing::Pending,
-                    "false here; it must come true, and stay so",
+                    "false here; it must become true and stay true",
                 );
             }
             let before = states[..at].iter().rposition(|state| !goal(model, state));
@@ -179,7 +176,7 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
             };
             Here::new(
                 Standing::Met,
-                format!("true since {since}; it must stay so"),
+                format!("true since {since}; it must stay true"),
             )
         }),
     }
@@ -222,10 +219,10 @@ where
         strength: assumption.strength,
         kept: treated != Treated::PutOffForEver,
         words: match treated {
-            Treated::Disabled => "none is possible there",
-            Treated::Taken => "each that is possible happens",
-            Treated::Interrupted => "each happens, or is impossible now and then",
-            Treated::PutOffForEver => "one stays possible and never happens: this run is not fair",
+            Treated::Disabled => "no such action is enabled in the cycle",
+            Treated::Taken => "every enabled action is taken",
+            Treated::Interrupted => "every action is taken or is repeatedly disabled",
+            Treated::PutOffForEver => "an action is enabled but never taken, which is not fair",
         },
     });
     kept.collect()

@@ -9,34 +9,22 @@ use thiserror::Error;
 #[non_exhaustive]
 pub enum ServeError {
     /// This is not a host and a port, or there is no such host.
-    #[error(
-        "“{0}” is no address to serve at ({1}): give a host and a port, such as \
-                 localhost:3000"
-    )]
+    #[error("invalid address “{0}” ({1}): use a host and a port, such as localhost:3000")]
     Address(String, io::Error),
     /// Something else serves there.
-    #[error(
-        "something serves at {0} already: stop it, or give another port; port 0 \
-                 takes a free one"
-    )]
+    #[error("{0} is already in use: choose another port, or 0 for any free port")]
     InUse(String),
     /// The operating system does not allow it.
-    #[error(
-        "serving at {0} is not allowed: give a port from 1024 up; port 0 takes a free \
-                 one"
-    )]
+    #[error("no permission to listen on {0}: use a port above 1023, or 0 for any free port")]
     Forbidden(String),
     /// The operating system has another reason.
-    #[error(
-        "cannot serve at {0} ({1}): give a host name of this machine, such as \
-                 localhost:3000"
-    )]
+    #[error("cannot listen on {0} ({1}): use an address of this machine, such as localhost:3000")]
     Other(String, io::Error),
     /// Nobody could be told where it serves.
-    #[error("cannot print where the Explorer serves ({0}): connect the standard output")]
+    #[error("cannot print the Explorer's address ({0}): check that standard output is open")]
     Output(io::Error),
     /// Stateright's Explorer needs a port of its own on this machine, and got none.
-    #[error("Stateright's Explorer found no free port on this machine ({0}): try again")]
+    #[error("cannot find a free port for Stateright's Explorer ({0}): try again")]
     Stateright(io::Error),
 }
 

@@ -190,7 +190,7 @@ impl Found {
             exhausted: found.exhausted(),
             stopped: match &found.panic {
                 Some(panic) => Some(format!("when the model panicked: {}", panic.message)),
-                None if found.end == End::Found => Some("when the claim was decided".to_owned()),
+                None if found.end == End::Found => Some("when the property was decided".to_owned()),
                 None => found.end.stopped(),
             },
             verdicts: verdicts.collect(),

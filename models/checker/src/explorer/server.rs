@@ -14,6 +14,8 @@
 //!
 //! `?model=raft&instance=default` or `?model=raft&mutant=figure-8` open another model than the one that was asked for on the
 //! command line.
+//!
+//! Responses give each property and fairness assumption a `title` beside its `name`.
 
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -27,6 +29,7 @@ use tiny_http::{Header, Method, Request, Response, ResponseBox};
 use super::exhibit::{Found, FoundVerdict};
 use super::opened::Opened;
 use super::stateright_page::StaterightPage;
+use super::titled::Titles;
 use crate::address::RunNumbers;
 use crate::entry::{Entry, Subject, find, no_flags};
 use crate::report::json_line;
@@ -140,7 +143,7 @@ impl Exhibition {
                 ..view
             },
             Some(Err(why)) => SearchView {
-                stopped: Some(format!("when it panicked: {why}")),
+                stopped: Some(format!("because of a panic: {why}")),
                 ..view
             },
         }
@@ -192,10 +195,7 @@ impl Server {
         let answer = catch_unwind(AssertUnwindSafe(|| self.answer(request)));
         let answer = answer.unwrap_or_else(|panic| {
             let message = panic_message(&*panic);
-            Err(Refused(
-                500,
-                format!("the model's own code panicked: {message}"),
-            ))
+            Err(Refused(500, format!("the model panicked: {message}")))
         });
         answer.unwrap_or_else(|Refused(status, error)| {
             let body = json!({ "error": error }).to_string();
@@ -217,11 +217,14 @@ impl Server {
                 let models = self.models.iter().map(|model| {
                     let tours = model.tours().into_iter();
                     let tours = tours.map(|tour| json!({ "tour": tour.name, "title": tour.title }));
+                    let titles = Titles::of(Some(*model));
+                    let mutants = model.mutants().into_iter();
+                    let mutants = mutants.map(|mutant| titles.mutant(mutant));
                     json!({
                         "model": model.name(),
                         "summary": model.summary(),
                         "instances": model.instances(),
-                        "mutants": model.mutants(),
+                        "mutants": mutants.collect::<Vec<_>>(),
                         "tours": tours.collect::<Vec<_>>(),
                     })
                 });
@@ -233,7 +236,8 @@ impl Server {
                 let entry = find(self.models, model)?;
                 let mut tours = entry.tours().into_iter();
                 let tour = tours.find(|tour| tour.name == name);
-                let tour = tour.ok_or_else(|| Refused(404, format!("there is no tour {name}")))?;
+                let tour =
+                    tour.ok_or_else(|| Refused(404, format!("there is no tour '{name}'")))?;
                 let stops = tour.stops(entry)?;
                 return json_response(&json!({ "title": tour.title, "stops": stops }));
             }
@@ -243,9 +247,11 @@ impl Server {
             return self.stateright(request, path, query);
         }
         let exhibition = self.exhibition(query)?;
-        let exhibit = &exhibition.opened.exhibit;
+        let Opened { about, exhibit } = &exhibition.opened;
+        let titles = || Titles::of(find(self.models, about.model).ok());
         if let Some(run) = path.strip_prefix("/api/run/") {
-            return json_response(&exhibit.run(&numbers(run, query)?)?);
+            let run = exhibit.run(&numbers(run, query)?)?;
+            return json_response(&titles().run(run));
         }
         if let Some(run) = path.strip_prefix("/api/diagram/") {
             let width = parameter(query, "width").and_then(|width| width.parse().ok());
@@ -255,13 +261,16 @@ impl Server {
             };
             let run = numbers(run, query)?;
             let diagram = exhibit.diagram(&run, width.unwrap_or(WIDTH), colours)?;
-            let no_diagram = || Refused(404, "this model draws no diagrams".to_owned());
+            let no_diagram = || Refused(404, "this model has no sequence diagram".to_owned());
             return text(&diagram.ok_or_else(no_diagram)?, "image/svg+xml");
         }
         match (request.method(), path) {
             (Method::Get, "/api/subject") => {
-                let about = &exhibition.opened.about;
-                json_response(&json!({ "about": about, "claims": exhibit.claims() }))
+                let titles = titles();
+                json_response(&json!({
+                    "about": titles.about(about.clone()),
+                    "claims": titles.properties(exhibit.claims()),
+                }))
             }
             (Method::Get, "/api/search") => json_response(&exhibition.search_view()),
             (Method::Post, "/api/search") => {
@@ -270,7 +279,7 @@ impl Server {
                     Some(claim) => Some(
                         (claim.parse().ok())
                             .filter(|claim| *claim < exhibit.claims().len())
-                            .ok_or_else(|| Refused(400, format!("there is no claim {claim}")))?,
+                            .ok_or_else(|| Refused(400, format!("there is no property {claim}")))?,
                     ),
                 };
                 self.search(&exhibition, claim);
@@ -282,7 +291,7 @@ impl Server {
                 }
                 json_response(&exhibition.search_view())
             }
-            _ => Err(Refused(404, format!("there is nothing at {path}"))),
+            _ => Err(Refused(404, format!("not found: {path}"))),
         }
     }
 

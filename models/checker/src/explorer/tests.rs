@@ -132,7 +132,7 @@ fn a_port_in_use_is_an_error_that_names_it_and_port_0_is_a_free_one() {
     let address = taken.local_addr().expect("its address").to_string();
     let error = Site::claim(&address).expect_err("it is in use");
     assert!(matches!(&error, ServeError::InUse(named) if *named == address));
-    assert!(error.to_string().contains("port 0 takes a free one"));
+    assert!(error.to_string().contains("0 for any free port"));
     let free = Site::claim("127.0.0.1:0").expect("a free port");
     assert!(!free.host_and_port().ends_with(":0"));
 }
@@ -287,11 +287,11 @@ fn a_run_that_the_model_does_not_have_is_refused_with_the_reason() {
         run.expect_err("there is no such run").to_string()
     };
     for (run, reason) in [
-        ("", "give numbers such as 0/3/1"),
-        ("0/-1", "give numbers"),
-        ("0/0?cycle=x", "give numbers"),
+        ("", "expected numbers such as 0/3/1"),
+        ("0/-1", "expected numbers"),
+        ("0/0?cycle=x", "expected numbers"),
         ("1", "the model has 1"),
-        ("0/0/1", "step 2 cannot be action 1"),
+        ("0/0/1", "step 2 has no action 1"),
         ("0/0?cycle=0", "no such cycle"),
         ("0/0?cycle=9", "no such cycle"),
     ] {
@@ -386,9 +386,24 @@ fn the_api_tells_runs_searches_beside_and_passes_stateright_on() {
     assert_eq!(get("api/run/0/7").0, 404);
     assert_eq!(
         get("api/diagram/0").1["error"],
-        "this model draws no diagrams"
+        "this model has no sequence diagram"
     );
     assert_eq!(get("nowhere").0, 404);
+    // The model is in no list, so its titles are its names.
+    assert_eq!(
+        get("api/subject").1["claims"][0],
+        serde_json::json!({
+            "name": "below 3",
+            "title": "below 3",
+            "kind": "always",
+            "expected": true,
+        })
+    );
+    let assumption = &get("api/run/0/0/0/0/0?cycle=0").1["fairness"][0];
+    assert_eq!(assumption["name"], "going on");
+    assert_eq!(assumption["title"], "going on");
+    assert_eq!(assumption["kept"], true);
+    assert_eq!(get("api/run/0/0").1.get("fairness"), None);
     assert_eq!(get("api/search").1["running"], false);
     post("api/search?claim=0");
     let found = loop {

@@ -1,5 +1,5 @@
-// The Explorer's page. The address holds all of it: the model before the #, and behind it the run, the cycle in which it goes on for
-// ever, and the step that is shown: ?model=raft&mutant=figure-8#/steps/0/8/3?at=2
+// The Explorer's page. The URL holds its whole state: the model before the #, and after it the run,
+// its cycle and the current step: ?model=raft&mutant=figure-8#/steps/0/1/1/1?at=2
 
 const $ = (id) => document.getElementById(id);
 
@@ -116,7 +116,7 @@ function showSteps() {
   const list = h("ol", { class: "steps" }, steps.slice(0, begins));
   const loops = begins < steps.length;
   if (loops) {
-    list.append(h("li", { class: "cycle" }, h("p", {}, "again and again, for ever"), h("ol", { class: "steps" }, steps.slice(begins))));
+    list.append(h("li", { class: "cycle" }, h("p", {}, "these steps repeat forever"), h("ol", { class: "steps" }, steps.slice(begins))));
   }
   $("steps").replaceChildren(list);
   if (initial > 1) {
@@ -125,13 +125,13 @@ function showSteps() {
     const select = h("select", { onchange: (event) => go([Number(event.target.value)]) }, starts);
     $("steps").prepend(h("label", {}, "initial state ", select));
   }
-  const kept = fairness.map(({ name, strength, words }) => h("li", {}, `${name} (${strength} fairness): ${words}`));
+  const kept = fairness.map(({ title, strength, words }) => h("li", {}, `${title} (${strength} fairness): ${words}`));
   const isFair = fairness.every(({ kept }) => kept);
   const why = !isFair
-    ? "This run cannot go on like this for ever, for it is not fair:"
+    ? "This run cannot continue like this forever, because it is not fair:"
     : loops
-      ? "The last state is the one before the bracket, but perhaps for higher numbers. So the run can go on like this, and is fair:"
-      : "Nothing fair is left to happen at the end, so the run may stand still there for ever. Nothing demands the actions that are possible there.";
+      ? "The run returns to the state before the bracket, possibly with higher terms or ballots. The cycle can repeat forever, and it is fair:"
+      : "The run stutters forever: no fair action is enabled in its last state. Other actions may be enabled, but they need not be taken.";
   $("loop").replaceChildren(...(cycle == null ? [] : [h("p", {}, why), ...(loops || !isFair ? [h("ul", {}, kept)] : [])]));
 }
 
@@ -205,8 +205,8 @@ function showTour() {
   $("tour").replaceChildren(
     h("h2", {}, tour.title),
     h("p", {}, here < 0 ? "You have left the tour." : tour.stops[here].text),
-    here < 0 ? to(0, "begin again") : to(here - 1, "back"), " ",
-    here < 0 ? "" : to(here + 1, "go on"), " ",
+    here < 0 ? to(0, "restart the tour") : to(here - 1, "back"), " ",
+    here < 0 ? "" : to(here + 1, "next"), " ",
     h("span", {}, here < 0 ? "" : `${here + 1} of ${tour.stops.length}`));
 }
 
@@ -237,7 +237,7 @@ function showPanel(panel, before) {
   });
   const classes = [has ? "changed" : "", panel.down ? "down" : ""].join(" ").trim();
   return h("article", { class: classes || null, "aria-label": panel.name },
-    h("h3", {}, panel.name), facts.length ? h("dl", { class: "pairs" }, facts) : h("p", {}, "nothing"));
+    h("h3", {}, panel.name), facts.length ? h("dl", { class: "pairs" }, facts) : h("p", {}, "empty"));
 }
 
 /** Marks what a step has changed: `old` is the value before it, or null at the start. */
@@ -274,7 +274,7 @@ function showLog(log, old) {
     const isNew = old && entry && JSON.stringify(same) !== JSON.stringify(entry);
     const oldMarks = old?.marks.filter((mark) => mark.index === index).map((mark) => mark.name) ?? [];
     const content = entry
-      ? h("div", { class: entry.durable ? "entry" : "entry volatile", style: `background: var(--term${entry.term % 6})`, title: entry.durable ? "on disk" : "not on disk yet" },
+      ? h("div", { class: entry.durable ? "entry" : "entry volatile", style: `background: var(--term${entry.term % 6})`, title: entry.durable ? "on disk" : "not yet on disk" },
         h("span", { class: "term" }, `term ${entry.term}`), marked(isNew, entry.words))
       : h("div", {}, index && index <= log.snapshot ? "in the snapshot" : "–");
     cells.push(h("li", {}, h("span", { class: "index" }, String(index)), content,
@@ -283,7 +283,7 @@ function showLog(log, old) {
   return h("ol", { class: "log" }, cells);
 }
 
-// What may happen next
+// Next actions
 
 function take(number) {
   go([...page.numbers.slice(0, page.at + 1), number]);
@@ -293,56 +293,59 @@ function showNext(state) {
   const changes = state.next.filter((next) => next.number != null);
   const idle = state.next.filter((next) => next.number == null && !next.panic);
   const panics = state.next.filter((next) => next.panic);
-  const unfair = "Nothing demands this: it may be put off for ever.";
+  const unfair = "No fairness assumption covers this action, so it may never be taken.";
   const button = (next) => h("button", { onclick: () => take(next.number), title: next.fair ? null : unfair }, next.words);
   const group = (name, actions, faults) =>
     actions.length ? [h("fieldset", { class: faults ? "faults" : null }, h("legend", {}, name), actions.map(button))] : [];
   const isFault = (next) => next.kind === "fault";
   const of = (place) => changes.filter((next) => next.process === place && !isFault(next));
   const groups = state.panels.flatMap((panel, place) => group(panel.name, of(place)));
-  groups.push(...group(groups.length ? "others" : "actions", of(undefined)), ...group("faults, and their end", changes.filter(isFault), true));
-  groups.push(...panics.map((next) => h("p", { class: "violated" }, `${next.words}: the model's own code panics, “${next.panic}”`)));
-  if (!groups.length) groups.push(h("p", {}, "Nothing changes any more."));
+  groups.push(...group(groups.length ? "other actions" : "actions", of(undefined)), ...group("faults and recoveries", changes.filter(isFault), true));
+  groups.push(...panics.map((next) => h("p", { class: "violated" }, `${next.words}: the model panics with “${next.panic}”`)));
+  if (!groups.length) groups.push(h("p", {}, "No action changes this state."));
   if (idle.length) {
-    groups.push(h("details", {}, h("summary", {}, `${idle.length} more would change nothing`), idle.map((next) => h("p", {}, next.words))));
+    groups.push(h("details", {}, h("summary", {}, `actions without effect (${idle.length})`), idle.map((next) => h("p", {}, next.words))));
   }
   $("next").replaceChildren(...groups);
 }
 
-// Claims
+// Properties
 
 const STANDINGS = {
-  holds: "✓ holds here", violated: "✗ VIOLATED", example: "★ an example", elsewhere: "· not here", pending: "… pending", met: "✓ met", idle: "· not asked for",
+  holds: "✓ holds here", violated: "✗ violated", example: "★ example", elsewhere: "· not here", pending: "… pending", met: "✓ met", idle: "· not triggered",
 };
+
+/** A mutant is expected to violate one property that the correct protocol satisfies. */
+const shouldHold = (claim) => claim.expected && page.subject.about.mutant?.breaks !== claim.name;
+const violation = (claim) => (shouldHold(claim) ? "violated" : "violated (expected)");
 
 function showClaims(state) {
   const { claims } = page.subject;
   const violated = claims.filter((_, place) => state.claims[place].standing === "violated");
   const beliefs = state.panels.filter((panel) => panel.belief).map((panel) => [h("b", {}, panel.name), `: ${panel.belief}. `]);
-  $("violated").replaceChildren(...violated.map((claim) => h("p", {}, h("strong", {}, "violated: "), claim.name, claim.expected ? "" : " (as expected)")),
+  $("violated").replaceChildren(...violated.map((claim) => h("p", {}, h("strong", {}, `${violation(claim)}: `), claim.title)),
     ...(violated.length && beliefs.length ? [h("p", {}, beliefs.flat())] : []));
   $("claims").replaceChildren(...claims.map((claim, place) => {
     const { standing, words } = state.claims[place];
-    return h("li", {}, h("span", { class: `standing ${standing}` }, STANDINGS[standing]), " ", claim.name,
+    return h("li", {}, h("span", { class: `standing ${standing}` }, STANDINGS[standing]), " ", claim.title,
       h("p", { class: "why" }, `${claim.kind}: ${words}. `, verdict(claim, place)));
   }));
 }
 
 const isExample = (claim) => claim.kind === "sometimes" || claim.kind === "some step";
 
-/** What a search has found of a claim, or a button that begins one. */
+/** The verdict on a property, with a button that starts a search or opens its result. */
 function verdict(claim, place) {
   const found = page.search?.verdicts[place];
   if (!found) {
-    const label = isExample(claim) ? "find a state where this is so" : claim.expected ? "search for a violation" : "see it fail";
-    return h("button", { onclick: attempt(() => search(place, true)) }, label);
+    const label = isExample(claim) ? "find an example" : shouldHold(claim) ? "search for a violation" : "find the counterexample";
+    return ["Search verdict: undecided. ", h("button", { onclick: attempt(() => search(place, true)) }, label)];
   }
-  const outcome = found.vacuous ? "holds, but asks for nothing" : found.holds ? "holds" : "fails";
-  const all = found.run ? "" : ` in all ${count(found.states)} states`;
-  const isExpected = claim.expected && page.subject.about.mutant?.breaks !== claim.name;
-  const expected = found.holds === isExpected ? "" : " – NOT AS EXPECTED";
+  const outcome = found.vacuous ? "holds vacuously" : found.holds ? "holds" : violation(claim);
+  const all = found.run ? "" : ` All ${count(found.states)} states were searched.`;
+  const surprise = found.holds === shouldHold(claim) ? "" : ", which is UNEXPECTED";
   const label = isExample(claim) ? "open the example" : "open the counterexample";
-  return [`${outcome}${all}${expected} `, found.run ? h("button", { onclick: () => openFound(found) }, label) : null];
+  return [`Search verdict: ${outcome}${surprise}.${all} `, found.run ? h("button", { onclick: () => openFound(found) }, label) : null];
 }
 
 function openFound(found) {
@@ -373,25 +376,25 @@ async function watch() {
 function showSearch() {
   const { running, states, depth, seconds, stopped, exhausted, claim } = page.search;
   const far = `${count(states)} states, depth ${depth}, ${seconds.toFixed(1)} s`;
-  const about = claim == null ? "all claims" : page.subject.claims[claim].name;
-  const check = h("button", { onclick: attempt(() => search(null, false)) }, "check all claims");
+  const about = claim == null ? "all properties" : page.subject.claims[claim].title;
+  const check = h("button", { onclick: attempt(() => search(null, false)) }, "check all properties");
   const stop = h("button", { onclick: attempt(() => ask(api("stop"), "POST")) }, "stop");
-  const outcome = exhausted ? `Every state was visited: ${far}.` : stopped ? `The search stopped ${stopped}: ${far}.` : "";
-  $("search").replaceChildren(...(running ? [h("progress", { "aria-label": "searching" }), `searching (${about}): ${far} `, stop] : [outcome, " ", check]));
+  const outcome = exhausted ? `The search visited every state: ${far}.` : stopped ? `The search stopped ${stopped}: ${far}.` : "";
+  $("search").replaceChildren(...(running ? [h("progress", { "aria-label": "searching" }), `Searching (${about}): ${far} `, stop] : [outcome, " ", check]));
 }
 
 function showExamples() {
   const { about, claims } = page.subject;
   const buttons = claims.flatMap((claim, place) => {
     const found = page.search?.verdicts[place];
-    const sees = isExample(claim) ? "a state where: " : "how this fails: ";
+    const sees = isExample(claim) ? "example: " : "counterexample: ";
     const isToSee = isExample(claim) || !claim.expected || (found && !found.holds) || about.mutant?.breaks === claim.name;
     const act = () => (found?.run ? openFound(found) : search(place, true));
-    return isToSee ? [h("button", { onclick: attempt(act) }, sees + claim.name)] : [];
+    return isToSee ? [h("button", { onclick: attempt(act) }, sees + claim.title)] : [];
   });
   const model = page.models.find((model) => model.model === about.model);
   const mutants = (model?.mutants ?? []).map(({ mutant, summary }) => h("a", { href: subjectAddress(about.model, "mutant", mutant) }, `${mutant}: ${summary}`));
-  $("examples").replaceChildren(...buttons, ...(mutants.length ? [h("details", {}, h("summary", {}, `${mutants.length} mutants, each with its bug`), mutants)] : []));
+  $("examples").replaceChildren(...buttons, ...(mutants.length ? [h("details", {}, h("summary", {}, `mutants with a planted bug (${mutants.length})`), mutants)] : []));
 }
 
 // The diagram
@@ -456,7 +459,9 @@ function showSubject() {
   const { about } = page.subject;
   const name = about.mutant ? `mutant ${about.mutant.mutant}` : about.instance;
   document.title = `${about.model}, ${name} – Explorer`;
-  $("about").textContent = about.mutant ? `${about.mutant.summary}; in ${about.instance}` : about.summary;
+  $("about").textContent = about.mutant
+    ? `Bug: ${about.mutant.summary}. Instance: ${about.instance}. Expected violation: ${about.mutant.breaks_title}.`
+    : about.summary;
   const option = (value, text, selected) => h("option", { value, selected }, text);
   const isListed = page.models.some(({ model }) => model === about.model);
   const others = isListed ? page.models : [{ model: about.model, instances: [], mutants: [] }, ...page.models];
@@ -502,7 +507,7 @@ async function begin() {
   showExamples();
   const { about, claims } = page.subject;
   const breaks = claims.findIndex((claim) => claim.name === about.mutant?.breaks);
-  // A mutant opens where it does harm.
+  // A mutant opens at its counterexample.
   if (breaks >= 0 && !location.hash) await search(breaks, true);
   else await watch();
 }

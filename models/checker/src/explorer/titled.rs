@@ -1,0 +1,94 @@
+//! Adds titles to the Explorer's JSON. People read the titles, and programs match on the names.
+//!
+//! The public structs cannot gain fields without breaking their users, so these types wrap them.
+
+use serde::Serialize;
+
+use super::claims::Kept;
+use super::exhibit::{ShownClaim, ShownRun};
+use super::opened::About;
+use crate::entry::Entry;
+use crate::listed::MutantSummary;
+use crate::presentation::Presentation;
+
+/// The titles of one model.
+pub struct Titles(Option<Presentation>);
+
+/// A property or a fairness assumption with its title.
+#[derive(Serialize)]
+pub struct Titled<T> {
+    #[serde(flatten)]
+    item: T,
+    title: &'static str,
+}
+
+/// A mutant with the title of the property that it must violate.
+#[derive(Serialize)]
+pub struct TitledMutant {
+    #[serde(flatten)]
+    mutant: MutantSummary,
+    breaks_title: &'static str,
+}
+
+/// An [`About`] whose mutant has been moved out and titled.
+#[derive(Serialize)]
+pub struct TitledAbout {
+    #[serde(flatten)]
+    rest: About,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    mutant: Option<TitledMutant>,
+}
+
+/// A [`ShownRun`] whose fairness assumptions have been moved out and titled.
+#[derive(Serialize)]
+pub struct TitledRun {
+    #[serde(flatten)]
+    rest: ShownRun,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    fairness: Vec<Titled<Kept>>,
+}
+
+impl Titles {
+    /// A model that is served without an entry uses its names as titles.
+    pub fn of(entry: Option<&dyn Entry>) -> Self {
+        Self(entry.map(Entry::presentation))
+    }
+
+    fn title(&self, name: &'static str) -> &'static str {
+        self.0.as_ref().map_or(name, |titles| titles.title(name))
+    }
+
+    pub fn properties(&self, properties: Vec<ShownClaim>) -> Vec<Titled<ShownClaim>> {
+        let titled = properties.into_iter().map(|item| Titled {
+            title: self.title(item.name),
+            item,
+        });
+        titled.collect()
+    }
+
+    pub fn mutant(&self, mutant: MutantSummary) -> TitledMutant {
+        TitledMutant {
+            breaks_title: self.title(mutant.breaks),
+            mutant,
+        }
+    }
+
+    pub fn about(&self, mut about: About) -> TitledAbout {
+        TitledAbout {
+            mutant: about.mutant.take().map(|mutant| self.mutant(mutant)),
+            rest: about,
+        }
+    }
+
+    pub fn run(&self, mut run: ShownRun) -> TitledRun {
+        let fairness = std::mem::take(&mut run.fairness).into_iter();
+        let fairness = fairness.map(|item| Titled {
+            title: self.title(item.name),
+            item,
+        });
+        TitledRun {
+            fairness: fairness.collect(),
+            rest: run,
+        }
+    }
+}
