@@ -9,7 +9,7 @@ use clap::builder::EnumValueParser;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use clojure_reader::edn;
 use quorate::consistency::{Budget, Consistency, Inapplicable, Least};
-use quorate_checker::cli::{AddedCommand, Format, json, print};
+use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
 use serde::Serialize;
@@ -446,9 +446,9 @@ impl Judging {
         match self.format {
             Format::Table => {
                 self.heading(file, history);
-                print(&format!("  strongest: {}", listed(&strongest)));
+                paragraph(&format!("  strongest: {}", listed(&strongest)));
                 if !undecided.is_empty() {
-                    print(&format!("  undecided: {}", listed(&undecided)));
+                    paragraph(&format!("  undecided: {}", listed(&undecided)));
                 }
             }
             Format::Json => {
