@@ -217,7 +217,7 @@ impl Debug for View {
             }
         }
         if self.name_reused {
-            write!(f, "; a name was used twice")?;
+            write!(f, "; a transaction id was reused")?;
         }
         Ok(())
     }

@@ -184,29 +184,50 @@ impl Survival {
     }
 }
 
+const FOOTING: &str = "\
+atomic: no two processes decide differently.
+decides: every participant that votes Yes and eventually stays up decides.
+Timeouts are accurate and messages are not duplicated, except in the last row.
+Two-phase commit uses presumed abort.";
+
+/// The table's label for one of [`environments`], whose names also identify them in JSON.
+fn label(environment: &str) -> &str {
+    match environment {
+        "nothing" => "none",
+        "one process, for good" => "one process crashes permanently",
+        "all but one, for good" => "all but one crash permanently",
+        "all but one, and come up again" => "all but one crash and recover",
+        "all, and come up again" => "all crash and recover",
+        "the network parts, for good" => "permanent partition",
+        "the network parts, and heals" => "temporary partition",
+        "nothing, but timers err and messages arrive twice" => "inaccurate timeouts, duplicates",
+        other => other,
+    }
+}
+
 impl Comparison {
     /// As it is told beside the checks of a protocol.
     pub fn table(&self) -> AddedTable {
-        let names = self.protocols.iter().map(|compared| compared.protocol);
+        // A remark in parentheses would make the table wider than 80 columns.
+        let names = self.protocols.iter().map(|compared| {
+            let name = compared.protocol;
+            name.split_once(" (").map_or(name, |(short, _)| short)
+        });
         let rows = self.environments.iter().enumerate().map(|(at, what)| {
             let protocols = self.protocols.iter();
             let fares = protocols.map(|compared| match compared.survivals[at] {
                 Some(survival) => survival.words(),
-                None => "not exhausted",
+                None => "undecided",
             });
-            let words = std::iter::once(*what).chain(fares);
+            let words = std::iter::once(label(what)).chain(fares);
             words.map(|words| Cell::Words(words.to_owned())).collect()
         });
         let participants = self.participants;
         AddedTable {
-            heading: format!(
-                "what is survived, with {participants} participants, messages that arrive once and timers that are \
-                 accurate, unless it says otherwise: is it atomic, and does whoever has voted Yes and is up in the end \
-                 decide?"
-            ),
-            columns: std::iter::once("what fails").chain(names).collect(),
+            heading: format!("Fault tolerance of atomic commit ({participants} participants)"),
+            columns: std::iter::once("faults").chain(names).collect(),
             rows: rows.collect(),
-            footing: None,
+            footing: Some(FOOTING),
             objects: vec![json_line(self)],
             is_complete: self.is_complete(),
         }

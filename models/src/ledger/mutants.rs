@@ -49,28 +49,28 @@ fn tells_early(_: &State, _: &State, mut effects: Effects) -> Effects {
 pub const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "work-not-written",
-        summary: "a shard does not write what it shall do",
+        summary: "a shard does not log its pending changes",
         breaks: ATOMIC,
         instance: "default",
         bug: Bug::Effects(without_work),
     },
     Mutant {
         name: "applied-not-written",
-        summary: "a shard does not write that it has done a transfer",
+        summary: "a shard does not log that it applied a transfer",
         breaks: HAS_WORK,
         instance: "default",
         bug: Bug::Effects(without_applied),
     },
     Mutant {
         name: "balance-in-doubt-told",
-        summary: "a shard tells a balance that is in doubt as if nothing were to happen to it",
+        summary: "a shard reports the balance of a locked account",
         breaks: UP_TO_DATE,
         instance: "read",
         bug: Bug::Effects(tells_what_is_in_doubt),
     },
     Mutant {
         name: "told-before-decided",
-        summary: "a coordinator tells a client before its decision is durable",
+        summary: "a client is answered before the decision is durable",
         breaks: ATOMIC,
         instance: "buffered",
         bug: Bug::Effects(tells_early),

@@ -19,20 +19,20 @@ const TRANSFERS_MAX: u8 = 2;
 pub enum Commitment {
     /// Two-phase commit.
     TwoPhaseCommit,
-    /// Three-phase commit: atomic only where failures can be told from slowness.
+    /// Three-phase commit, which is atomic only if failure detection is accurate.
     ThreePhaseCommit,
 }
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// The protocol that commits transfers
+    /// Atomic commit protocol for transfers
     #[arg(long, value_enum)]
     pub commitment: Commitment,
-    /// Transfers, all of the same accounts
+    /// Number of transfers, all on the same two accounts
     #[arg(long, value_name = "COUNT")]
     pub transfers: u8,
-    /// Whether a client reads a balance
+    /// Add a client that reads a balance
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub reads: bool,
     #[serde(flatten)]
@@ -62,7 +62,7 @@ impl Parameters {
     pub fn validate(&self) -> Result<(), String> {
         if self.transfers == 0 || self.transfers > TRANSFERS_MAX {
             return Err(format!(
-                "transfers {} are not there to be asked for: give 1 to {TRANSFERS_MAX}",
+                "--transfers {} is out of range: use 1 to {TRANSFERS_MAX}",
                 self.transfers
             ));
         }

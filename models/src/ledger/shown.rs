@@ -19,8 +19,8 @@ pub fn facts<S: Shown>(protocol: &impl Protocol, state: &State<S>) -> Vec<Fact> 
                     let worked = if has_worked { ", locked" } else { "" };
                     format!("{}: {}{worked}", protocol.name(*shard), changes(part))
                 });
-                Fact::new(format!("transfer of {transaction}"), Vec::from_iter(parts)).meaning(
-                    "The changes of each shard. The coordinator commits the transaction when all shards have locked their \
+                Fact::new(format!("transfer {transaction}"), Vec::from_iter(parts)).meaning(
+                    "The changes at each shard. The coordinator commits the transaction when all shards have locked their \
                      accounts.",
                 )
             }));
@@ -28,7 +28,7 @@ pub fn facts<S: Shown>(protocol: &impl Protocol, state: &State<S>) -> Vec<Fact> 
         Role::Shard(shard) => {
             facts.extend(shard.balances.iter().map(|(account, balance)| {
                 Fact::new(format!("balance of {account}"), balance.to_string())
-                    .meaning("The sum of all committed changes of the account.")
+                    .meaning("The sum of all committed changes to the account.")
             }));
             facts.extend(shard.work.iter().map(|(transaction, work)| {
                 Fact::new(format!("changes of {transaction}"), changes(&work.changes))

@@ -59,7 +59,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
     vec![
         instance(
             "2pc-empty",
-            "2 participants as written: whatever they return is a refusal, and nothing ever commits",
+            "2PC with empty participant methods never commits",
             Parameters {
                 breaks: vec!["a commit", NO_ABORT_WITHOUT_CAUSE, ALL_COMMIT],
                 ..Parameters::of(Which::TwoPhaseCommit(Participants::Empty), 2)
@@ -67,12 +67,12 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "2pc",
-            "2 participants that vote, and nothing fails",
+            "2PC without failures; 2 participants",
             two.clone(),
         ),
         instance(
             "2pc-refusing",
-            "2 participants that vote, and may refuse",
+            "2PC in which participants may vote No",
             Parameters {
                 gives_up: true,
                 ..two.clone()
@@ -80,7 +80,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "2pc-lossy",
-            "2 participants that vote; a message is lost, and they wait for ever",
+            "2PC blocks forever after one lost message",
             Parameters {
                 environment: lossy,
                 breaks: vec![IN_DOUBT_DECIDES],
@@ -89,7 +89,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "2pc-crash",
-            "2 participants that vote; two crashes, whereupon the application calls again",
+            "2PC violates agreement after 2 crashes and a retry",
             Parameters {
                 rounds: 2,
                 environment: Environment {
@@ -108,17 +108,17 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "raft-others-2",
-            "2 nodes, peers without oneself, as written: each elects itself",
+            "Raft elects 2 leaders among 2 nodes; peers exclude the node itself",
             elects_itself(elections(Which::Raft(Peers::Others), 2)),
         ),
         instance(
             "raft-others-3",
-            "3 nodes, peers without oneself, as written",
+            "Raft elects 2 leaders among 3 nodes; peers exclude the node itself",
             elections(Which::Raft(Peers::Others), 3),
         ),
         instance(
             "raft-all-2",
-            "2 nodes, all are peers, as written: a majority elects",
+            "Raft elections deadlock among 2 nodes; peers include the node itself",
             Parameters {
                 rounds: 2,
                 breaks: vec![ANSWERS_ARE_DURABLE, CAN_ELECT],
@@ -127,12 +127,12 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "raft-all-3",
-            "3 nodes, all are peers, as written: a majority elects, and its votes are forgotten",
+            "Raft elects 2 leaders among 3 nodes; peers include the node itself",
             elections(Which::Raft(Peers::All), 3),
         ),
         instance(
             "raft-all-crash",
-            "2 nodes, all are peers, as printed: a majority elects; a crash erases votes and terms",
+            "Raft loses votes and terms in a crash; 2 nodes",
             Parameters {
                 environment: crashing.clone(),
                 breaks: vec![ELECTION_SAFETY, TERMS_GROW, ANSWERS_ARE_DURABLE, CAN_ELECT],
@@ -141,7 +141,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "raft-others-commands",
-            "2 nodes, peers without oneself, 2 terms, with commands",
+            "Raft logs diverge among 2 nodes; peers exclude the node itself",
             {
                 let commands = commands(Which::Raft(Peers::Others), 2);
                 let mut two_terms = elects_itself(commands);
@@ -152,12 +152,12 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "raft-all-commands",
-            "3 nodes, all are peers, with commands",
+            "Raft logs diverge among 3 nodes; peers include the node itself",
             commands(Which::Raft(Peers::All), 3),
         ),
         instance(
             "paxos-accepted",
-            "2 proposers, 3 acceptors that compare with what they have accepted",
+            "Paxos chooses 2 values; acceptors compare with the accepted ballot",
             Parameters {
                 breaks: vec![
                     AGREEMENT,
@@ -171,7 +171,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "paxos-accepted-crash",
-            "2 proposers, 2 acceptors that compare with what they have accepted; a crash",
+            "Paxos proposes 2 values in one ballot after a crash",
             Parameters {
                 members: 2,
                 environment: crashing.clone(),
@@ -188,7 +188,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "paxos-accepted-alone",
-            "a proposer, 3 acceptors that compare with what they have accepted",
+            "Paxos decides with 1 proposer; acceptors record no promises",
             Parameters {
                 breaks: vec![PAXOS_ANSWERS_ARE_DURABLE],
                 ..paxos(Which::Paxos(Compares::Accepted), 1)
@@ -196,7 +196,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "paxos-promised",
-            "2 proposers, 3 acceptors that compare with what they have promised: nothing is ever chosen",
+            "Paxos never decides; acceptors reject the ballot that they promised",
             Parameters {
                 breaks: vec![PAXOS_ANSWERS_ARE_DURABLE, CHOSEN],
                 ..paxos(Which::Paxos(Compares::Promised), 2)
@@ -204,7 +204,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "paxos-promised-alone",
-            "a proposer, 3 acceptors that compare with what they have promised",
+            "Paxos never decides, even with 1 proposer",
             Parameters {
                 breaks: vec![PAXOS_ANSWERS_ARE_DURABLE, CHOSEN, ALL_LEARN],
                 ..paxos(Which::Paxos(Compares::Promised), 1)
@@ -212,7 +212,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ),
         instance(
             "paxos-promised-crash",
-            "a proposer, 3 acceptors that compare with what they have promised; two crashes erase promises: a value is chosen",
+            "Paxos decides only after 2 crashes erase promises",
             Parameters {
                 environment: Environment {
                     crashes: 2,
@@ -226,7 +226,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             by_default: false,
             ..instance(
                 "raft-others-4",
-                "4 nodes, peers without oneself, as written: half of them elect",
+                "Raft elects 2 leaders among 4 nodes; peers exclude the node itself",
                 elections(Which::Raft(Peers::Others), 4),
             )
         },

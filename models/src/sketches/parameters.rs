@@ -53,16 +53,16 @@ pub struct Parameters {
     /// The sketch.
     #[arg(skip = Which::Raft(Peers::All))]
     pub sketch: Which,
-    /// Participants, nodes, or acceptors
+    /// Number of participants (2PC), nodes (Raft) or acceptors (Paxos)
     #[arg(long, value_name = "COUNT")]
     pub members: u16,
-    /// Calls of commit by the application, terms, or rounds of ballots
+    /// Number of commit attempts (2PC), terms (Raft) or ballot rounds (Paxos)
     #[arg(long, value_name = "COUNT")]
     pub rounds: u8,
-    /// Commands of Raft's clients, or proposers of Paxos, each with a value
+    /// Number of commands (Raft) or proposers (Paxos)
     #[arg(long, value_name = "COUNT")]
     pub values: u8,
-    /// Whether participants of two-phase commit may refuse
+    /// Allow participants to vote No (2PC)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub gives_up: bool,
     /// The environment's assumptions.
@@ -105,29 +105,29 @@ impl Parameters {
     /// A sentence that names the parameter and says what to do.
     pub fn validate(&self) -> Result<(), String> {
         if self.members == 0 {
-            return Err("members 0 leaves nobody to ask: give at least 1".into());
+            return Err("--members must be at least 1".into());
         }
         if self.rounds == 0 {
-            return Err("rounds 0 leaves nothing to happen: give at least 1".into());
+            return Err("--rounds must be at least 1".into());
         }
         let is_two_phase_commit = matches!(self.sketch, Which::TwoPhaseCommit(_));
         if is_two_phase_commit && self.values != 0 {
             return Err(
-                "two-phase commit has one transaction, and no values: leave values at 0".into(),
+                "--values must be 0 for two-phase commit, which has one transaction".into(),
             );
         }
         if matches!(self.sketch, Which::Paxos(_)) && self.values == 0 {
-            return Err("values 0 leaves nobody to propose one: give at least 1".into());
+            return Err("--values must be at least 1 for Paxos".into());
         }
         if self.gives_up && !is_two_phase_commit {
             return Err(
-                "only participants of two-phase commit give work up: leave gives-up off".into(),
+                "--gives-up applies only to two-phase commit".into(),
             );
         }
         let (processes, most) = (self.processes(), PROCESSES_MAX);
         if processes > u32::from(most) {
             return Err(format!(
-                "{processes} processes are more than the {most} that a model can have: give fewer members or values"
+                "{processes} processes exceed the maximum of {most}: reduce --members or --values"
             ));
         }
         self.environment.validate(processes as usize)

@@ -86,8 +86,8 @@ impl Debug for State {
             Self::Proposer(proposer) => proposer.fmt(f),
             Self::Acceptor(Acceptor { number, accepted }) => {
                 match number {
-                    Some(number) => write!(f, "compares with {number:?}")?,
-                    None => write!(f, "compares with nothing")?,
+                    Some(number) => write!(f, "ballot {number:?}")?,
+                    None => write!(f, "no ballot")?,
                 }
                 match accepted {
                     Some(value) => write!(f, ", accepted {value}"),

@@ -81,9 +81,9 @@ pub enum State {
 impl Debug for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Coordinator(Coordinator::Idle) => write!(f, "waits for the application"),
+            Self::Coordinator(Coordinator::Idle) => write!(f, "waiting for the application"),
             Self::Coordinator(Coordinator::Calling { number, method, of }) => {
-                write!(f, "call {number}: {method:?} of participant {of:?}")
+                write!(f, "attempt {number}: calling {method:?} on participant {of:?}")
             }
             Self::Participant(participant) => participant.fmt(f),
         }

@@ -14,31 +14,31 @@ use crate::system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum OnFailure {
-    /// It takes part in the termination protocol.
+    /// Run the termination protocol.
     Terminate,
-    /// As in many a textbook: it decides on its own; abort if it is uncertain, commit if it is committable.
+    /// Decide alone, as in many textbooks: commit if committable, otherwise abort.
     DecideAlone,
 }
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// The framework that places the processes in an environment
+    /// Framework that models the environment
     #[arg(long, value_enum)]
     pub framework: Framework,
-    /// Participants
+    /// Number of participants
     #[arg(long, value_name = "COUNT")]
     pub participants: u16,
-    /// Transactions that the application begins
+    /// Number of transactions
     #[arg(long, value_name = "COUNT")]
     pub transactions: u8,
-    /// How an undecided participant proceeds after its coordinator has failed
+    /// What an undecided participant does when its coordinator fails
     #[arg(long, value_enum)]
     pub on_failure: OnFailure,
-    /// Whether the application may abort
+    /// Allow the application to abort transactions
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub aborts: bool,
-    /// The order in which the application makes its requests
+    /// Order of the application's requests
     #[arg(long, value_enum)]
     pub requests: RequestOrder,
     #[serde(flatten)]
@@ -75,22 +75,21 @@ impl Parameters {
     /// A sentence that names the parameter and says what to do.
     pub fn validate(&self) -> Result<(), String> {
         if self.participants == 0 {
-            return Err("participants 0 leaves nobody to commit: give at least 1".into());
+            return Err("--participants must be at least 1".into());
         }
         if self.participants >= PROCESSES_MAX {
             return Err(format!(
-                "participants {} is more than a model can have: give at most {}",
+                "--participants {} is too large: the maximum is {}",
                 self.participants,
                 PROCESSES_MAX - 1
             ));
         }
         if self.transactions == 0 {
-            return Err("transactions 0 leaves nothing to do: give at least 1".into());
+            return Err("--transactions must be at least 1".into());
         }
         if self.framework == Framework::ActorModel && self.on_failure != OnFailure::Terminate {
             return Err(
-                "in Stateright's ActorModel only the published protocol is placed: leave --on-failure at \
-                 terminate, or choose --framework system"
+                "Stateright's ActorModel supports only --on-failure terminate: use --framework system"
                     .into(),
             );
         }

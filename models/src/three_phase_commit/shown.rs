@@ -13,7 +13,8 @@ impl Shown for State {
         let mut facts = Vec::new();
         if self.epoch > 0 {
             facts.push(Fact::new("epoch", self.epoch.to_string()).meaning(
-                "The number of the coordinator's starts. A transaction's name begins with it, so that no name is used twice.",
+                "The number of times that the coordinator has started. Each transaction id begins with the epoch, so ids \
+                 are never reused.",
             ));
         }
         for (transaction, progress) in &self.transactions {
@@ -24,18 +25,18 @@ impl Shown for State {
                 ),
                 Progress::Undecided(undecided) if undecided.is_committable => (
                     "committable",
-                    "The process knows that all have voted Yes. While it is committable no process aborts, unless a failure \
-                     was suspected wrongly (§7.5).",
+                    "The process knows that all participants have voted Yes. While it is up and committable, no process \
+                     aborts, unless a process is falsely suspected (§7.5).",
                 ),
                 Progress::Undecided(_) => (
                     "uncertain",
-                    "The process has voted Yes, or asked for votes. While an operational process is uncertain, no process is \
-                     committed: that is why the others can decide without the coordinator (§7.5).",
+                    "The process has voted Yes or requested votes. No process commits while an operational process is \
+                     uncertain, so the participants can decide without the coordinator (§7.5).",
                 ),
                 Progress::Recovering { .. } => (
                     "recovering",
-                    "The process has failed while it was undecided. It asks the others for the outcome, and decides nothing \
-                     itself.",
+                    "The process crashed while it was undecided. It asks the other processes for the outcome and does not \
+                     decide on its own.",
                 ),
                 Progress::Committed => ("committed", "The outcome is final."),
                 Progress::Aborted => ("aborted", "The outcome is final."),
@@ -73,7 +74,7 @@ fn responses(undecided: &Undecided) -> Vec<String> {
             let reports = reports.iter();
             let reports = reports
                 .map(|(process, standing)| format!("{}: {}", name(*process), words(standing)));
-            ["terminates: collects standings".to_owned()]
+            ["termination: collects states".to_owned()]
                 .into_iter()
                 .chain(reports)
                 .collect()
@@ -82,7 +83,7 @@ fn responses(undecided: &Undecided) -> Vec<String> {
     if !undecided.failed.is_empty() {
         let failed = undecided.failed.iter().map(|process| name(*process));
         lines.push(format!(
-            "takes for failed: {}",
+            "suspects: {}",
             failed.into_iter().join(", ")
         ));
     }

@@ -13,25 +13,25 @@ use crate::system::{Environment, PROCESSES_MAX};
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// The framework that places the processes in an environment
+    /// Framework that models the environment
     #[arg(long, value_enum)]
     pub framework: Framework,
-    /// Participants
+    /// Number of participants
     #[arg(long, value_name = "COUNT")]
     pub participants: u16,
-    /// Transactions that the application begins
+    /// Number of transactions
     #[arg(long, value_name = "COUNT")]
     pub transactions: u8,
-    /// Whether a participant in doubt asks its peers
+    /// Use cooperative termination: participants in doubt ask their peers
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub cooperative: bool,
-    /// Whether the application may abort
+    /// Allow the application to abort transactions
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub aborts: bool,
-    /// The order in which the application makes its requests
+    /// Order of the application's requests
     #[arg(long, value_enum)]
     pub requests: RequestOrder,
-    /// Whether to take states for one that differ only in which interchangeable process is which
+    /// Use symmetry reduction over participants (skips liveness properties)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub symmetry: bool,
     #[serde(flatten)]
@@ -64,17 +64,17 @@ impl Parameters {
     /// A sentence that names the parameter and says what to do.
     pub fn validate(&self) -> Result<(), String> {
         if self.participants == 0 {
-            return Err("participants 0 leaves nobody to commit: give at least 1".into());
+            return Err("--participants must be at least 1".into());
         }
         if self.participants >= PROCESSES_MAX {
             return Err(format!(
-                "participants {} is more than a model can have: give at most {}",
+                "--participants {} is too large: the maximum is {}",
                 self.participants,
                 PROCESSES_MAX - 1
             ));
         }
         if self.transactions == 0 {
-            return Err("transactions 0 leaves nothing to do: give at least 1".into());
+            return Err("--transactions must be at least 1".into());
         }
         self.framework.validate(&self.environment, self.requests)?;
         if self.symmetry {

@@ -18,14 +18,15 @@ impl Shown for State {
 fn coordinators(coordinator: &Coordinator) -> Vec<Fact> {
     let epoch = coordinator.epoch;
     let mut facts = vec![Fact::new("epoch", epoch.to_string()).meaning(
-        "The number of the coordinator's starts. A transaction's name begins with it, so that no name is used twice.",
+        "The number of times that the coordinator has started. Each transaction id begins with the epoch, so ids \
+         are never reused.",
     )];
     let transactions = &coordinator.transactions;
     facts.extend(transactions.iter().map(|(transaction, progress)| {
         let (lines, meaning) = match progress {
             Progress::Working => (
-                vec!["the application works".to_owned()],
-                "The transaction has begun. The participants have not been asked to vote.",
+                vec!["working".to_owned()],
+                "The transaction has begun. The coordinator has not requested votes yet.",
             ),
             Progress::Voting { participants, yes } => (
                 each("voting", participants, |participant| {
@@ -34,8 +35,8 @@ fn coordinators(coordinator: &Coordinator) -> Vec<Fact> {
                         false => "no vote yet",
                     }
                 }),
-                "The first phase. The coordinator commits when all participants have voted Yes. A vote No, or a vote that is \
-                 late, aborts (§7.4).",
+                "The first phase. The coordinator commits when all participants have voted Yes. It aborts on a No vote or \
+                 a timeout (§7.4).",
             ),
             Progress::Committed {
                 participants,
@@ -60,9 +61,9 @@ fn coordinators(coordinator: &Coordinator) -> Vec<Fact> {
         .collect();
     if !forgotten.is_empty() {
         facts.push(Fact::new("forgotten", forgotten).meaning(
-            "The coordinator forgets a transaction when it aborts, or when all participants have acknowledged its commit. A \
-             participant that inquires about such a transaction is told abort: presumed abort (Mohan, Lindsay, Obermarck \
-             1986, §3).",
+            "The coordinator forgets a transaction when it aborts, or when all participants have acknowledged the commit. \
+             It answers an inquiry about a forgotten transaction with Abort (presumed abort: Mohan, Lindsay and \
+             Obermarck 1986, §3).",
         ));
     }
     facts
@@ -81,12 +82,12 @@ fn participants(participant: &Participant) -> Vec<Fact> {
                     let mut lines = vec!["prepared, in doubt".to_owned()];
                     if !peers.is_empty() {
                         let peers: Vec<_> = peers.iter().map(|peer| name(*peer)).collect();
-                        lines.push(format!("inquires of {} too", peers.join(", ")));
+                        lines.push(format!("also asks {}", peers.join(", ")));
                     }
                     (
                         lines,
-                        "The participant has voted Yes. It can neither commit nor abort until it learns the outcome: without \
-                         the coordinator it is blocked (§7.4).",
+                        "The participant has voted Yes. It can neither commit nor abort until it learns the outcome, so it \
+                         can block if the coordinator is down (§7.4).",
                     )
                 }
                 Status::Committed => (vec!["committed".to_owned()], "The outcome is final."),
@@ -98,7 +99,7 @@ fn participants(participant: &Participant) -> Vec<Fact> {
     if participant.watermark != TransactionId::default() {
         let below = format!("below {}", participant.watermark);
         facts.push(Fact::new("retired", below).meaning(
-            "The coordinator has finished these transactions. The participant forgets their outcomes, and prepares none of \
+            "The coordinator has finished these transactions. The participant forgets their outcomes, and never prepares \
              them again.",
         ));
     }
