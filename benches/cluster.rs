@@ -9,7 +9,7 @@ fn main() -> ExitCode {
         .partition(|argument| argument == "--bench" || argument == "--test");
     let is_measured = cargo == ["--bench"];
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command.arg("bench").env("RUST_LOG", "warn").args(&said);
+    command.arg("bench").args(&said);
     if !said.iter().any(|argument| argument == "--directory") {
         command.args([
             "--directory",
@@ -30,7 +30,7 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
         Err(error) => {
-            eprintln!("quorate cannot be started: {error}");
+            eprintln!("cannot start quorate: {error}");
             ExitCode::FAILURE
         }
     }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A client of Quorate's key-value store without Quorate's code: docs/protocol.md describes the bytes.
+"""A standalone client for Quorate's key-value store. docs/protocol.md describes the wire format.
 
     client.py put KEY VALUE        client.py get KEY
 
@@ -13,7 +13,7 @@ def varint(number):  # seven bits a byte, the lowest first; the highest bit says
     return bytes([low | 0x80]) + varint(rest) if rest else bytes([low])
 
 
-def data(value):  # bytes and strings: their length, and they themselves
+def data(value):  # bytes and strings: the length, then the contents
     value = value.encode() if isinstance(value, str) else value
     return varint(len(value)) + value
 
@@ -76,11 +76,11 @@ class Node:
 
 
 class Client:
-    """Asks the leader, and retries until it has answered."""
+    """Sends requests to the leader, and retries until it responds."""
 
     def __init__(self, cluster, nodes):
         self.cluster, self.nodes, self.leader, self.node = cluster, nodes, 0, None
-        self.id = os.urandom(16)  # a secret: only who knows it uses the sessions of this client
+        self.id = os.urandom(16)  # secret: anyone who knows it can use this client's sessions
 
     def ask(self, operation, patience=10):
         deadline = time.monotonic() + patience
@@ -92,18 +92,18 @@ class Client:
                     return answer
                 refusal = answer.varint()
                 if refusal > 2:
-                    raise SystemExit(f"refused, for reason {refusal}; an earlier attempt may have taken effect")
-                if refusal < 2 and answer.varint() == 1:  # another node leads
+                    raise SystemExit(f"request refused with code {refusal}; an earlier attempt may have taken effect")
+                if refusal < 2 and answer.varint() == 1:  # redirected to the leader
                     self.leader, self.node = answer.varint(), None
                     continue
             except OSError:
                 pass
             self.leader, self.node = (self.leader + 1) % len(self.nodes), None
             time.sleep(0.05)
-        raise SystemExit("no leader has answered in time: a write may have taken effect")
+        raise SystemExit("no leader responded in time: a write may have taken effect")
 
     def put(self, key, value):
-        opened = self.ask(b"\0" + self.id)  # a session: whatever is sent twice in it is applied once
+        opened = self.ask(b"\0" + self.id)  # the session deduplicates retried commands
         assert opened.varint() == 0
         origin = self.id + varint(opened.varint()) + varint(1)
         self.ask(b"\1" + origin + b"\0" + data(key) + data(value))
@@ -123,6 +123,6 @@ if __name__ == "__main__":
             client.put(key, value)
         case ["get", key]:
             value = client.get(key)
-            sys.exit("there is no such key") if value is None else print(value.decode(errors="replace"))
+            sys.exit("no such key") if value is None else print(value.decode(errors="replace"))
         case _:
             sys.exit(__doc__)

@@ -1,13 +1,21 @@
-//! Nodes: processes of Quorate's protocols on disks and sockets, and what they offer to clients.
+//! Runs Quorate's protocols on real disks and TCP sockets, and provides their services and clients.
 //!
-//! * [`storage`] keeps the records that processes write, [`transport`] carries the messages that they send, and [`runtime`]
-//!   drives them. They know no protocol.
-//! * [`key_value`] is a replicated map, over Raft.
-//! * [`ledger`] is accounts over several shards, over a protocol of atomic commit.
-//! * [`registers`] is registers that are written once, over Paxos.
-//! * [`replication`] is registers, sets and counters with copies at several nodes, of each kind of consistency.
+//! Three modules are independent of the protocol:
 //!
-//! The processes are those that `quorate-models` checks, driven by the same [`Driver`](quorate::protocol::Driver).
+//! * [`storage`] stores the records that a process writes.
+//! * [`transport`] carries messages between nodes, and requests from clients.
+//! * [`runtime`] is the event loop that connects a process to its storage and transport.
+//!
+//! Each other module is a service and its client:
+//!
+//! * [`key_value`] is a key-value store on Raft.
+//! * [`ledger`] keeps sharded accounts, using two-phase or three-phase commit.
+//! * [`registers`] provides write-once registers on Paxos.
+//! * [`replication`] provides replicated registers, sets and counters with various consistency
+//!   models.
+//!
+//! A node runs the same protocol code that `quorate-models` checks, with the same
+//! [`Driver`](quorate::protocol::Driver).
 
 mod backoff;
 mod cleaner;

@@ -16,10 +16,10 @@ const PENDING_MAX: usize = 1 << 16;
 const PENDING_BYTES_MAX: usize = 16 << 20;
 
 /// The error message for a request that is refused because of these limits.
-pub(crate) const FULL: &str = "the node is full: too much is under way, try again later";
+pub(crate) const FULL: &str = "the node is overloaded with pending requests: try again later";
 /// The error message for a write that is refused because of the node's disk.
 pub(crate) const DISK_NEARLY_FULL: &str =
-    "the node's disk is nearly full: free some space, and it accepts writes again";
+    "the node's disk is nearly full: free some space to resume writes";
 
 /// The pending requests of a node's clients, by the ticket that its process knows each by. Their number and latency are
 /// metrics of the node.

@@ -16,7 +16,7 @@ fn run(directory: &Path, flags: &str) -> (Running, u16) {
     let mut command = quorate(flags.split(' '));
     command.current_dir(directory);
     let mut running = Running::start(command);
-    running.says("nodes serve, at");
+    running.says("nodes serve clients");
     (running, port + 2)
 }
 

@@ -110,7 +110,7 @@ async fn a_backup_under_load_is_of_one_moment_and_a_new_cluster_holds_the_same()
     let new = cluster.data().join("new");
     let restored = restore(&file, &new).output().unwrap();
     assert!(restored.status.success(), "{restored:?}");
-    fails(restore(&file, &new), "give another --directory");
+    fails(restore(&file, &new), "use another --directory");
     let _running = run(&new);
     let value = |key: &str| {
         let output = ask(&["get", key], &new);

@@ -85,7 +85,7 @@ impl Cluster {
         let mut command = cluster.command();
         command.args(flags).args(["--room-bytes", "0"]);
         let mut running = Running::start(command);
-        running.says("nodes serve, at");
+        running.says("nodes serve clients");
         running.stop();
         cluster
     }
@@ -169,7 +169,7 @@ fn a_cluster_starts_with_one_command_serves_and_keeps_what_it_has_over_a_stop() 
     cluster.prints(0, ["delete", "other"]);
     cluster.prints(5, ["delete", "other"]);
     let status = cluster.prints(0, ["status"]);
-    assert_eq!(status.matches("leader ").count(), 1 + 1, "{status}");
+    assert_eq!(status.matches("leader ").count(), 1, "{status}");
     assert_eq!(status.matches("follower ").count(), 2, "{status}");
     running.stop();
     for (flag, value) in [("--protocol", "paxos"), ("--nodes", "5"), ("--port", "1")] {
@@ -195,7 +195,7 @@ fn a_cluster_and_its_nodes_write_whole_lines() {
         let length = ours.recv(&mut bytes).ok()?;
         Some(String::from_utf8_lossy(&bytes[..length]).into_owned())
     });
-    let last = writes.find(|write| !write.ends_with('\n') || write.contains("nodes serve,"));
+    let last = writes.find(|write| !write.ends_with('\n') || write.contains("nodes serve clients"));
     child.kill().unwrap();
     child.wait().unwrap();
     let last = last.expect("it serves in time");
@@ -239,7 +239,7 @@ fn nodes_of_a_cluster_that_are_killed_are_restarted() {
     for child in children {
         let killed = Pid::from_raw(child.parse().unwrap()).unwrap();
         kill_process(killed, Signal::KILL).unwrap();
-        running.says("restarted in");
+        running.says("restarting in");
     }
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
     running.stop();
@@ -502,7 +502,7 @@ fn a_file_that_is_none_of_a_cluster_is_refused() {
         command.arg(&file);
         command
     };
-    fails(get(), "give --config FILE");
+    fails(get(), "choose one with --config FILE");
     for (text, why) in [
         ("name = 1", "name"),
         ("name = \"a\"\nnodes = []", "at least one node"),
@@ -513,15 +513,15 @@ fn a_file_that_is_none_of_a_cluster_is_refused() {
         ),
         (
             "name = \"a\"\nnodes = [\"127.0.0.1:1\", \"127.0.0.1:1\"]",
-            "given twice",
+            "appears twice",
         ),
         (
             "name = \"a\"\nnodes = [\"127.0.0.1:1\"]\nmetrics = [\"127.0.0.1:2\", \"127.0.0.1:3\"]",
-            "as many addresses",
+            "one address per node",
         ),
         (
             "name = \"a\"\nnodes = [\"127.0.0.1:1\"]\ndisks = [\"1\", \"2\"]",
-            "as many disks",
+            "one entry per node",
         ),
         (
             "name = \"a\"\nnodes = [\"127.0.0.1:1\"]\n[raft]\nelection-milliseconds = 60",
@@ -532,10 +532,10 @@ fn a_file_that_is_none_of_a_cluster_is_refused() {
         fails(get(), why);
     }
     fs::write(&file, [0xff, 0xfe]).unwrap();
-    fails(get(), "give --config FILE");
+    fails(get(), "choose one with --config FILE");
     // The limit on memory ends a program that reads on.
     let endless = quorate(["get", "key", "--config", "/dev/zero"]);
-    fails(in_shell("ulimit -v 2000000", &endless), "it is longer than");
+    fails(in_shell("ulimit -v 2000000", &endless), "the file is longer than");
 }
 
 #[test]
@@ -561,7 +561,7 @@ fn an_error_of_a_cluster_file_names_the_line() {
         ),
         (
             format!("protocol = \"three-phase-commit\"\n{begin}"),
-            "line 1: three-phase commit is atomic only where",
+            "line 1: three-phase commit is atomic only if",
         ),
         // The default of the one does not fit the other, which is there.
         (
@@ -598,17 +598,17 @@ fn a_node_is_not_started_on_what_is_not_its_own() {
     fails(serve(&file, 7, &empty), "there is no node 7");
     fails(
         serve(&file, 0, &empty),
-        "there is no data, though this node has run before",
+        "the directory has no data, although this node has run before",
     );
     fails(
         serve(&file, 0, &data.join("node-1")),
-        "this is the data of node 1",
+        "the data belongs to node 1",
     );
     let mut again = cluster.serve(0);
     again.arg("--new");
     fails(
         again,
-        "this is not the data that the cluster's file names for node 0",
+        "this is not the store that the cluster file lists for node 0",
     );
     let mut running = Running::start(cluster.serve(0));
     running.says("serving");
@@ -638,7 +638,7 @@ fn a_directory_in_which_another_command_makes_a_cluster_is_left_alone() {
     mark.lock().unwrap();
     fails(
         cluster.command(),
-        "another command is making a cluster there",
+        "another command is creating a cluster there",
     );
     assert!(node.exists());
     // That command has come to an end, and left this.
@@ -670,7 +670,7 @@ fn a_node_is_not_started_on_a_disk_that_replaces_its_own() {
     for (file, data) in [(cluster.file(), &of_other), (other.file(), &own)] {
         fails(
             serve(&file, 0, data),
-            "this is the data of node 0 of cluster",
+            "the data belongs to node 0 of cluster",
         );
     }
     let text = fs::read_to_string(cluster.file()).unwrap();
@@ -682,11 +682,11 @@ fn a_node_is_not_started_on_a_disk_that_replaces_its_own() {
     for (place, why) in [
         (
             1,
-            "this is not the data that the cluster's file names for node 0",
+            "this is not the store that the cluster file lists for node 0",
         ),
         (
             5,
-            "names the data of other nodes than when this node first ran",
+            "lists different `disks` than when this node first ran",
         ),
     ] {
         let disk = disks.split('"').nth(place).unwrap();
@@ -703,7 +703,7 @@ fn a_node_is_not_started_on_a_disk_that_replaces_its_own() {
     wiped.arg("--new");
     let mut wiped = Running::start(wiped);
     let _second = Running::start(cluster.serve(1));
-    wiped.says("node 0 has had other data");
+    wiped.says("node 0 previously had a different store");
     let put = cluster.ask(["put", "key", "value", "--timeout", "1"]);
     assert_eq!(put.status.code(), Some(4), "{put:?}");
     let _third = Running::start(cluster.serve(2));
@@ -728,7 +728,7 @@ fn new_nodes_run_once_all_are_up_and_no_disk_is_replaced_afterwards() {
         Running::start(command)
     };
     let (mut first, mut second) = (new(0), new(1));
-    first.says("new: runs once all nodes of the cluster are up");
+    first.says("new node: waiting until all peers are up");
     let put = cluster.ask(["put", "key", "value", "--timeout", "1"]);
     assert_eq!(put.status.code(), Some(4), "{put:?}");
     let mut third = new(2);
@@ -740,14 +740,16 @@ fn new_nodes_run_once_all_are_up_and_no_disk_is_replaced_afterwards() {
     drop((first, second));
     fs::remove_dir_all(cluster.data().join("node-0")).unwrap();
     let mut first = new(0);
-    first.says("node 0 has had other data");
+    first.says("node 0 previously had a different store");
     let get = cluster.ask(["get", "key", "--timeout", "1"]);
     assert_eq!(get.status.code(), Some(4), "{get:?}");
     // The others are enough, and need not wait for it.
     let _second = Running::start(cluster.serve(1));
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
     let status = cluster.prints(0, ["status"]);
-    assert!(status.contains("node 0 has had other data"), "{status}");
+    // Errors are wrapped to the width of the table.
+    let status = status.replace('\n', " ");
+    assert!(status.contains("node 0 previously had a different store"), "{status}");
 }
 
 #[test]
@@ -759,7 +761,7 @@ fn a_cluster_does_not_start_a_node_whose_data_is_gone_as_a_new_one() {
     assert!(bytes < 1 << 20, "{bytes} without room");
     fs::remove_dir_all(&gone).unwrap();
     let mut running = Running::start(cluster.command());
-    running.says("there is no data, though this node has run before");
+    running.says("the directory has no data, although this node has run before");
     cluster.prints(0, ["put", "key", "value"]);
     running.stop();
     assert!(!gone.exists());
@@ -791,7 +793,7 @@ fn a_cluster_is_not_made_of_nothing_and_not_where_something_else_is() {
     };
     fails(cluster(&["--nodes", "0"]), "at least one node");
     fails(cluster(&["--nodes", "1000"]), "too many");
-    fails(cluster(&["--port", "65535"]), "give a lower --port");
+    fails(cluster(&["--port", "65535"]), "use a lower --port");
     fs::write(directory.path().join("thesis.tex"), "").unwrap();
     fails(cluster(&[]), "is not empty");
 }

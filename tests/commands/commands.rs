@@ -10,6 +10,7 @@ mod ledger;
 mod load;
 mod objects;
 mod operations;
+mod output;
 
 mod programs;
 #[path = "../cluster/promises.rs"]

@@ -218,7 +218,7 @@ fn a_cluster_runs_without_one_lost_node_but_not_without_two() {
         let cluster = Cluster::made(&["--protocol", protocol]);
         fs::write(cluster.node(0).join("quorate.redb"), "damaged").unwrap();
         let mut running = Running::start(cluster.command());
-        running.says("nodes serve, at");
+        running.says("nodes serve clients");
         cluster.prints(0, [write, "key", "value"]);
         running.stop();
         fs::remove_dir_all(cluster.node(1)).unwrap();

@@ -83,7 +83,7 @@ fn more_than_the_machine_has_is_refused_at_once() {
     // Nor are there ports for so many nodes.
     let mut cluster = quorate(["cluster", "--port", "0", "--nodes", "65535", "--metrics"]);
     cluster.arg("--directory").arg(&data);
-    fails(cluster, "not so many ports");
+    fails(cluster, "need ports above 65535");
     // Another attempt succeeds.
     let mut cluster = quorate(["cluster", "--port", "0", "--room-bytes", "0", "--directory"]);
     cluster.arg(&data);

@@ -144,7 +144,7 @@ fn a_flag_of_another_protocol_is_refused_and_so_are_quorums_that_cannot_be() {
             "--reads",
         ),
         (&["--quorums", "1,1"], "--protocol quorum"),
-        (&["--protocol", "quorum", "--quorums", "4,1"], "give 1 to 3"),
+        (&["--protocol", "quorum", "--quorums", "4,1"], "use 1 to 3"),
         (&["--protocol", "causal", "--objects", "sets"], "--objects"),
     ] {
         fails(Cluster::new(flags).command(), why);
@@ -153,7 +153,7 @@ fn a_flag_of_another_protocol_is_refused_and_so_are_quorums_that_cannot_be() {
     let output = malformed.output().unwrap();
     assert_eq!(output.status.code(), Some(2));
     let told = String::from_utf8(output.stderr).unwrap();
-    assert!(told.contains("give two numbers"), "{told}");
+    assert!(told.contains("expected two numbers"), "{told}");
 }
 
 /// The lines of JSON that `quorate bench` prints with these arguments.

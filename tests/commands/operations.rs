@@ -121,7 +121,7 @@ fn a_cluster_restarts_a_node_after_its_program_was_replaced() {
     let mut command = command_of(&program, ["cluster", "--directory"]);
     command.arg(cluster.data());
     let mut running = Running::start(command);
-    running.says("nodes serve, at");
+    running.says("nodes serve clients");
     cluster.prints(0, ["put", "key", "value"]);
     fs::remove_file(&program).unwrap();
     install();
@@ -129,7 +129,7 @@ fn a_cluster_restarts_a_node_after_its_program_was_replaced() {
     let node = fs::read_to_string(format!("/proc/{parent}/task/{parent}/children")).unwrap();
     let node = Pid::from_raw(node.trim().parse().unwrap()).unwrap();
     kill_process(node, Signal::KILL).unwrap();
-    running.says("restarted in");
+    running.says("restarting in");
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
 }
 
@@ -192,7 +192,7 @@ fn a_name_look_up_that_never_ends_does_not_defeat_the_timeout() {
     get.arg(cluster.file()).env("RESOLV_HOST_CONF", fifo);
     let (status, error) = Running::start(get).ends();
     assert_eq!(status.code(), Some(4), "{error}");
-    assert!(error.contains("it says nothing"), "{error}");
+    assert!(error.contains("timed out waiting for the remote side"), "{error}");
 }
 
 #[test]

@@ -31,7 +31,7 @@ const LONG: Duration = Duration::from_secs(60);
 /// Starts a node that may open too few files for the places that it is to have.
 fn with_few_files(cluster: &Cluster, node: usize) -> Running {
     let mut running = Running::start(in_shell("ulimit -n 128", &cluster.serve(node)));
-    running.says("fewer places for clients");
+    running.says("fewer client connection slots");
     running
 }
 
@@ -205,7 +205,7 @@ fn a_storm_of_strangers_leaves_a_few_lines_a_second_in_the_log() {
         let _ = stranger.read(&mut [0]);
     }
     let log = node.stop();
-    for kind in [": broken", ": closed"] {
+    for kind in [": connection lost", ": connection rejected"] {
         let lines = log.matches(kind).count() as u64;
         assert!(
             (1..=1 + begin.elapsed().as_secs()).contains(&lines),
@@ -242,7 +242,7 @@ async fn a_script_learns_the_ports_of_a_cluster_which_serves_no_client_of_anothe
         .status(ProcessId(0))
         .await
         .unwrap_err();
-    assert!(refused.why().contains("it is of cluster"), "{refused}");
+    assert!(refused.why().contains("cluster name mismatch"), "{refused}");
     running.stop();
 }
 

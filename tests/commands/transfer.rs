@@ -53,17 +53,17 @@ fn leadership_goes_where_it_is_sent() {
         cluster.prints(status, arguments.chain(to.iter().copied()))
     };
     for to in ["2", "1", "1", "0"] {
-        assert_eq!(transfer(&["--to", to], 0), format!("node {to} leads\n"));
+        assert_eq!(transfer(&["--to", to], 0), format!("node {to} is the leader\n"));
         assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
     }
-    assert_ne!(transfer(&[], 0), "node 0 leads\n");
+    assert_ne!(transfer(&[], 0), "node 0 is the leader\n");
     transfer(&["--to", "0"], 0);
     // A transfer to a node that is down fails.
     nodes.remove(2);
     let output = cluster.ask(["transfer-leadership", "--to", "2"]);
     assert_eq!(output.status.code(), Some(4), "{output:?}");
     let told = String::from_utf8(output.stderr).unwrap();
-    assert!(told.contains("the leader leads on"), "{told}");
+    assert!(told.contains("leadership was not transferred"), "{told}");
     cluster.prints(0, ["put", "key", "other"]);
 }
 

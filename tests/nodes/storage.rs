@@ -317,7 +317,7 @@ fn a_full_disk_refuses_what_is_new_and_keeps_what_is_there() {
             Err(error) => break error,
         }
     };
-    assert!(full.to_string().contains("make room"), "{full}");
+    assert!(full.to_string().contains("free some space"), "{full}");
     drop(store);
     let left = disk.crash(|_| Survives::Not);
     let (store, recovery) = Store::open_on(left, &identity()).expect("it is whole");

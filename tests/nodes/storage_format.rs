@@ -334,7 +334,7 @@ fn what_another_version_has_written_is_refused_and_says_which() {
             .insert((2, 1, 0), &[1, 1, 5, 1][..])
             .expect("there is room");
     });
-    let expected = "record 1 of process 2 is of version 1, and this program knows only 3: run the version that has written it";
+    let expected = "record 1 of process 2 has version 1, but this program supports only 3: run the version that wrote it";
     assert_eq!(error.to_string(), expected);
 }
 
@@ -346,7 +346,7 @@ fn data_of_a_later_version_is_refused_with_both_versions() {
     assert!(
         error
             .to_string()
-            .contains("format 3, and this program knows only 2"),
+            .contains("format 3, but this program supports only 2"),
         "{error}"
     );
     let error = opened_after(|_, records| {
@@ -355,7 +355,7 @@ fn data_of_a_later_version_is_refused_with_both_versions() {
     assert!(
         error
             .to_string()
-            .contains("version 4, and this program knows only 3"),
+            .contains("version 4, but this program supports only 3"),
         "{error}"
     );
 }

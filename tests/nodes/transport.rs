@@ -284,14 +284,14 @@ async fn whoever_is_not_of_the_cluster_is_refused_with_the_reason() {
     for (hello, expected) in [
         (
             of_cluster("other"),
-            "it is of cluster \"other\", not \"test\"",
+            "cluster name mismatch: received \"other\", expected \"test\"",
         ),
         (
             of_protocol("tri\nples"),
-            r#"it runs "tri\nples", not "pairs""#,
+            r#"protocol mismatch: received "tri\nples", expected "pairs""#,
         ),
-        (hello(node(2)), "node 2 is none of the peers here"),
-        (hello(node(0)), "node 0 is none of the peers here"),
+        (hello(node(2)), "node 2 is not a known peer"),
+        (hello(node(0)), "node 0 is not a known peer"),
     ] {
         match Connection::dial(&address.into(), &hello, &settings()).await {
             Err(Error::Refused { why }) => assert!(why.starts_with(expected), "{why}"),
@@ -321,7 +321,7 @@ async fn another_version_is_refused_and_told_which_one_there_is() {
     let answer = read_all(&mut stream).await;
     let answer = String::from_utf8_lossy(&answer);
     let expected = format!(
-        "it speaks version {}, and this program only {VERSION}",
+        "wire version mismatch: received {}, expected {VERSION}",
         VERSION + 1
     );
     assert!(answer.contains(&expected), "{answer}");

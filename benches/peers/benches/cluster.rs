@@ -24,22 +24,22 @@ struct Arguments {
     /// How many clients, each with one request under way at a time.
     #[arg(long, value_delimiter = ',', default_value = "1,64,256,1000")]
     clients: Vec<usize>,
-    /// Over how many connections.
+    /// The number of connections that the clients share.
     #[arg(long, default_value_t = 8)]
     connections: usize,
-    /// How many seconds each measurement takes.
+    /// The duration of each measurement in seconds.
     #[arg(long, default_value_t = 5.0)]
     seconds: f64,
-    /// How often all that is measured; shown is the median.
+    /// The number of rounds. The table shows the median.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// How many bytes a value has.
+    /// The size of a value in bytes.
     #[arg(long, default_value_t = 256)]
     value_bytes: usize,
-    /// Where the data is, on a real disk. It is removed afterwards.
+    /// A new directory on a real disk, which is removed afterwards.
     #[arg(long, default_value = "cluster-bench")]
     directory: PathBuf,
-    /// A picture of throughput against latency is drawn there, as SVG.
+    /// Write a plot of latency against throughput to this SVG file.
     #[arg(long)]
     plot: Option<PathBuf>,
     /// What cargo says when this is to be measured, and not only tried.
@@ -57,7 +57,7 @@ fn main() -> Result<()> {
     let directory = &arguments.directory;
     ensure!(
         !directory.exists(),
-        "{} exists: give another --directory",
+        "{} already exists: use another --directory",
         directory.display()
     );
     fs::create_dir_all(directory)?;
@@ -91,7 +91,8 @@ fn compare(arguments: &Arguments) -> Result<()> {
                 number,
             );
             compared.push(format!(
-                "{work} with {clients} clients: {:.1} times as many ({:.1} to {:.1}), and p99 is {:.2} of etcd's ({:.2} to {:.2})",
+                "{work}, {clients} clients, relative to etcd:\n  throughput {:.1}x ({:.1} to \
+                 {:.1}), p99 latency {:.2}x ({:.2} to {:.2})",
                 median(&faster),
                 faster[0],
                 faster[faster.len() - 1],
@@ -109,9 +110,9 @@ fn compare(arguments: &Arguments) -> Result<()> {
         println!("{line}");
     }
     if let Some(file) = &arguments.plot {
-        let title = format!("values of {} bytes; {disk}", arguments.value_bytes);
+        let title = format!("{}-byte values; {disk}", arguments.value_bytes);
         plot(&measured, &title, file)
-            .map_err(|error| anyhow!("{} is not drawn: {error}", file.display()))?;
+            .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
     }
     Ok(())
 }
@@ -228,7 +229,7 @@ impl Etcd {
                 .stderr(log);
             let child = command.spawn();
             etcd.nodes
-                .push(child.context("etcd cannot be started: see tools/install")?);
+                .push(child.context("cannot start etcd: see tools/install")?);
         }
         Ok(etcd)
     }
@@ -247,7 +248,7 @@ impl Etcd {
                 }
             }
             if Instant::now() > deadline {
-                bail!("etcd does not serve");
+                bail!("etcd did not become ready in time");
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

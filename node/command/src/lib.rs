@@ -1,4 +1,9 @@
-//! What the command `quorate` and benchmarks of clusters have in common.
+//! Code shared by the `quorate` program, the cluster benchmarks and the fault injection tests.
+//!
+//! * [`load`] runs closed-loop clients and reports their throughput and latency.
+//! * [`history`] records client operations for `cargo models history` to check.
+//! * [`links`] and [`namespaces`] partition a local cluster, with TCP proxies and with Linux
+//!   network namespaces respectively.
 
 pub mod history;
 pub mod links;

@@ -64,16 +64,16 @@ pub enum BackupError {
     #[error(transparent)]
     File(#[from] io::Error),
     /// The file is something else.
-    #[error("it is no backup")]
+    #[error("the file is not a Quorate backup")]
     Foreign,
     /// The file is of another version.
-    #[error("it is a backup of version {found}, and this program reads version {VERSION}")]
+    #[error("the backup has version {found}, but this program supports only version {VERSION}")]
     Version {
         /// Its version.
         found: u8,
     },
     /// The file ends too early, or has other contents than were written.
-    #[error("it is damaged or incomplete: make another backup")]
+    #[error("the backup is damaged or incomplete: make another backup")]
     Damaged,
 }
 

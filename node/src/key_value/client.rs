@@ -422,13 +422,14 @@ impl Display for Trouble {
             Self::Refused(Refusal::NotLeader { .. } | Refusal::Deposed { .. }) => {
                 write!(
                     f,
-                    "no leader answered in time: allow more time, or see by `status` whether a majority is up"
+                    "no leader responded in time: raise the timeout, or check with `status` that \
+                     a majority is up"
                 )
             }
             Self::Refused(Refusal::Full) => write!(f, "{FULL}"),
-            Self::Refused(Refusal::Ended) => write!(f, "the session has ended"),
+            Self::Refused(Refusal::Ended) => write!(f, "the session has expired"),
             Self::Refused(Refusal::TooLong { key_max, value_max }) => {
-                write!(f, "a key has at most {key_max} bytes, a value {value_max}")
+                write!(f, "a key is limited to {key_max} bytes, and a value to {value_max} bytes")
             }
             Self::Refused(Refusal::DiskNearlyFull) => {
                 write!(
@@ -439,13 +440,14 @@ impl Display for Trouble {
             Self::Refused(Refusal::NoBackup) => {
                 write!(
                     f,
-                    "the node has restarted or dropped the backup: begin another"
+                    "the node has restarted or discarded the backup: start a new backup"
                 )
             }
             Self::Refused(Refusal::NotTransferred) => {
                 write!(
                     f,
-                    "the leader leads on: the node to take over must be another, up, and reachable"
+                    "leadership was not transferred: the target must be another node that is up \
+                     and reachable"
                 )
             }
         }

@@ -325,7 +325,7 @@ impl<'de> Visitor<'de> for Pairs {
     type Value = Pages;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "pairs in the order of their keys")
+        write!(f, "key-value pairs in ascending key order")
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Pages, A::Error> {
@@ -333,7 +333,7 @@ impl<'de> Visitor<'de> for Pairs {
         let (mut page, mut last) = (Page::default(), None);
         while let Some((Packed(key), Packed(value))) = list.next_element()? {
             if last.is_some_and(|last| last >= key) {
-                return Err(A::Error::custom("a key does not come behind a lower one"));
+                return Err(A::Error::custom("the keys are not in ascending order"));
             }
             // With some room for more.
             if page.len() >= PAIRS_MAX / 2 || page.bytes() >= BYTES_MAX / 2 {

@@ -487,7 +487,9 @@ where
             if *count == REJECTIONS {
                 tracing::error!(
                     node = from.0,
-                    "a follower has lost entries that it had acknowledged: its disk is an older copy. Stop it, so that it elects no leader without them"
+                    "a follower has lost entries that it had acknowledged: its disk is an older \
+                     copy. Stop the follower, because it could help elect a leader that lacks \
+                     these entries"
                 );
             }
         }
@@ -532,13 +534,13 @@ where
                 (self.by_ticket.remove(&ticket), Ok(Answer::Replied(reply)))
             }
             Output::Refused { request, why } => return self.refuse(request, why),
-            Output::Leads { term } => return tracing::info!(term, "leads"),
+            Output::Leads { term } => return tracing::info!(term, "became leader"),
             Output::Compacted { last } => {
                 self.metrics.snapshots.increment(1);
                 return tracing::info!(?last, "a snapshot has replaced the log");
             }
             Output::Malformed { last } => {
-                return tracing::error!(?last, "the snapshot that the leader has sent is none");
+                return tracing::error!(?last, "the leader sent an invalid snapshot");
             }
             Output::Committed { last, .. } => {
                 self.replied = last;

@@ -68,7 +68,7 @@ impl Client {
             } => Ok(()),
             Answer::Finished { obstacle, .. } => Err(match obstacle {
                 Some(obstacle) => CallError::not_done(obstacle),
-                None => CallError::not_done("a shard has voted no, or not in time"),
+                None => CallError::not_done("a shard voted No or did not vote in time"),
             }),
             other => Err(unexpected(&other)),
         }
@@ -120,7 +120,8 @@ impl Client {
 fn unexpected(answer: &Answer) -> CallError {
     match answer {
         Answer::TooLong => CallError::not_done(format_args!(
-            "a name has at most {ACCOUNT_MAX} bytes, a transfer at most {CHANGES_MAX} changes"
+            "an account name is limited to {ACCOUNT_MAX} bytes, and a transfer to {CHANGES_MAX} \
+             changes"
         )),
         Answer::Full => CallError::not_done(FULL),
         Answer::DiskNearlyFull => CallError::not_done(DISK_NEARLY_FULL),

@@ -129,7 +129,7 @@ impl Client {
 fn unexpected(answer: &Answer) -> CallError {
     match answer {
         Answer::TooLong => CallError::not_done(format_args!(
-            "a name has at most {NAME_MAX} bytes, a value at most {VALUE_MAX}"
+            "a name is limited to {NAME_MAX} bytes, and a value to {VALUE_MAX} bytes"
         )),
         other => CallError::senseless(other),
     }

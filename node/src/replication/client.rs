@@ -69,7 +69,7 @@ impl<O: Objects> Client<O> {
     pub async fn read(&self, name: String) -> Result<O::Value, CallError> {
         match self.request(name, replication::Operation::Read).await {
             Ok(Response::Value(value)) => Ok(value),
-            Ok(Response::Written) => Err(CallError::not_done("a read was answered as a write")),
+            Ok(Response::Written) => Err(CallError::not_done("the node responded to a read as if it were a write")),
             // Reading changes no object.
             Err(error) => Err(CallError::not_done(error.why())),
         }
@@ -120,13 +120,14 @@ impl<O: Objects> Client<O> {
                 Ok(Answer::Done(response)) => return Ok(response),
                 Ok(Answer::TooLong) => {
                     return Err(CallError::not_done(format_args!(
-                        "a name has at most {NAME_MAX} bytes, and a value, or all elements of a set, at most {VALUE_MAX}"
+                        "a name is limited to {NAME_MAX} bytes, and a value or a whole set to \
+                         {VALUE_MAX} bytes"
                     )));
                 }
                 Ok(Answer::DiskNearlyFull) => {
                     let node = self.node.0;
                     return Err(CallError::not_done(format_args!(
-                        "node {node} refuses it: {DISK_NEARLY_FULL}"
+                        "node {node} refused the request: {DISK_NEARLY_FULL}"
                     )));
                 }
                 Ok(Answer::Full) => (FULL.to_owned(), true),

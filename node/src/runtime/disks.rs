@@ -34,7 +34,7 @@ pub async fn disks(
     }
     tracing::info!(
         node = me.0,
-        "new: runs once all nodes of the cluster are up and have accepted its data"
+        "new node: waiting until all peers are up and have accepted its store"
     );
     let hello = Hello {
         speaker: Speaker::NewNode(me),

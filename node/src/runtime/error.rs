@@ -15,7 +15,7 @@ pub enum Error {
     #[error(transparent)]
     Storage(Arc<storage::Error>),
     /// The trace cannot be written.
-    #[error("the trace cannot be written: {0}")]
+    #[error("cannot write the trace: {0}")]
     Trace(io::Error),
     /// The thread that writes has panicked.
     #[error("the thread that writes to the disk has panicked")]

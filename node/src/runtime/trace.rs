@@ -114,7 +114,7 @@ impl Trace {
         let written = serde_json::to_writer(&mut self.writer, &line).map_err(io::Error::from);
         let written = written.and_then(|()| self.writer.write_all(b"\n"));
         if let Err(error) = written {
-            tracing::error!(%error, "the trace cannot be written, and ends here");
+            tracing::error!(%error, "cannot write the trace: tracing has stopped");
             self.failure = Some(error);
         }
     }

@@ -258,7 +258,7 @@ fn shrink(database: &RwLock<Database>) -> Result<(), Error> {
 
 fn note(deleted: Result<(), Error>) {
     if let Err(error) = deleted {
-        tracing::warn!(%error, "old data stays on the disk until the node starts again");
+        tracing::warn!(%error, "obsolete data remains on disk until the node restarts");
     }
 }
 

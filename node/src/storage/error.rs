@@ -12,19 +12,21 @@ use thiserror::Error;
 pub enum Error {
     /// A new node's store would be where there is something already.
     #[error(
-        "there is data already: a new node needs an empty directory; to start a node that has run before, open it"
+        "the directory is not empty: a new node needs an empty directory, and an existing node \
+         starts without --new"
     )]
     NotEmpty,
     /// There is no store where a node is said to have one.
-    #[error("there is no data, though this node has run before: give the directory that it had")]
+    #[error("the directory has no data, although this node has run before: use its original directory")]
     Empty,
     /// There is one that was never finished.
     #[error(
-        "this node was being made when something came between, and has never run: start it as a new one"
+        "the creation of this node was interrupted, and it has never run: start it as a new node"
     )]
     Unfinished,
     /// It is another's.
-    #[error("this is the data of node {} of cluster {:?}, which runs {}; this is node {} of cluster {:?}, which runs {}: give its own directory",
+    #[error("the data belongs to node {} of cluster {:?} ({}), not to node {} of cluster {:?} ({}): \
+         use this node's own directory",
                 .found.node,
                 .found.cluster,
                 .found.protocol,
@@ -39,8 +41,9 @@ pub enum Error {
     },
     /// The cluster's file names another store for the node.
     #[error(
-        "this is not the data that the cluster's file names for node {}: start the node on its own; if that is lost, leave the node out, for without what it has \
-         acknowledged it could elect a leader that lacks writes",
+        "this is not the store that the cluster file lists for node {}: use the node's original \
+         directory. If that is lost, leave the node out, because it could help elect a leader \
+         that lacks acknowledged writes",
         .node.0
     )]
     Replaced {
@@ -49,7 +52,8 @@ pub enum Error {
     },
     /// The cluster's file names other stores than when the node first ran.
     #[error(
-        "the cluster's file names the data of other nodes than when this node first ran: give it the same file"
+        "the cluster file lists different `disks` than when this node first ran: restore the \
+         original file"
     )]
     OtherDisks,
     /// A setting that safety depends on differs from the one that the store has kept.
@@ -66,7 +70,8 @@ pub enum Error {
     },
     /// Another version has laid it out.
     #[error(
-        "the data is laid out by format {found}, and this program knows only {}: run the version that has written it",
+        "the store has format {found}, but this program supports only {}: run the version that \
+         wrote it",
         super::FORMAT
     )]
     Format {
@@ -75,7 +80,8 @@ pub enum Error {
     },
     /// Another version has written a record.
     #[error(
-        "record {number} of process {process:?} is of version {found}, and this program knows only {VERSION}: run the version that has written it"
+        "record {number} of process {process:?} has version {found}, but this program supports \
+         only {VERSION}: run the version that wrote it"
     )]
     Version {
         /// The process whose record it is.
@@ -95,7 +101,8 @@ pub enum Error {
     },
     /// A record, or a piece of it, is not there, though a later one is.
     #[error(
-        "record {number} of process {process:?} is not there, or not all of it, and what was written later is"
+        "record {number} of process {process:?} is missing or incomplete, although later records \
+         exist"
     )]
     Missing {
         /// The process whose record it is.
@@ -117,7 +124,8 @@ pub enum Error {
     Removed,
     /// The disk has less free space than is to be preallocated.
     #[error(
-        "the disk has {free} free bytes, and {room} are to be preallocated: free some space, or preallocate less"
+        "cannot preallocate {room} bytes, because the disk has only {free} free: free some space, \
+         or preallocate less"
     )]
     NoRoom {
         /// The bytes to be preallocated.
@@ -126,13 +134,13 @@ pub enum Error {
         free: u64,
     },
     /// Somebody else has opened it.
-    #[error("the data is in use: stop the process that has opened it, or give another directory")]
+    #[error("the store is in use: stop the process that has it open, or use another directory")]
     InUse,
     /// It cannot be read or written.
     #[error("{}", disk_failure(.0))]
     Disk(io::Error),
     /// Something could not be written before.
-    #[error("something could not be written before, and nothing more is: start the node again")]
+    #[error("the store accepts no writes after a failed write: restart the node")]
     Stopped,
     /// The code of a protocol has panicked while its records were folded or encoded.
     #[error("the thread that writes snapshots and checkpoints has panicked: this is a bug")]
@@ -164,10 +172,11 @@ impl Error {
 fn disk_failure(error: &io::Error) -> String {
     match error.kind() {
         io::ErrorKind::StorageFull => format!(
-            "the disk is full ({error}): make room, and start the node again; what it has acknowledged is kept"
+            "the disk is full ({error}): free some space and restart the node; acknowledged \
+             writes are safe"
         ),
         _ => format!(
-            "the disk has failed ({error}): nothing more is written; see to it, and start the node again"
+            "disk error ({error}): the node has stopped writing; fix the disk and restart the node"
         ),
     }
 }
@@ -177,7 +186,7 @@ impl From<io::Error> for Error {
         match error.kind() {
             // So redb tells that a file is none of its own.
             io::ErrorKind::InvalidData => Self::Damaged(error.to_string()),
-            io::ErrorKind::UnexpectedEof => Self::Damaged("the file was cut short".to_owned()),
+            io::ErrorKind::UnexpectedEof => Self::Damaged("the file is truncated".to_owned()),
             _ => Self::Disk(error),
         }
     }

@@ -149,7 +149,7 @@ impl<D: Disk> Disk for VerifiedDisk<D> {
         };
         match self.disk.read(offset, out) {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                return Err(damaged("the file was cut short".to_owned()));
+                return Err(damaged("the file is truncated".to_owned()));
             }
             read => read?,
         }

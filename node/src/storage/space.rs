@@ -74,7 +74,7 @@ async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
         if let Err(error) = &free
             && is_known
         {
-            tracing::warn!(%error, "the free space of the disk is not known");
+            tracing::warn!(%error, "cannot determine the free disk space");
         }
         is_known = free.is_ok();
         if let (Ok(free), Ok(file)) = (&free, directory.join(FILE_NAME).metadata()) {
@@ -89,9 +89,10 @@ async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
             is_now_low,
         ) {
             (false, true) => tracing::error!(
-                "the disk is nearly full: the node refuses clients' writes, except deletes of keys, until there is more space"
+                "the disk is nearly full: the node refuses client writes, except key deletions, \
+                 until space is freed"
             ),
-            (true, false) => tracing::info!("the disk has room again"),
+            (true, false) => tracing::info!("the disk has enough free space again"),
             _ => {}
         }
         drop(reading);

@@ -23,10 +23,10 @@ pub struct Writer {
 #[derive(Debug, Error)]
 pub enum Refused {
     /// As many wait as may: here it is again, for later.
-    #[error("too much waits for the disk: try again later")]
+    #[error("the disk write queue is full: try again later")]
     Full(Batch),
     /// The writer has come to an end.
-    #[error("the writer has come to an end: start the node again")]
+    #[error("the disk writer has stopped: restart the node")]
     Ended,
 }
 

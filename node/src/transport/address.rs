@@ -21,7 +21,8 @@ pub struct Address {
 /// A text is not an address.
 #[derive(Clone, Debug, Error)]
 #[error(
-    "{0:?} is not an address: give a machine and a port, as in 127.0.0.1:4100, [::1]:4100 or node-1.example:4100"
+    "{0:?} is not an address: expected a host and a port, such as 127.0.0.1:4100, [::1]:4100 or \
+     node-1.example:4100"
 )]
 pub struct NotAnAddress(String);
 

@@ -57,7 +57,7 @@ impl Caller {
     pub fn answer(&self, answer: impl Serialize) {
         let number = self.number;
         if let Err(error) = self.client.put(&Response { number, answer }) {
-            tracing::debug!(%error, "a client was not answered");
+            tracing::debug!(%error, "cannot send a response to a client");
         }
     }
 }
@@ -103,8 +103,8 @@ impl Display for NoAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotConnected(error) => write!(f, "cannot connect: {error}"),
-            Self::Broken => write!(f, "the connection broke before there was an answer"),
-            Self::Silent => write!(f, "there was no answer in time"),
+            Self::Broken => write!(f, "the connection was lost before a response arrived"),
+            Self::Silent => write!(f, "timed out waiting for a response"),
         }
     }
 }
@@ -114,14 +114,15 @@ impl Display for NoAnswer {
 pub enum CallError {
     /// It was asked, and not answered in time: it may have been done, or be done later, or never.
     #[error(
-        "the outcome is unknown: it was asked for, and may have been done or not ({why}); read to find out"
+        "the outcome is unknown: the request was sent and may take effect ({why}); read the data \
+         to find out"
     )]
     Unknown {
         /// Why the last attempt failed.
         why: String,
     },
     /// The request has no effect: it was rejected, or no node answered in time, or it was to read.
-    #[error("the request failed, and has no effect: {why}")]
+    #[error("the request failed and has no effect: {why}")]
     NotDone {
         /// Why the last attempt failed.
         why: String,
@@ -145,7 +146,7 @@ impl CallError {
 
     /// The answer is none to what was asked.
     pub(crate) fn senseless(answer: &impl Debug) -> Self {
-        Self::new(true, format!("an answer that makes no sense: {answer:?}"))
+        Self::new(true, format!("unexpected response: {answer:?}"))
     }
 
     /// Why the last attempt failed.
@@ -368,7 +369,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
                     error = sender.send_all(&outbox) => error,
                     error = hand_out(receiver, &waiting) => error,
                 };
-                tracing::debug!(error = %end, "a connection has ended");
+                tracing::debug!(error = %end, "connection ended");
                 // Whoever waits is told so.
                 *lock(&waiting) = None;
             }

@@ -15,8 +15,8 @@ pub enum Error {
     Network(io::Error),
     /// This address can be reached from elsewhere, and nobody has allowed that.
     #[error(
-        "{address} can be reached from other machines, and what is said is neither encrypted nor authenticated: \
-                 listen on 127.0.0.1, or set allow-remote = true if all who can reach it may be trusted"
+        "{address} can be reached from other machines, but traffic is neither encrypted nor \
+         authenticated: listen on 127.0.0.1, or set allow-remote = true on a trusted network"
     )]
     NotLoopback {
         /// The address.
@@ -24,29 +24,30 @@ pub enum Error {
     },
     /// The machine's name is, on the machine itself, an address that others do not reach.
     #[error(
-        "{address} is a loopback address on this machine, so that no other machine would reach it: \
-                 correct the name in /etc/hosts, or give the machine's number"
+        "{address} resolves to a loopback address on this machine, so other machines cannot reach \
+         it: correct the name in /etc/hosts, or use the IP address"
     )]
     OnlyHere {
         /// The address.
         address: Address,
     },
     /// The other side has said nothing for too long.
-    #[error("it says nothing")]
+    #[error("timed out waiting for the remote side")]
     Silent,
     /// It is closed.
     #[error("the connection is closed")]
     Closed,
     /// As much waits to be sent as may.
-    #[error("too much waits to be sent")]
+    #[error("the send queue is full")]
     Full,
     /// Clients have more bytes under way than they may, and this one was the slowest.
     #[error(
-        "the memory for clients is full, and this one is the slowest: let it read its answers, or allow clients more bytes"
+        "the client buffers are full, and this client is the slowest: read responses sooner, or \
+         raise `bytes` in [clients]"
     )]
     Evicted,
     /// A frame is longer than frames may be.
-    #[error("a frame has more than {max} bytes")]
+    #[error("a frame exceeds the limit of {max} bytes")]
     TooLong {
         /// Bytes that are allowed.
         max: usize,
@@ -55,7 +56,7 @@ pub enum Error {
     #[error("a frame cannot be decoded: {0}")]
     Malformed(postcard::Error),
     /// A frame is longer than what is in it.
-    #[error("a frame has {bytes} bytes more than what is in it")]
+    #[error("a frame has {bytes} trailing bytes")]
     Trailing {
         /// How many bytes come after the message.
         bytes: usize,
@@ -64,18 +65,20 @@ pub enum Error {
     #[error("a message cannot be encoded: {0}")]
     NotEncoded(postcard::Error),
     /// The other side speaks something else.
-    #[error("it does not speak as a node or client of Quorate")]
+    #[error("the remote side is not a Quorate node or client")]
     Foreign,
     /// The other side is of another version.
     #[error(
-        "it speaks version {found}, and this program only {VERSION}: run the same version on both sides"
+        "wire version mismatch: received {found}, expected {VERSION}; run the same version on \
+         both sides"
     )]
     Version {
         /// The version that the other side speaks.
         found: u16,
     },
     /// The other side is of another cluster.
-    #[error("it is of cluster {found:?}, not {expected:?}: give the addresses of one cluster only")]
+    #[error("cluster name mismatch: received {found:?}, expected {expected:?}; check that all \
+         addresses belong to one cluster")]
     OtherCluster {
         /// The cluster of the other side.
         found: String,
@@ -83,7 +86,8 @@ pub enum Error {
         expected: String,
     },
     /// The other side runs another protocol.
-    #[error("it runs {found:?}, not {expected:?}: give the addresses of one cluster only")]
+    #[error("protocol mismatch: received {found:?}, expected {expected:?}; check that all addresses \
+         belong to one cluster")]
     OtherProtocol {
         /// The protocol of the other side.
         found: String,
@@ -92,8 +96,9 @@ pub enum Error {
     },
     /// The other side knows another disk of a node.
     #[error(
-        "node {} has had other data: if its disk was replaced, leave the node out, for without what it has acknowledged it could elect a leader that \
-         lacks writes; otherwise give all nodes of a cluster the same file",
+        "node {} previously had a different store: if its disk was replaced, leave the node out, \
+         because it could help elect a leader that lacks acknowledged writes; otherwise use the \
+         same cluster file on all nodes",
         .node.0
     )]
     OtherDisk {
@@ -101,7 +106,8 @@ pub enum Error {
         node: ProcessId,
     },
     /// The other side belongs to a cluster with another number of nodes.
-    #[error("its cluster has {found} nodes, not {expected}: give all nodes the same file")]
+    #[error("the peer's cluster has {found} nodes, not {expected}: use the same cluster file on all \
+         nodes")]
     OtherSize {
         /// The number of nodes that the other side knows.
         found: usize,
@@ -109,10 +115,10 @@ pub enum Error {
         expected: usize,
     },
     /// The other side is a new node.
-    #[error("the node is new, and waits until all nodes of its cluster are up: start them all")]
+    #[error("the node is new and is waiting for the rest of its cluster: start all nodes")]
     New,
     /// The other side is a new node that has not met one of its peers.
-    #[error("the node is new, and has not met node {}: {why}", .peer.0)]
+    #[error("the node is new and has not completed a handshake with node {}: {why}", .peer.0)]
     NotMet {
         /// The peer.
         peer: ProcessId,
@@ -121,14 +127,14 @@ pub enum Error {
     },
     /// The other side is no node that is known here.
     #[error(
-        "node {node:?} is none of the peers here: give all nodes of a cluster the same addresses"
+        "node {node:?} is not a known peer: use the same addresses on all nodes"
     )]
     Stranger {
         /// The node that the other side says it is.
         node: ProcessId,
     },
     /// Somebody else has answered.
-    #[error("{} has answered, not node {expected:?}: give all nodes of a cluster the same addresses", other(.found))]
+    #[error("{} responded instead of node {expected:?}: use the same addresses on all nodes", other(.found))]
     OtherNode {
         /// The node that answered; `None` for a client.
         found: Option<ProcessId>,
@@ -142,7 +148,7 @@ pub enum Error {
         max: usize,
     },
     /// The other side does not want to speak.
-    #[error("it refuses: {}", .why.replace(char::is_control, " "))]
+    #[error("the node refused the connection: {}", .why.replace(char::is_control, " "))]
     Refused {
         /// The reason that the other side gives.
         why: String,

@@ -102,7 +102,7 @@ pub async fn introduce<E>(
                         let error = error.to_string();
                         // Once for each reason.
                         if lock(&not_met).get(peer) != Some(&error) {
-                            tracing::warn!(peer = peer.0, %address, %error, "not met: dialled again from time to time");
+                            tracing::warn!(peer = peer.0, %address, %error, "handshake with peer failed, retrying");
                             lock(&not_met).insert(*peer, error);
                         }
                     }

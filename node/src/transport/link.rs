@@ -30,7 +30,7 @@ impl Link {
             let error = match self.dial().await {
                 Ok(connection) => {
                     count(&self.counters.dialled);
-                    tracing::info!(peer, %address, "connected");
+                    tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
                     self.outbox.open();
                     let error = send_until_it_breaks(connection, &self.outbox).await;
@@ -42,7 +42,7 @@ impl Link {
             .to_string();
             // Once for each reason, and not each time.
             if error != told {
-                tracing::warn!(peer, %address, %error, "not connected: dialled again from time to time");
+                tracing::warn!(peer, %address, %error, "no connection to peer, retrying");
                 told = error;
             }
             sleep(with_chance(wait)).await;

@@ -52,7 +52,7 @@ pub(super) async fn accept(listener: &TcpListener, failures: &Limit) -> (TcpStre
             Ok(accepted) => return accepted,
             Err(error) => {
                 if let Some(unlogged) = failures.allows() {
-                    tracing::warn!(%error, unlogged, "no connection can be accepted");
+                    tracing::warn!(%error, unlogged, "cannot accept a connection");
                 }
                 sleep(AFTER_REFUSAL).await;
             }
@@ -125,18 +125,18 @@ where
     fn refuse(&self, from: SocketAddr, error: &Error) {
         count(&self.counters.refused);
         match self.refusals.allows() {
-            Some(unlogged) => tracing::warn!(%from, %error, unlogged, "closed"),
-            None => tracing::debug!(%from, %error, "closed"),
+            Some(unlogged) => tracing::warn!(%from, %error, unlogged, "connection rejected"),
+            None => tracing::debug!(%from, %error, "connection rejected"),
         }
     }
 
     /// Logs the end of a connection.
     fn end(&self, from: SocketAddr, how: Result<(), Error>) {
         match how {
-            Ok(()) => tracing::debug!(%from, "ended"),
+            Ok(()) => tracing::debug!(%from, "connection ended"),
             Err(Error::Network(error)) => match self.breaks.allows() {
-                Some(unlogged) => tracing::info!(%from, %error, unlogged, "broken"),
-                None => tracing::debug!(%from, %error, "broken"),
+                Some(unlogged) => tracing::info!(%from, %error, unlogged, "connection lost"),
+                None => tracing::debug!(%from, %error, "connection lost"),
             },
             Err(error) => self.refuse(from, &error),
         }

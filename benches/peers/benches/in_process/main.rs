@@ -71,7 +71,7 @@ async fn measure<R: Replicas>(
             while begin.elapsed() < time {
                 let after = R::command(&mut end, 1).await?;
                 if after <= sum {
-                    bail!("{after} after {sum}: a command was not applied, or not in order");
+                    bail!("{after} after {sum}: a command was lost or applied out of order");
                 }
                 (done, sum) = (done + 1, after);
             }
@@ -86,7 +86,7 @@ async fn measure<R: Replicas>(
     }
     let elapsed = begin.elapsed();
     if sum != done {
-        bail!("{done} commands were answered, and {sum} applied");
+        bail!("{done} commands were acknowledged, but {sum} were applied");
     }
     Ok(done as f64 / elapsed.as_secs_f64())
 }
@@ -94,10 +94,10 @@ async fn measure<R: Replicas>(
 /// What is said.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// How many clients.
+    /// The numbers of clients.
     #[arg(long, value_delimiter = ',')]
     clients: Vec<usize>,
-    /// How many seconds each measurement takes.
+    /// The duration of each measurement in seconds.
     #[arg(long)]
     seconds: Option<f64>,
     /// Cargo says so when it is to be measured.
@@ -118,7 +118,7 @@ fn main() -> Result<()> {
         };
     }
     if arguments.clients.contains(&0) {
-        bail!("give at least 1 client");
+        bail!("--clients must be at least 1");
     }
     let seconds = arguments.seconds.unwrap_or(match is_measured {
         true => 5.0,

@@ -28,7 +28,7 @@ pub(crate) fn backup(arguments: &ClientArguments, to: &Path) -> Result<Exit> {
     if to == Path::new(STANDARD) {
         return backup_to_output(arguments);
     }
-    let cannot = || format!("{} cannot be written", to.display());
+    let cannot = || format!("cannot write {}", to.display());
     // Before the copy, which may take minutes.
     check_vacant(to).with_context(cannot)?;
     Unfinished::beside(to).with_context(cannot)?;
@@ -43,13 +43,13 @@ pub(crate) fn backup(arguments: &ClientArguments, to: &Path) -> Result<Exit> {
 /// Writes a backup to standard output, and its summary to standard error.
 fn backup_to_output(arguments: &ClientArguments) -> Result<Exit> {
     if io::stdout().is_terminal() {
-        bail!("a backup is binary: redirect standard output, or give --to FILE");
+        bail!("a backup is binary: redirect standard output, or use --to FILE");
     }
     ask(arguments, async |client| {
         let backup = client.backup().await?;
         let mut output = BufWriter::new(io::stdout().lock());
         let written = backup.write(&mut output).and_then(|()| Ok(output.flush()?));
-        written.context("standard output cannot be written")?;
+        written.context("cannot write to standard output")?;
         let (text, json) = summary(&backup);
         match arguments.format {
             Format::Text => note(text),
@@ -62,7 +62,7 @@ fn backup_to_output(arguments: &ClientArguments) -> Result<Exit> {
 /// Fails if a backup at this path would replace anything but an empty file.
 fn check_vacant(path: &Path) -> Result<()> {
     match path.symlink_metadata() {
-        Ok(file) if !file.is_file() || file.len() > 0 => bail!("it exists: give a new file"),
+        Ok(file) if !file.is_file() || file.len() > 0 => bail!("the file already exists: choose a new one"),
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
         Ok(_) | Err(_) => Ok(()),
     }
@@ -103,7 +103,7 @@ fn write(backup: &Backup, name: &Path) -> Result<()> {
     file.flush()?;
     unfinished.file.sync_all()?;
     if read(&unfinished.path)? != *backup {
-        bail!("it has other contents than were written: its disk may have failed");
+        bail!("the file differs from the data that was written: the disk may be faulty");
     }
     check_vacant(name)?;
     fs::rename(&unfinished.path, name)?;
@@ -115,11 +115,11 @@ fn write(backup: &Backup, name: &Path) -> Result<()> {
 
 fn read(file: &Path) -> Result<Backup> {
     if file == Path::new(STANDARD) {
-        return Backup::read(&mut io::stdin().lock()).context("standard input cannot be read");
+        return Backup::read(&mut io::stdin().lock()).context("cannot read standard input");
     }
     let backup = File::open(file).map_err(Into::into);
     let backup = backup.and_then(|file| Backup::read(&mut BufReader::new(file)));
-    backup.with_context(|| format!("{} cannot be read", file.display()))
+    backup.with_context(|| format!("cannot read {}", file.display()))
 }
 
 /// Makes a new cluster whose nodes hold a backup.
@@ -128,7 +128,7 @@ pub(crate) fn restore(arguments: &cluster::Arguments, from: &Path) -> Result<Exi
     cluster::restore(arguments, &backup)?;
     print(arguments.format, &backup)?;
     note(format_args!(
-        "`quorate cluster --directory {}` runs it",
+        "start the new cluster with `quorate cluster --directory {}`",
         arguments.directory.display()
     ));
     Ok(Exit::Done)
@@ -213,12 +213,12 @@ fn report(
     }
     rows.print(format)?;
     if common.is_none() {
-        note("quorate: the nodes have no index in common: one is down, lags, or was just started");
+        note("quorate: the nodes have no index in common: a node is down, lagging or starting");
         return Ok(Exit::Unavailable);
     }
     if found.len() > 1 {
         note(
-            "quorate: the nodes differ: stop those in the minority, and keep their disks to find out why",
+            "quorate: the nodes differ: stop the minority, and keep its disks for diagnosis",
         );
         return Ok(Exit::NotMet);
     }

@@ -30,7 +30,7 @@ pub(crate) struct Arguments {
     /// The protocol of a new cluster [default: raft].
     #[arg(long)]
     protocol: Option<Protocol>,
-    /// Three-phase commit: assume that a process that does not answer in time has failed.
+    /// 3PC: assume that a node has failed if it does not respond in time.
     #[arg(long)]
     assume_synchronous: bool,
     #[command(flatten)]
@@ -38,19 +38,19 @@ pub(crate) struct Arguments {
     /// The number of nodes of a new cluster [default: 3].
     #[arg(long)]
     nodes: Option<u16>,
-    /// The directory of the cluster's configuration and data.
+    /// The directory for the cluster file and the nodes' data.
     #[arg(long, default_value = "quorate-data")]
     pub(crate) directory: PathBuf,
-    /// The first node's port; the others have the next ones. 0 chooses free ones [default: 4100].
+    /// The first of consecutive ports; 0 picks free ones [default: 4100].
     #[arg(long)]
     port: Option<u16>,
-    /// How many bytes each node of a new cluster preallocates on its disk [default: 128 MiB].
+    /// The bytes that each new node preallocates [default: 128 MiB].
     #[arg(long)]
     room_bytes: Option<u64>,
-    /// Serve metrics for Prometheus, at the ports after the nodes' own.
+    /// Serve Prometheus metrics on the ports after the nodes' own.
     #[arg(long)]
     metrics: bool,
-    /// The format of the result. In JSON, a cluster prints its addresses once it serves.
+    /// The output format. With JSON, `cluster` prints its addresses.
     #[arg(long, default_value = "text")]
     pub(crate) format: Format,
 }
@@ -180,7 +180,8 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
     let mut flags = flags.into_iter().chain(objects);
     if let Some((flag, _)) = flags.find(|(_, differs)| *differs) {
         bail!(
-            "{} has a cluster of {}, which differs in {flag}: leave {flag} out, or give another --directory",
+            "{} already has a {} cluster with a different {flag}: omit {flag}, or use another \
+             --directory",
             arguments.directory.display(),
             cluster.protocol
         );
@@ -193,7 +194,7 @@ pub(crate) fn restore(arguments: &Arguments, backup: &Backup) -> Result<()> {
     let file = arguments.directory.join("cluster.toml");
     if file.exists() {
         bail!(
-            "{} has a cluster: give another --directory",
+            "{} already has a cluster: use another --directory",
             arguments.directory.display()
         );
     }
@@ -201,7 +202,7 @@ pub(crate) fn restore(arguments: &Arguments, backup: &Backup) -> Result<()> {
         .protocol
         .filter(|protocol| *protocol != Protocol::Raft)
     {
-        bail!("a backup holds keys of a cluster of raft, not of {protocol}: leave --protocol out");
+        bail!("a backup can be restored only to raft, not to {protocol}: omit --protocol");
     }
     create(arguments, &file, Some(backup)).map(drop)
 }
@@ -227,13 +228,13 @@ fn create(arguments: &Arguments, file: &Path, backup: Option<&Backup>) -> Result
         (cluster.nodes, cluster.metrics) = (free.nodes, free.metrics);
     }
     note(format_args!(
-        "making {} nodes in {}, each with {} MiB preallocated",
+        "creating {} nodes in {}, each with {} MiB preallocated",
         cluster.nodes.len(),
         directory.display(),
         cluster.room_bytes >> 20
     ));
     let prepared = prepare(directory);
-    let _locked = prepared.with_context(|| format!("{} cannot be made", directory.display()))?;
+    let _locked = prepared.with_context(|| format!("cannot create a cluster in {}", directory.display()))?;
     make_with(&cluster, directory, file, backup)
 }
 
@@ -244,7 +245,7 @@ fn prepare(directory: &Path) -> Result<File> {
     let mark = directory.join(UNFINISHED);
     let mut entries = fs::read_dir(directory)?;
     if !mark.exists() && !entries.all(|entry| entry.is_ok_and(|entry| is_lost_and_found(&entry))) {
-        bail!("it is not empty, and has no cluster.toml: give another --directory");
+        bail!("the directory is not empty, and has no cluster.toml: use another --directory");
     }
     let locked = File::options()
         .create(true)
@@ -252,12 +253,12 @@ fn prepare(directory: &Path) -> Result<File> {
         .mode(0o600)
         .open(&mark)?;
     if locked.try_lock().is_err() {
-        bail!("another command is making a cluster there: give another --directory");
+        bail!("another command is creating a cluster there: use another --directory");
     }
     // The other command may have finished in the meantime: the mark has become its file.
     if directory.join("cluster.toml").exists() {
         let _ = fs::remove_file(mark);
-        bail!("another command has made a cluster there: give another --directory");
+        bail!("another command has created a cluster there: use another --directory");
     }
     let is_node = |name: &str| {
         let number = name.strip_prefix("node-");
@@ -270,7 +271,7 @@ fn prepare(directory: &Path) -> Result<File> {
             Some(UNFINISHED) => {}
             _ if is_lost_and_found(&entry) => {}
             Some(name) if is_node(name) => fs::remove_dir_all(entry.path())?,
-            _ => bail!("it is not empty, and has no cluster.toml: give another --directory"),
+            _ => bail!("the directory is not empty, and has no cluster.toml: use another --directory"),
         }
     }
     locked.sync_all()?;
@@ -323,7 +324,7 @@ async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) 
     let service = cluster.service();
     while !service.serves(cluster, lost).await {
         note(format_args!(
-            "not all nodes serve yet: this machine may be busy, or a node has said why"
+            "still waiting for the nodes: the machine may be busy, or see their logs"
         ));
         sleep(NOTE_INTERVAL).await;
     }
@@ -342,7 +343,7 @@ async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) 
         .map(|(_, address)| address.port().to_string())
         .collect();
     note(format_args!(
-        "{} nodes serve, at ports {}; Ctrl-C stops them. In another terminal:",
+        "{} nodes serve clients on ports {}. Ctrl-C stops them.\nTry in another terminal:",
         ports.len(),
         ports.join(", ")
     ));

@@ -72,26 +72,26 @@ fn disk_reserve_bytes() -> u64 {
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Protocol {
-    /// A key-value store, replicated by Raft.
+    /// Key-value store on Raft.
     #[default]
     Raft,
-    /// Accounts over shards: node 0 coordinates, each other one is a shard. It blocks while the coordinator is down.
+    /// Sharded accounts; blocks if node 0 is down.
     TwoPhaseCommit,
-    /// The same; it does not block, and is atomic only where failures can be told from slowness.
+    /// Sharded accounts; atomic only under synchrony.
     ThreePhaseCommit,
-    /// Registers that are written once, each chosen by a decree of Paxos.
+    /// Write-once registers on single-decree Paxos.
     Paxos,
-    /// Registers at a primary, node 0, with copies at the other nodes. While the primary is down nothing is written.
+    /// Registers with node 0 as primary; no failover.
     PrimaryBackup,
-    /// Registers whose writes node 0 orders. If it does not respond in time, a node responds alone, and its clients may read old values.
+    /// Registers; reads may be stale if node 0 is slow.
     TConnected,
-    /// Registers that are read and written at majorities, in two phases each (Attiya, Bar-Noy, Dolev): linearizable without a leader.
+    /// Linearizable registers (Attiya, Bar-Noy, Dolev).
     Abd,
-    /// Registers that are read and written at quorums of any size: the last writer wins.
+    /// Last-writer-wins registers on R/W quorums.
     Quorum,
-    /// Registers that every node answers for at once: causal memory.
+    /// Causally consistent registers (causal memory).
     Causal,
-    /// Registers, sets or counters that every node answers for at once, and whose copies become equal.
+    /// State-based CRDTs: registers, sets or counters.
     Crdt,
 }
 
@@ -218,10 +218,10 @@ impl Default for PaxosSettings {
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Reads {
-    /// The primary.
+    /// Only the primary.
     #[default]
     Primary,
-    /// The node that the client asks.
+    /// The node that the client contacts.
     Any,
 }
 
@@ -229,10 +229,10 @@ pub(crate) enum Reads {
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Replication {
-    /// Once all backups have it on disk.
+    /// After all backups have synced the write.
     #[default]
     Synchronous,
-    /// Once the primary has it on disk.
+    /// After the primary has synced the write.
     Asynchronous,
 }
 
@@ -240,12 +240,12 @@ pub(crate) enum Replication {
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ObjectKind {
-    /// The last writer wins.
+    /// Last-writer-wins registers.
     #[default]
     Registers,
-    /// Of an addition and a removal at the same time the addition wins.
+    /// Observed-remove sets: an add wins over a remove.
     Sets,
-    /// Nothing is lost of what is added at the same time.
+    /// Counters that keep all concurrent updates.
     Counters,
 }
 
@@ -283,16 +283,16 @@ impl Default for ObjectSettings {
 /// The replicated objects of a new cluster, on the command line.
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct ObjectArguments {
-    /// Primary-backup: the nodes that answer reads [default: primary].
+    /// Primary-backup: which nodes serve reads [default: primary].
     #[arg(long)]
     pub(crate) reads: Option<Reads>,
-    /// Primary-backup: when a write is acknowledged [default: synchronous].
+    /// Primary-backup: when to acknowledge writes [default: synchronous].
     #[arg(long)]
     pub(crate) replication: Option<Replication>,
-    /// Quorum: the numbers of replicas that a read and a write wait for [default: 1,1].
+    /// Quorum: the read and write quorum sizes [default: 1,1].
     #[arg(long, value_name = "R,W", value_parser = quorums)]
     pub(crate) quorums: Option<(u16, u16)>,
-    /// CRDT: the kind of objects [default: registers].
+    /// CRDT: the object type [default: registers].
     #[arg(long)]
     pub(crate) objects: Option<ObjectKind>,
 }
@@ -300,7 +300,7 @@ pub(crate) struct ObjectArguments {
 fn quorums(text: &str) -> Result<(u16, u16), String> {
     let sizes = text.split_once(',');
     let sizes = sizes.and_then(|(read, write)| Some((read.parse().ok()?, write.parse().ok()?)));
-    sizes.ok_or_else(|| "give two numbers, as in 2,2".to_owned())
+    sizes.ok_or_else(|| "expected two numbers, such as 2,2".to_owned())
 }
 
 impl ObjectArguments {
@@ -321,7 +321,7 @@ impl ObjectArguments {
             .filter(|(_, is_given, its)| *is_given && *its != protocol);
         if let Some((flag, _, its)) = strange.next() {
             bail!(
-                "{flag} is of {its}, and this is {protocol}: leave it out, or give --protocol {its}"
+                "{flag} applies to {its}, not to {protocol}: omit it, or pass --protocol {its}"
             );
         }
         let default = ObjectSettings::default();
@@ -375,7 +375,7 @@ impl Cluster {
         let ports = |first: u16| -> Result<Vec<Address>> {
             let ports = (0..nodes).map(|node| first.checked_add(node));
             let ports: Option<Vec<_>> = ports.collect();
-            let ports = ports.context("there are not so many ports: give a lower --port")?;
+            let ports = ports.context("the nodes need ports above 65535: use a lower --port")?;
             let addresses = ports.into_iter().map(|port| ([127, 0, 0, 1], port));
             let addresses = addresses.map(|address| SocketAddr::from(address).into());
             Ok(addresses.collect())
@@ -454,7 +454,7 @@ impl Cluster {
             file.write_all(text.as_bytes())?;
             file.sync_all()
         });
-        written.with_context(|| format!("{} cannot be written", file.display()))
+        written.with_context(|| format!("cannot write {}", file.display()))
     }
 }
 

@@ -26,7 +26,7 @@ pub(crate) struct ValueArguments {
     /// The value.
     #[arg(required_unless_present = "from")]
     value: Option<OsString>,
-    /// Read the value from this file; `-` is standard input.
+    /// Read the value from this file (`-` is standard input).
     #[arg(long, value_name = "FILE", conflicts_with = "value")]
     from: Option<PathBuf>,
 }
@@ -37,21 +37,21 @@ impl ValueArguments {
         match (self.value, self.from) {
             (Some(value), _) => argument(value, escaped),
             (None, Some(file)) => read(&file),
-            (None, None) => bail!("give a value, or --from FILE"),
+            (None, None) => bail!("pass a value or --from FILE"),
         }
     }
 }
 
 /// A file, unless it is longer than a value may be.
 fn read(file: &Path) -> Result<Bytes> {
-    let what = || format!("{} cannot be read", file.display());
+    let what = || format!("cannot read {}", file.display());
     let bytes = match file == Path::new(STANDARD) {
         true => read_at_most(io::stdin().lock(), VALUE_MAX),
         false => File::open(file).and_then(|file| read_at_most(file, VALUE_MAX)),
     };
     let Some(bytes) = bytes.with_context(what)? else {
         bail!(
-            "{} is too long: a value has at most {VALUE_MAX} bytes",
+            "{} is too long: a value is limited to {VALUE_MAX} bytes",
             file.display()
         );
     };
@@ -76,7 +76,7 @@ pub(crate) fn write(file: &Path, value: &[u8]) -> Result<()> {
             .mode(0o600)
             .open(file)
             .and_then(|mut file| file.write_all(value))
-            .with_context(|| format!("{} cannot be written", file.display())),
+            .with_context(|| format!("cannot write {}", file.display())),
     }
 }
 

@@ -52,7 +52,9 @@ pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Pat
 fn way_out(cluster: &Cluster) -> &'static str {
     match (cluster.protocol, serves_without(cluster, 1)) {
         (Protocol::Raft, true) => {
-            "If the data is lost, leave this node out: the others serve while a majority is up. To have all nodes again, run `quorate backup`, then `quorate restore` into a new cluster."
+            "If the data is lost, leave this node out. The other nodes keep serving while a \
+             majority is up. To get a complete cluster again, run `quorate backup` and then \
+             `quorate restore`."
         }
         (Protocol::Raft, false) => {
             "If the data is lost, run `quorate restore` on the latest backup. There is no other way to repair this cluster."

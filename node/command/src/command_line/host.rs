@@ -76,7 +76,7 @@ impl Host<'_> {
         let trace = self.trace.map(|file| {
             let mut options = File::options();
             let opened = options.append(true).create(true).mode(0o600).open(file);
-            let opened = opened.with_context(|| format!("{} cannot be written", file.display()));
+            let opened = opened.with_context(|| format!("cannot write {}", file.display()));
             // A line at a time: a node that is killed has written all that it has done.
             opened.map(|file| Trace::new(LineWriter::new(file)))
         });
@@ -99,7 +99,7 @@ impl Host<'_> {
                 stop.clone(),
             );
             let started = thread.spawn(|| stop_at_end_of_input(stop));
-            started.context("no thread can be started that reads standard input")?;
+            started.context("cannot start the thread that reads standard input")?;
         }
         tracing::info!(node = me.0, address = %cluster.nodes[me.index()], "serving");
         let ran = node.run_reporting(stop, &self.readiness).await;
@@ -147,7 +147,7 @@ impl Host<'_> {
         let (store, recovery) = opened.map_err(explain)?;
         (store.check_settings(&cluster.fixed_settings())).map_err(explain)?;
         let (records, was_interrupted) = (recovery.records, recovery.was_interrupted);
-        tracing::info!(records, was_interrupted, "data read");
+        tracing::info!(records, was_interrupted, "opened the store");
         Ok(store)
     }
 }
@@ -176,7 +176,8 @@ fn transport(cluster: &Cluster) -> TransportSettings {
         tracing::warn!(
             files,
             connections,
-            "fewer places for clients than the cluster's file says: allow more open files (ulimit -n)"
+            "fewer client connection slots than configured: raise the limit on open files (ulimit \
+             -n)"
         );
     }
     settings
@@ -243,7 +244,7 @@ async fn stop_at_signal(stop: CancellationToken) {
         Ok::<_, io::Error>(())
     };
     if let Err(error) = told.await {
-        tracing::error!(%error, "cannot wait to be told to stop");
+        tracing::error!(%error, "cannot handle SIGINT and SIGTERM");
     }
     stop.cancel();
 }

@@ -11,7 +11,7 @@ use tokio::task::spawn_blocking;
 const COUNTERS: &[(&str, &str)] = &[
     (
         "quorate_log_lines_dropped_total",
-        "Log lines that standard error did not take.",
+        "Log lines dropped because standard error was slow or closed.",
     ),
     (
         "quorate_messages_dropped_total",
@@ -19,7 +19,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ),
     (
         "quorate_messages_ignored_total",
-        "Messages from peers ignored because the disk lagged.",
+        "Messages from peers ignored because of a disk backlog.",
     ),
     (
         "quorate_messages_received_total",
@@ -42,7 +42,7 @@ const GAUGES: &[(&str, &str)] = &[
     ),
     (
         "quorate_map_hash",
-        "Upper 53 bits of the hash of all pairs at quorate_raft_commit_index.",
+        "Upper 53 bits of the hash of all keys and values at quorate_raft_commit_index.",
     ),
     (
         "quorate_messages_dropped",
@@ -69,14 +69,14 @@ const GAUGES: &[(&str, &str)] = &[
         "quorate_records_pending",
         "Records that are not yet durable.",
     ),
-    ("quorate_registers", "Paxos registers that this node knows."),
+    ("quorate_registers", "Paxos registers stored on this node."),
     (
         "quorate_requests_waiting",
-        "Requests of clients that are not yet answered.",
+        "Client requests awaiting a response.",
     ),
     (
         "quorate_transactions_in_doubt",
-        "Prepared transactions whose outcome is unknown here.",
+        "Prepared transactions whose decision this node does not know.",
     ),
     (
         "quorate_transactions_remembered",
@@ -87,11 +87,11 @@ const GAUGES: &[(&str, &str)] = &[
 const SUMMARIES: &[(&str, &str)] = &[
     (
         "quorate_batch_records",
-        "Records in a batch that is handed to the disk.",
+        "Records per batch written to disk.",
     ),
     (
         "quorate_request_seconds",
-        "Time from a client's request to its answer.",
+        "Time from a client request to its response.",
     ),
     ("quorate_sync_seconds", "Time until a batch is durable."),
     (

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use bytes::Bytes;
-use clap::{Args, Parser, Subcommand};
+use clap::{Arg, ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use data::ValueArguments;
 use output::{Exit, Format, note};
 use quorate_node::transport::CallError;
@@ -30,11 +30,14 @@ mod runtime;
 mod serve;
 mod services;
 mod setting;
+mod table;
 
-/// A replicated key-value store on Raft, accounts over shards on two-phase or three-phase commit, write-once registers on Paxos, and
-/// replicated objects of each kind of consistency. The model checker steps the same code.
+/// Run and query clusters of model-checked protocols.
+///
+/// Nodes offer a key-value store (Raft), sharded accounts (2PC or 3PC),
+/// write-once registers (Paxos), or objects with weaker consistency.
 #[derive(Debug, Parser)]
-#[command(version, max_term_width = 100)]
+#[command(name = "quorate", version, verbatim_doc_comment, max_term_width = 100)]
 struct Arguments {
     #[command(subcommand)]
     command: Command,
@@ -42,11 +45,11 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Runs a cluster on this machine: a process for each node, until Ctrl-C.
+    /// Run a local cluster until Ctrl-C, one process per node.
     Cluster(cluster::Arguments),
-    /// Runs one node.
+    /// Run one node.
     Serve(serve::Arguments),
-    /// Writes the value of a key.
+    /// Write the value of a key.
     Put {
         /// The key.
         key: OsString,
@@ -55,51 +58,62 @@ enum Command {
         #[command(flatten)]
         client: KeyArguments,
     },
-    /// Prints the value of a key. On a terminal, control characters are escaped. Exit status 5 if there is no such key.
+    /// Print the value of a key.
+    ///
+    /// On a terminal, control characters are escaped.
+    ///
+    /// Exits with 5 if the key does not exist.
     Get {
         /// The key.
         key: OsString,
-        /// Write the value to this file as it is; `-` is standard output.
+        /// Write the value unchanged to this file (`-` is standard output).
         #[arg(long, value_name = "FILE")]
         to: Option<PathBuf>,
         #[command(flatten)]
         client: KeyArguments,
     },
-    /// Deletes a key. Exit status 5 if there is no such key.
+    /// Delete a key.
+    ///
+    /// Exits with 5 if the key does not exist.
     Delete {
         /// The key.
         key: OsString,
         #[command(flatten)]
         client: KeyArguments,
     },
-    /// Compares and swaps: writes a new value if the key has the expected one. Exit status 6 if it has another.
+    /// Compare and swap the value of a key.
+    ///
+    /// Exits with 6 if the key does not have the expected value.
     Cas {
         /// The key.
         key: OsString,
-        /// The expected value. Without it, the key must not exist.
+        /// The expected value. If omitted, the key must not exist.
         #[arg(long)]
         expected: Option<OsString>,
-        /// The new value. Without it, the key is deleted.
+        /// The new value. If omitted, the key is deleted.
         #[arg(long)]
         new: Option<OsString>,
         #[command(flatten)]
         client: KeyArguments,
     },
-    /// Prints keys and their values, in the order of the keys, with a tab between them. Control characters and other bytes that are no text are escaped. Each
-    /// page of a long range is read at a later moment.
+    /// Print a range of keys and their values, in key order.
+    ///
+    /// A tab separates key and value. Bytes that are not text are escaped.
+    ///
+    /// A long range is read page by page, so it is not one atomic read.
     Range {
         /// The first key.
         #[arg(default_value = "")]
         from: OsString,
-        /// The end, which is not included [default: after the last key].
+        /// The exclusive end of the range [default: after the last key].
         to: Option<OsString>,
-        /// The highest number of keys [default: all].
+        /// The maximum number of keys [default: all].
         #[arg(long)]
         limit: Option<u64>,
         #[command(flatten)]
         client: KeyArguments,
     },
-    /// Deposits money in an account.
+    /// Deposit money in an account.
     Deposit {
         /// The account.
         account: String,
@@ -109,11 +123,11 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Transfers money from one account to another, atomically.
+    /// Transfer money between two accounts atomically.
     Transfer {
-        /// The account that is debited.
+        /// The account to debit.
         from: String,
-        /// The account that is credited.
+        /// The account to credit.
         to: String,
         /// The amount, at least 1.
         #[arg(value_parser = clap::value_parser!(i64).range(1..))]
@@ -121,20 +135,25 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Prints the balance of an account.
+    /// Print the balance of an account.
     Balance {
         /// The account.
         account: String,
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Lists transactions in doubt, which a shard has prepared without learning the outcome, and the accounts that they lock.
-    /// Exit status 6 if there are any, 4 if a shard does not answer.
+    /// List in-doubt transactions and the accounts they lock.
+    ///
+    /// A transaction is in doubt if a shard has prepared it but lacks the decision.
+    ///
+    /// Exits with 6 if any exist, and with 4 if a shard does not respond.
     InDoubt {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Writes a register. Exit status 6 if it is a write-once register of Paxos and holds another value.
+    /// Write a register.
+    ///
+    /// Exits with 6 if a write-once (Paxos) register holds another value.
     Write {
         /// The register.
         name: String,
@@ -143,14 +162,16 @@ enum Command {
         #[command(flatten)]
         client: ObjectClientArguments,
     },
-    /// Prints the value of a register, the elements of a set or the value of a counter. Exit status 5 if a register is not written yet.
+    /// Print a register, a set or a counter.
+    ///
+    /// Exits with 5 if the register has not been written.
     Read {
         /// The object.
         name: String,
         #[command(flatten)]
         client: ObjectClientArguments,
     },
-    /// Adds an element to a set.
+    /// Add an element to a set.
     Add {
         /// The set.
         name: String,
@@ -159,7 +180,7 @@ enum Command {
         #[command(flatten)]
         client: ObjectClientArguments,
     },
-    /// Removes an element from a set.
+    /// Remove an element from a set.
     Remove {
         /// The set.
         name: String,
@@ -168,7 +189,7 @@ enum Command {
         #[command(flatten)]
         client: ObjectClientArguments,
     },
-    /// Adds a number to a counter.
+    /// Add a number to a counter.
     Count {
         /// The counter.
         name: String,
@@ -178,30 +199,36 @@ enum Command {
         #[command(flatten)]
         client: ObjectClientArguments,
     },
-    /// Writes all keys and values of a running cluster to a file, as they are at one index.
+    /// Back up all keys and values at one log index.
     Backup {
-        /// The file, which must be new or empty; `-` is standard output.
+        /// A new or empty file (`-` is standard output).
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Makes a new cluster that holds a backup. `quorate cluster` then runs it.
+    /// Create a Raft cluster from a backup.
+    ///
+    /// Run the new cluster with `quorate cluster`.
     Restore {
-        /// The backup; `-` is standard input.
+        /// The backup file (`-` is standard input).
         #[arg(long, value_name = "FILE")]
         from: PathBuf,
         #[command(flatten)]
         cluster: cluster::Arguments,
     },
-    /// Compares the keys and values of all nodes at one index. Exit status 6 if they differ, 4 if a node does not answer.
+    /// Compare the data of all nodes at one log index.
+    ///
+    /// Exits with 6 if the nodes differ, and with 4 if a node does not respond.
     Check {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Measures throughput and latency of a cluster on this machine.
+    /// Measure the throughput and latency of a local cluster.
     Bench(bench::Arguments),
-    /// Transfers the leadership of Raft to another node, and prints the new leader. Exit status 4 if the transfer fails.
+    /// Transfer Raft leadership and print the new leader.
+    ///
+    /// Exits with 4 if the transfer fails.
     TransferLeadership {
         /// The new leader [default: the first node that has the whole log].
         #[arg(long)]
@@ -209,8 +236,13 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Prints the state of each node. Exit status 4 if Raft has no leader, if the leader's disk is nearly full, or if a node's disk is an older copy. With
-    /// another protocol: if a node does not answer, or its disk is nearly full.
+    /// Print the status of each node.
+    ///
+    /// With Raft, exits with 4 if there is no leader or its disk is nearly full.
+    ///
+    /// Also exits with 4 if a Raft node runs on an older copy of its data.
+    ///
+    /// With other protocols, exits with 4 if a node is down or its disk is nearly full.
     Status {
         #[command(flatten)]
         client: ClientArguments,
@@ -220,13 +252,13 @@ enum Command {
 /// How a client reaches the cluster.
 #[derive(Args, Clone, Debug)]
 struct ClientArguments {
-    /// The cluster's configuration, as `quorate cluster` writes it.
+    /// The cluster file, as written by `quorate cluster`.
     #[arg(long, default_value = "quorate-data/cluster.toml")]
     config: PathBuf,
-    /// How many seconds to retry.
+    /// The total timeout in seconds, including retries.
     #[arg(long, default_value = "10", value_parser = seconds)]
     timeout: Duration,
-    /// The format of the result.
+    /// The output format.
     #[arg(long, default_value = "text")]
     format: Format,
 }
@@ -236,7 +268,7 @@ struct ClientArguments {
 struct KeyArguments {
     #[command(flatten)]
     client: ClientArguments,
-    /// Keys and values have escapes, as `range` prints them: \xNN for a byte, \t, \n, \\.
+    /// Use the escapes of `range` in keys and values: \xNN, \t, \n, \\.
     #[arg(long)]
     escaped: bool,
 }
@@ -261,23 +293,61 @@ impl KeyArguments {
 struct ObjectClientArguments {
     #[command(flatten)]
     client: ClientArguments,
-    /// The node that is asked: others may not have seen yet what one has shown [default: any that answers].
+    /// The node to contact [default: any node that responds].
+    ///
+    /// Consistency guarantees apply to a client that stays with one node.
     #[arg(long)]
     node: Option<u16>,
 }
 
 fn seconds(text: &str) -> Result<Duration, String> {
-    let seconds = text.parse().map_err(|_| "give a number of seconds")?;
+    let seconds = text.parse().map_err(|_| "expected a number of seconds")?;
     // Much more could not be added to the time of day.
     match (0.0..=1e9).contains(&seconds) {
         true => Ok(Duration::from_secs_f64(seconds)),
-        false => Err("give from 0 to 1000000000 seconds".to_owned()),
+        false => Err("expected 0 to 1000000000 seconds".to_owned()),
+    }
+}
+
+/// Parses the command line, or exits with the help or a usage error.
+fn parse() -> Arguments {
+    let command = Arguments::command()
+        .mut_subcommands(allow_boolean_values)
+        .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_raft));
+    Arguments::from_arg_matches(&command.get_matches()).unwrap_or_else(|error| error.exit())
+}
+
+/// Lets each boolean flag take an optional `true` or `false`. A command with positional arguments
+/// needs `--flag=true`, because `get --escaped true` reads the key `true`.
+fn allow_boolean_values(command: clap::Command) -> clap::Command {
+    let has_positionals = command.get_positionals().next().is_some();
+    command.mut_args(|flag| match flag.get_action() {
+        ArgAction::SetTrue => flag
+            .action(ArgAction::Set)
+            .num_args(0..=1)
+            .require_equals(has_positionals)
+            .value_name("BOOL")
+            .default_value("false")
+            .default_missing_value("true")
+            .hide_default_value(true)
+            .hide_possible_values(true),
+        _ => flag,
+    })
+}
+
+/// `restore` shares the flags of `cluster`, but creates only Raft clusters.
+fn hide_unless_of_raft(flag: Arg) -> Arg {
+    match flag.get_id().as_str() {
+        "protocol" | "assume_synchronous" | "reads" | "replication" | "quorums" | "objects" => {
+            flag.hide(true)
+        }
+        _ => flag,
     }
 }
 
 /// Does what the command line says.
 pub(crate) fn run() -> ExitCode {
-    let Arguments { command } = Arguments::parse();
+    let Arguments { command } = parse();
     let result = match command {
         Command::Cluster(arguments) => cluster::run(&arguments),
         Command::Serve(arguments) => serve::run(&arguments),

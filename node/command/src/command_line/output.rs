@@ -13,13 +13,15 @@ use quorate_node::transport::CallError;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
+use super::table::{WIDTH, layout, wrap};
+
 /// The format of results.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, clap::ValueEnum)]
 pub(crate) enum Format {
-    /// Lines and tables for people.
+    /// Human-readable text and tables.
     #[default]
     Text,
-    /// A JSON object in each line.
+    /// One JSON object per line.
     Json,
 }
 
@@ -46,7 +48,7 @@ pub(crate) fn write_all(bytes: &[u8]) -> Result<()> {
     let mut output = io::stdout().lock();
     let bytes = harmless(bytes, &output);
     let written = output.write_all(&bytes).and_then(|()| output.flush());
-    written.context("standard output cannot be written")
+    written.context("cannot write to standard output")
 }
 
 /// Escapes the bytes that a terminal could take for commands. Pipes and files get them unchanged.
@@ -89,6 +91,11 @@ pub(crate) fn print_line(line: impl Display) -> Result<()> {
     write_all(format!("{line}\n").as_bytes())
 }
 
+/// Prints a table within 80 columns. Its first `keys` columns identify a row.
+pub(crate) fn print_table(table: &Table, keys: usize) -> Result<()> {
+    print_line(layout(table, keys))
+}
+
 /// Prints each row as a line of JSON.
 pub(crate) fn print_json(rows: &[impl Serialize]) -> Result<()> {
     rows.iter().try_for_each(|row| {
@@ -106,7 +113,11 @@ pub(crate) fn print_json(rows: &[impl Serialize]) -> Result<()> {
 /// A table of results.
 #[derive(Debug)]
 pub(crate) struct Rows {
+    /// The JSON keys, with spaces for hyphens.
     columns: &'static [&'static str],
+    headings: &'static [&'static str],
+    /// The number of leading columns that identify a row.
+    keys: usize,
     rows: Vec<(Vec<Value>, Option<String>)>,
 }
 
@@ -114,8 +125,20 @@ impl Rows {
     pub(crate) fn new(columns: &'static [&'static str]) -> Self {
         Self {
             columns,
+            headings: columns,
+            keys: 1,
             rows: Vec::new(),
         }
+    }
+
+    /// Sets the headings of the text table. The JSON keys stay the same.
+    pub(crate) fn with_headings(self, headings: &'static [&'static str]) -> Self {
+        Self { headings, ..self }
+    }
+
+    /// Sets the number of leading columns that identify a row.
+    pub(crate) fn with_keys(self, keys: usize) -> Self {
+        Self { keys, ..self }
     }
 
     /// Adds a row: its first cells, and the others or the reason why they are missing.
@@ -144,7 +167,7 @@ impl Rows {
         self.rows.is_empty()
     }
 
-    /// Prints the table for people, or each row as a JSON object. An error is a cell of its own.
+    /// Prints the table followed by the errors of its rows, or each row as a JSON object.
     pub(crate) fn print(self, format: Format) -> Result<()> {
         if format == Format::Json {
             let rows = self.rows.into_iter().map(|(cells, error)| {
@@ -155,17 +178,21 @@ impl Rows {
             return print_json(&Vec::from_iter(rows));
         }
         let mut table = Table::new();
-        table.load_style(comfy_table::presets::UTF8_FULL_CONDENSED);
-        table.set_header(self.columns);
+        table.set_header(self.headings);
+        let mut errors = Vec::new();
         for (cells, error) in self.rows {
+            if let (Some(error), Some(key)) = (error, cells.first()) {
+                errors.extend(wrap(&format!("{} {key}: {error}", self.headings[0]), WIDTH));
+            }
             let cells = cells.into_iter().map(|cell| match cell {
                 Value::String(text) => text,
                 Value::Null => String::new(),
                 other => other.to_string(),
             });
-            table.add_row(cells.chain(error));
+            table.add_row(cells);
         }
-        print_line(&table)
+        print_table(&table, self.keys)?;
+        errors.into_iter().try_for_each(print_line)
     }
 }
 

@@ -1,6 +1,7 @@
 //! The processes of a cluster on this machine: starts, restarts and stops them.
 
 use std::env;
+use std::fs::File;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -30,12 +31,13 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    /// Starts nodes of a cluster, whose data is in this directory. `log` overrides their `RUST_LOG`.
+    /// Starts nodes of a cluster, whose data is in this directory. They append their logs to the
+    /// file `log`, or write them to standard error if there is none.
     pub(crate) fn start(
         directory: &Path,
         file: &Path,
         numbers: Range<u16>,
-        log: Option<&str>,
+        log: Option<&Path>,
     ) -> Result<Self> {
         let (mut nodes, mut inputs) = (Vec::new(), Vec::new());
         for node in numbers {
@@ -65,7 +67,7 @@ impl Running {
         let ((node, end), _, _) = select_all(ends).await;
         (
             node,
-            anyhow!("node {node} has ended ({end}): its reason is above"),
+            anyhow!("node {node} exited ({end}): see its log above"),
         )
     }
 
@@ -81,7 +83,7 @@ impl Running {
                     pause = PAUSE_MIN;
                 }
                 note(format_args!(
-                    "node {node} has ended ({end}): restarted in {pause:?}"
+                    "node {node} exited ({end}): restarting in {pause:?}"
                 ));
                 sleep(pause).await;
                 pause = (2 * pause).min(PAUSE_MAX);
@@ -116,7 +118,7 @@ impl Running {
         node: u16,
         directory: &Path,
         file: &Path,
-        log: Option<&str>,
+        log: Option<&Path>,
     ) -> Result<()> {
         let mut child = start(directory, file, node, log)?;
         self.inputs[usize::from(node)] = child.stdin.take();
@@ -147,7 +149,7 @@ pub(crate) fn data(directory: &Path, node: u16) -> PathBuf {
     directory.join(format!("node-{node}"))
 }
 
-fn start(directory: &Path, file: &Path, node: u16, log: Option<&str>) -> Result<Child> {
+fn start(directory: &Path, file: &Path, node: u16, log: Option<&Path>) -> Result<Child> {
     let mut command = Command::new(program());
     command
         .arg("serve")
@@ -157,12 +159,15 @@ fn start(directory: &Path, file: &Path, node: u16, log: Option<&str>) -> Result<
         .arg("--directory")
         .arg(data(directory, node))
         .arg("--stop-at-end-of-input")
-        .envs(log.map(|log| ("RUST_LOG", log)))
         .stdin(Stdio::piped())
         .kill_on_drop(true);
+    if let Some(log) = log {
+        let opened = File::options().create(true).append(true).open(log);
+        command.stderr(opened.with_context(|| format!("cannot write {}", log.display()))?);
+    }
     command
         .spawn()
-        .with_context(|| format!("node {node} cannot be started"))
+        .with_context(|| format!("cannot start node {node}"))
 }
 
 /// The path by which this program was started. After an upgrade it leads to the new program, whether

@@ -28,31 +28,37 @@ const LOG_LINES_MAX: usize = 1 << 12;
 /// Runs one node.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The cluster's file.
-    #[arg(long)]
+    /// The cluster file.
+    #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// The node's number, from 0.
-    #[arg(long)]
+    /// The node's id, counted from 0.
+    #[arg(long, value_name = "ID")]
     node: u16,
-    /// Where its data is, and nobody else's.
-    #[arg(long)]
+    /// The node's own data directory.
+    #[arg(long, value_name = "DIR")]
     directory: PathBuf,
-    /// It has never run before: its directory must be empty. Without, it must not be. A new cluster runs once all its nodes are up.
+    /// Create a new node in an empty directory.
+    ///
+    /// A new cluster begins to serve when all its nodes are up.
     #[arg(long)]
     new: bool,
-    /// Listen at this address, such as 0.0.0.0:4100 in a container or behind NAT. Peers and clients still dial the address in the cluster's file.
+    /// Listen on this address, such as 0.0.0.0:4100 in a container.
+    ///
+    /// Peers and clients still dial the address in the cluster file.
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<Address>,
-    /// Serve /metrics, /health and /ready at this address [default: the node's entry in `metrics`, if any].
+    /// Serve /metrics, /health and /ready on this address.
+    ///
+    /// [default: the node's entry in `metrics` of the cluster file, if any]
     #[arg(long, value_name = "ADDRESS")]
     listen_metrics: Option<Address>,
-    /// Every step is written there, a line of JSON each.
-    #[arg(long)]
+    /// Write every step to this file, as one line of JSON.
+    #[arg(long, value_name = "FILE")]
     trace: Option<PathBuf>,
     /// The format of the log.
     #[arg(long, visible_alias = "format", default_value = "text")]
     log_format: LogFormat,
-    /// Stops when its standard input ends, so that it does not outlive who has started it.
+    /// Stop when standard input closes, such as when the parent exits.
     #[arg(long)]
     stop_at_end_of_input: bool,
 }
@@ -60,9 +66,9 @@ pub(crate) struct Arguments {
 /// The format of the log.
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 enum LogFormat {
-    /// Lines for people.
+    /// Human-readable text.
     Text,
-    /// A JSON object in each line.
+    /// One JSON object per line.
     Json,
 }
 
@@ -138,7 +144,7 @@ fn ignore_hangups() -> io::Result<()> {
     let mut hangups = signal(SignalKind::hangup())?;
     tokio::spawn(async move {
         while hangups.recv().await.is_some() {
-            tracing::info!("ignored SIGHUP: restart the node to apply a changed file");
+            tracing::info!("ignored SIGHUP: restart the node to apply changes to the cluster file");
         }
     });
     Ok(())
@@ -146,19 +152,20 @@ fn ignore_hangups() -> io::Result<()> {
 
 async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     let me = ProcessId(arguments.node);
-    ignore_hangups().context("SIGHUP cannot be handled")?;
+    ignore_hangups().context("cannot handle SIGHUP")?;
     let address = (arguments.listen.as_ref()).unwrap_or(&cluster.nodes[me.index()]);
     let bound = transport::bind(address, cluster.allow_remote).await;
-    let listener = bound.with_context(|| format!("node {} cannot listen at {address}", me.0))?;
+    let listener = bound.with_context(|| format!("node {} cannot listen on {address}", me.0))?;
     if cluster.allow_remote {
         tracing::warn!(
-            "allow-remote = true: whoever reaches this node can read and change all data, for nothing is encrypted or authenticated"
+            "allow-remote = true: anyone who can reach this node can read and change all data, \
+             because nothing is encrypted or authenticated"
         );
     }
     let readiness = Readiness::default();
     if let Some(address) = (arguments.listen_metrics.as_ref()).or(cluster.metrics.get(me.index())) {
         let served = prometheus::serve(address, cluster.allow_remote, readiness.clone()).await;
-        served.with_context(|| format!("node {} cannot tell its metrics at {address}", me.0))?;
+        served.with_context(|| format!("node {} cannot serve metrics on {address}", me.0))?;
     }
     let service = cluster.service();
     let host = Host {

@@ -68,5 +68,5 @@ async fn told(node: &Address) -> io::Result<String> {
 fn value(told: &str, name: &str) -> io::Result<f64> {
     let mut lines = told.lines();
     let value = lines.find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
-    value.ok_or_else(|| io::Error::other(format!("a node does not tell {name}")))
+    value.ok_or_else(|| io::Error::other(format!("a node does not report the metric {name}")))
 }

@@ -31,7 +31,8 @@ impl Disk {
         let file_system = file_system(directory)?;
         if file_system == "tmpfs" || file_system == "ramfs" {
             return Err(io::Error::other(format!(
-                "{} is in memory ({file_system}), where nothing is synced: give a directory on a disk",
+                "{} is on an in-memory file system ({file_system}), where nothing is synced: use \
+                 a directory on a disk",
                 directory.display()
             )));
         }
@@ -55,7 +56,7 @@ impl Display for Disk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{}: {:.0} syncs a second of 4 KiB each, one after the other",
+            "{}: {:.0} sequential 4 KiB syncs per second",
             self.file_system, self.syncs_per_second
         )
     }
@@ -84,7 +85,7 @@ fn file_system(directory: &Path) -> io::Result<String> {
     });
     let around = mounts.filter(|(path, _)| directory.starts_with(path));
     let nearest = around.max_by_key(|(path, _)| path.len());
-    let (_, kind) = nearest.ok_or_else(|| io::Error::other("the file system is not known"))?;
+    let (_, kind) = nearest.ok_or_else(|| io::Error::other("cannot determine the file system"))?;
     Ok(kind.to_owned())
 }
 

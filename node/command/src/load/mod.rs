@@ -146,19 +146,19 @@ pub fn table(measured: &[Measured]) -> Table {
     table.load_style(comfy_table::presets::UTF8_FULL_CONDENSED);
     let is_counted = measured.iter().any(|row| row.syncs_per_operation.is_some());
     let counted: &[&str] = match is_counted {
-        true => &["syncs/operation", "messages/operation"],
+        true => &["syncs per op", "messages per op"],
         false => &[],
     };
     let header = [
-        "",
-        "",
+        "protocol",
+        "operation",
         "clients",
-        "operations/s",
+        "ops/s",
         "p50 ms",
         "p99 ms",
         "p99.9 ms",
-        "CPU µs/operation",
-        "of clients",
+        "node CPU µs/op",
+        "client CPU µs/op",
     ];
     table.set_header(header.iter().chain(counted));
     for row in measured {

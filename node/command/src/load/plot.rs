@@ -51,8 +51,8 @@ pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<d
         )?;
     chart
         .configure_mesh()
-        .x_desc("operations a second")
-        .y_desc("milliseconds: median (thick) and 99th percentile (thin)")
+        .x_desc("throughput (operations per second)")
+        .y_desc("latency (ms): median (thick) and 99th percentile (thin)")
         .draw()?;
     for (number, ((system, work), points)) in lines.into_iter().enumerate() {
         let color = Palette99::pick(number).to_rgba();

@@ -17,7 +17,7 @@ use super::Arguments;
 use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::PATIENCE;
-use crate::command_line::output::{Format, print_json, print_line};
+use crate::command_line::output::{Format, note, print_json, print_table};
 use crate::command_line::running::Running;
 use crate::command_line::single_threaded;
 
@@ -43,9 +43,9 @@ enum Way {
 impl Way {
     fn name(self) -> &'static str {
         match self {
-            Self::HandsOver => "hands over",
-            Self::Stopped => "is stopped",
-            Self::Killed => "is killed",
+            Self::HandsOver => "leadership transfer",
+            Self::Stopped => "leader stopped",
+            Self::Killed => "leader killed",
         }
     }
 }
@@ -71,36 +71,35 @@ struct Answers {
 /// Measures, and prints the results.
 pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     if arguments.nodes < 3 {
-        bail!("--failover needs a majority without the leader: give at least 3 --nodes");
+        bail!("--failover needs at least 3 --nodes, so that a majority outlives the leader");
     }
     let runtime = single_threaded()?;
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let directory = arguments.directory.join("cluster");
-    let outcomes = runtime.block_on(measure(&directory, cluster, clients))?;
+    let outcomes = runtime.block_on(measure(&directory, &arguments.log(), cluster, clients))?;
     if arguments.format == Format::Json {
         return print_json(&outcomes);
     }
     let mut table = Table::new();
-    table.load_style(comfy_table::presets::UTF8_FULL_CONDENSED);
-    table.set_header(["the leader", "no answers for, median", "at most"]);
+    table.set_header(["protocol", "event", "median downtime", "maximum downtime"]);
     for outcome in outcomes {
         table.add_row([
+            "Raft".to_owned(),
             outcome.the_leader.name().to_owned(),
             format!("{:.0} ms", outcome.median_milliseconds),
             format!("{:.0} ms", outcome.longest_milliseconds),
         ]);
     }
-    print_line(&table)?;
-    Ok(())
+    print_table(&table, 2)
 }
 
-async fn measure(directory: &Path, cluster: &Cluster, clients: usize) -> Result<Vec<Outcome>> {
+async fn measure(directory: &Path, log: &Path, cluster: &Cluster, clients: usize) -> Result<Vec<Outcome>> {
     fs::create_dir(directory)?;
     let file = directory.join("cluster.toml");
     make(cluster, directory, &file)?;
-    let running = Running::start(directory, &file, cluster.numbers(), Some("error"))?;
+    let running = Running::start(directory, &file, cluster.numbers(), Some(log))?;
     if !cluster.service().serves(cluster, &[]).await {
-        bail!("the nodes do not serve: see what they have said");
+        bail!("the cluster did not become ready in time");
     }
     let answers = Arc::new(Mutex::new(Answers {
         count: 0,
@@ -115,12 +114,13 @@ async fn measure(directory: &Path, cluster: &Cluster, clients: usize) -> Result<
         running,
         directory: directory.to_owned(),
         file,
+        log: log.to_owned(),
         client: client(),
         answers,
     };
     let outcomes = tokio::select! {
         outcomes = leader.goes() => outcomes,
-        ended = try_join_all(writers) => ended.and_then(|_| bail!("nobody writes")),
+        ended = try_join_all(writers) => ended.and_then(|_| bail!("no client is writing")),
     };
     leader.running.stop().await;
     fs::remove_dir_all(directory)?;
@@ -145,6 +145,7 @@ struct Leader {
     running: Running,
     directory: PathBuf,
     file: PathBuf,
+    log: PathBuf,
     client: Arc<Client>,
     answers: Arc<Mutex<Answers>>,
 }
@@ -153,6 +154,7 @@ impl Leader {
     async fn goes(&mut self) -> Result<Vec<Outcome>> {
         let mut outcomes = Vec::new();
         for way in [Way::HandsOver, Way::Stopped, Way::Killed] {
+            note(format_args!("measuring Raft: {}, {ROUNDS} times", way.name()));
             let mut times = Vec::new();
             for _ in 0..ROUNDS {
                 times.push(self.goes_once(way).await?.as_secs_f64() * 1000.0);
@@ -185,7 +187,7 @@ impl Leader {
         if !matches!(way, Way::HandsOver) {
             let (directory, file) = (&self.directory, &self.file);
             self.running
-                .start_again(leader, directory, file, Some("error"))?;
+                .start_again(leader, directory, file, Some(&self.log))?;
         }
         Ok(longest)
     }

@@ -7,8 +7,10 @@ use crate::command_line::config::{Cluster, ObjectSettings, Protocol, Reads, Repl
 /// A kind of replicated objects: its protocol, and how that is run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Kind {
-    /// Its name, as in the atlas of consistency where it is there.
+    /// Its name in JSON, which programs match on.
     pub(crate) name: &'static str,
+    /// Its name in tables and plots.
+    pub(crate) title: &'static str,
     pub(crate) protocol: Protocol,
     pub(crate) objects: ObjectSettings,
 }
@@ -16,58 +18,44 @@ pub(crate) struct Kind {
 impl Kind {
     /// All kinds, from the strongest consistency to the weakest.
     pub(crate) fn all() -> Vec<Self> {
-        let with = |name, protocol, objects| Self {
+        let with = |title, name, protocol, objects| Self {
             name,
+            title,
             protocol,
             objects,
         };
-        let kind = |name, protocol| with(name, protocol, ObjectSettings::default());
-        let primary = |name, replication, reads| {
+        let kind = |title, name, protocol| with(title, name, protocol, ObjectSettings::default());
+        let primary = |title, name, replication, reads| {
             let default = ObjectSettings::default();
             let objects = ObjectSettings {
                 replication,
                 reads,
                 ..default
             };
-            with(name, Protocol::PrimaryBackup, objects)
+            with(title, name, Protocol::PrimaryBackup, objects)
         };
-        let quorums = |name, size| {
+        let quorums = |title, name, size| {
             let default = ObjectSettings::default();
             let objects = ObjectSettings {
                 read_quorum: size,
                 write_quorum: size,
                 ..default
             };
-            with(name, Protocol::Quorum, objects)
+            with(title, name, Protocol::Quorum, objects)
         };
         vec![
-            kind("transactions (two-phase commit)", Protocol::TwoPhaseCommit),
-            kind("a log by consensus (Raft)", Protocol::Raft),
-            kind("write-once registers (Paxos)", Protocol::Paxos),
-            kind("quorums, two phases (ABD)", Protocol::Abd),
-            primary(
-                "primary and backups, synchronous",
-                Replication::Synchronous,
-                Reads::Primary,
-            ),
-            primary(
-                "primary and backups, asynchronous",
-                Replication::Asynchronous,
-                Reads::Primary,
-            ),
-            primary(
-                "primary and backups, reads anywhere",
-                Replication::Synchronous,
-                Reads::Any,
-            ),
-            kind(
-                "a centre, or a time-out (t-connected)",
-                Protocol::TConnected,
-            ),
-            quorums("quorums of 2, last writer wins", 2),
-            quorums("any replica, last writer wins", 1),
-            kind("causal memory", Protocol::Causal),
-            kind("register by state, last writer wins", Protocol::Crdt),
+            kind("2PC", "transactions (two-phase commit)", Protocol::TwoPhaseCommit),
+            kind("Raft", "a log by consensus (Raft)", Protocol::Raft),
+            kind("Paxos", "write-once registers (Paxos)", Protocol::Paxos),
+            kind("ABD", "quorums, two phases (ABD)", Protocol::Abd),
+            primary("primary-backup, sync", "primary and backups, synchronous", Replication::Synchronous, Reads::Primary),
+            primary("primary-backup, async", "primary and backups, asynchronous", Replication::Asynchronous, Reads::Primary),
+            primary("primary-backup, read any", "primary and backups, reads anywhere", Replication::Synchronous, Reads::Any),
+            kind("t-connected", "a centre, or a time-out (t-connected)", Protocol::TConnected),
+            quorums("quorum, R = W = 2", "quorums of 2, last writer wins", 2),
+            quorums("quorum, R = W = 1", "any replica, last writer wins", 1),
+            kind("causal memory", "causal memory", Protocol::Causal),
+            kind("CRDT register", "register by state, last writer wins", Protocol::Crdt),
         ]
     }
 

@@ -17,7 +17,7 @@ use super::Arguments;
 use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::{Bench, PATIENCE};
-use crate::command_line::output::{Format, print_json, print_line};
+use crate::command_line::output::{Format, note, print_json, print_table};
 use crate::command_line::running::Running;
 use crate::command_line::single_threaded;
 
@@ -55,7 +55,8 @@ struct Outcome {
 pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     if arguments.seconds > SAMPLE_WITHIN {
         bail!(
-            "nodes forget their longest turn: with --snapshots, --seconds is at most {}",
+            "with --snapshots, --seconds must be at most {}, because the nodes' latency metrics \
+             expire",
             SAMPLE_WITHIN.as_secs()
         );
     }
@@ -67,25 +68,30 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             true => SNAPSHOT_BYTES,
             false => u64::MAX,
         };
+        note(match takes_snapshots {
+            true => "measuring Raft with snapshots",
+            false => "measuring Raft without snapshots",
+        });
         outcomes.push(runtime.block_on(measure(arguments, &cluster, takes_snapshots))?);
     }
     if arguments.format == Format::Json {
         return print_json(&outcomes);
     }
     let mut table = Table::new();
-    table.load_style(comfy_table::presets::UTF8_FULL_CONDENSED);
     table.set_header([
+        "protocol",
         "snapshots",
         "puts/s",
         "p50 ms",
         "p99.9 ms",
         "new terms",
-        "longest turn",
-        "memory/data",
+        "longest loop pass",
+        "memory / data",
         "restart",
     ]);
     for outcome in outcomes {
         table.add_row([
+            "Raft".to_owned(),
             format!("{:.0}", outcome.snapshots),
             format!("{:.0}", outcome.measured.operations_per_second),
             format!("{:.2}", outcome.measured.p50_milliseconds),
@@ -96,8 +102,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             format!("{:.1} s", outcome.restart_seconds),
         ]);
     }
-    print_line(&table)?;
-    Ok(())
+    print_table(&table, 2)
 }
 
 async fn measure(
@@ -109,9 +114,10 @@ async fn measure(
     fs::create_dir(&directory)?;
     let file = directory.join("cluster.toml");
     make(cluster, &directory, &file)?;
-    let mut running = Running::start(&directory, &file, cluster.numbers(), Some("error"))?;
+    let log = arguments.log();
+    let mut running = Running::start(&directory, &file, cluster.numbers(), Some(&log))?;
     if !cluster.service().serves(cluster, &[]).await {
-        bail!("the nodes do not serve: see what they have said");
+        bail!("the cluster did not become ready in time");
     }
     let outcome = tokio::select! {
         outcome = load(arguments, cluster, running.processes(), takes_snapshots) => outcome,
@@ -120,9 +126,9 @@ async fn measure(
     running.stop().await;
     let mut outcome = outcome?;
     let begin = Instant::now();
-    let running = Running::start(&directory, &file, cluster.numbers(), Some("error"))?;
+    let running = Running::start(&directory, &file, cluster.numbers(), Some(&log))?;
     if !cluster.service().serves(cluster, &[]).await {
-        bail!("the nodes do not serve again: see what they have said");
+        bail!("the restarted cluster did not become ready in time");
     }
     outcome.restart_seconds = begin.elapsed().as_secs_f64();
     running.stop().await;
@@ -175,7 +181,7 @@ async fn load(
     let begin = Instant::now();
     while takes_snapshots && least(&snapshots(cluster).await?, &before.0) < SNAPSHOTS {
         if begin.elapsed() > SNAPSHOTS_WITHIN {
-            bail!("the nodes take fewer than {SNAPSHOTS} snapshots in {SNAPSHOTS_WITHIN:?}");
+            bail!("the nodes took fewer than {SNAPSHOTS} snapshots in {SNAPSHOTS_WITHIN:?}");
         }
         let more = bench.load("put").measure(&mut sessions, put).await?;
         measured.p999_milliseconds = measured.p999_milliseconds.max(more.p999_milliseconds);

@@ -168,7 +168,7 @@ pub(crate) fn get(arguments: &KeyArguments, key: OsString, to: Option<PathBuf>) 
                 Ok(Exit::Done)
             }
             (None, _) => {
-                note("quorate: there is no such key");
+                note("quorate: no such key");
                 Ok(Exit::Absent)
             }
         }
@@ -183,7 +183,7 @@ pub(crate) fn delete(arguments: &KeyArguments, key: OsString) -> Result<Exit> {
             arguments.client.format.print_done()?;
             return Ok(Exit::Done);
         }
-        note("quorate: there is no such key");
+        note("quorate: no such key");
         Ok(Exit::Absent)
     })
 }
@@ -203,7 +203,7 @@ pub(crate) fn compare_and_swap(
             arguments.client.format.print_done()?;
             return Ok(Exit::Done);
         }
-        note("quorate: it has another value");
+        note("quorate: the key does not have the expected value");
         Ok(Exit::NotMet)
     })
 }
@@ -226,7 +226,7 @@ pub(crate) fn range(
                 limit: left,
             };
             let Reply::Pairs { pairs, more } = client.read(query).await? else {
-                bail!("a node has answered a range with something else");
+                bail!("a node sent an unexpected response to a range query");
             };
             for (key, value) in &pairs {
                 let text = [key, value].map(|bytes| data::escape(bytes)).join("\t");
@@ -242,7 +242,7 @@ pub(crate) fn range(
             from = [last, &[0][..]].concat().into();
             if left == 0 {
                 note(format_args!(
-                    "quorate: there are more keys; the next range begins with --escaped '{}'",
+                    "quorate: more keys follow; continue the range from --escaped '{}'",
                     data::escape(&from)
                 ));
                 return Ok(Exit::Done);
@@ -255,7 +255,7 @@ pub(crate) fn range(
 pub(crate) fn transfer_leadership(arguments: &ClientArguments, to: Option<u16>) -> Result<Exit> {
     ask(arguments, async |client| {
         let ProcessId(leader) = client.transfer_leadership(to.map(ProcessId)).await?;
-        let text = format!("node {leader} leads");
+        let text = format!("node {leader} is the leader");
         (arguments.format).print(text, serde_json::json!({"leader": leader}))?;
         let is_target = to.is_none_or(|to| to == leader);
         Ok(Exit::done_if(is_target, Exit::NotMet))
@@ -286,6 +286,18 @@ fn status(arguments: &ClientArguments) -> Result<Exit> {
             "keys",
             "behind the leader",
             "disk",
+        ])
+        .with_headings(&[
+            "node",
+            "address",
+            "role",
+            "term",
+            "commit index",
+            "last index",
+            "snapshot index",
+            "keys",
+            "lag",
+            "disk",
         ]);
         for ((node, address), status) in nodes.iter().zip(&all) {
             let cells = status.as_ref().map(|status| {
@@ -314,7 +326,9 @@ fn status(arguments: &ClientArguments) -> Result<Exit> {
         rows.print(arguments.format)?;
         for node in forgetful {
             let warning = format!(
-                "node {} has lost entries that it had acknowledged: its disk is an older copy. Stop it, so that it elects no leader without them.",
+                "node {} has lost entries that it had acknowledged: its disk is an older \
+                 copy.\nStop the node, because it could help elect a leader that lacks these \
+                 entries.",
                 node.0
             );
             match arguments.format {

@@ -55,7 +55,7 @@ impl Service for Accounts {
         expect(
             cluster.nodes.len() > 1,
             "nodes",
-            "atomic commit needs a coordinator and at least one shard: give at least 2 nodes",
+            "atomic commit needs a coordinator and at least one shard: use at least 2 nodes",
         )?;
         let CommitSettings {
             deadline_milliseconds,
@@ -71,13 +71,15 @@ impl Service for Accounts {
         expect(
             assume_synchronous,
             "protocol",
-            "three-phase commit is atomic only where whoever does not answer in time has failed: if the network parts, or is slow, \
-             money is lost; give --assume-synchronous if you assume that it never is, or else --protocol two-phase-commit",
+            "three-phase commit is atomic only if timeouts are accurate, so a partition or a slow \
+             network can lose money: pass --assume-synchronous to accept this, or use --protocol \
+             two-phase-commit",
         )?;
         expect(
             suspect_milliseconds / 2 >= deadline_milliseconds,
             "commit.suspect-milliseconds",
-            "suspect-milliseconds is less than twice deadline-milliseconds: who still waits for another would be suspected",
+            "suspect-milliseconds is less than twice deadline-milliseconds: a node that is \
+             waiting for another would be falsely suspected",
         )
     }
 
@@ -143,7 +145,7 @@ impl services::Client for Arc<Client> {
             match balances.iter().all(|balance| *balance == balances[0]) {
                 true => Ok(u64::try_from(balances[0]).ok()),
                 false => Err(CallError::NotDone {
-                    why: "a transaction is done at one shard, and not at another".to_owned(),
+                    why: "a transaction has been applied at only some of the shards".to_owned(),
                 }),
             }
         })
@@ -210,7 +212,9 @@ pub(crate) fn balance(arguments: &ClientArguments, account: &str) -> Result<Exit
 /// Lists what is in doubt.
 pub(crate) fn in_doubt(arguments: &ClientArguments) -> Result<Exit> {
     ask(arguments, async |client| {
-        let mut rows = Rows::new(&["shard", "transaction", "account", "by"]);
+        let mut rows = Rows::new(&["shard", "transaction", "account", "by"])
+            .with_headings(&["shard", "transaction", "account", "change"])
+            .with_keys(2);
         let mut are_up = true;
         for (node, _, status) in statuses(&client).await {
             if node == COORDINATOR {
@@ -254,6 +258,16 @@ fn status(arguments: &ClientArguments) -> Result<Exit> {
             "address",
             "role",
             "under way",
+            "in doubt",
+            "remembered",
+            "accounts",
+            "disk",
+        ])
+        .with_headings(&[
+            "node",
+            "address",
+            "role",
+            "active",
             "in doubt",
             "remembered",
             "accounts",
@@ -326,7 +340,7 @@ async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
         match client.transfer(-(1 << 60), 1).await {
             Err(CallError::NotDone { why }) if why == expected => Ok(()),
             Err(other) => Err(other.into()),
-            Ok(()) => bail!("more was moved than there is"),
+            Ok(()) => bail!("an overdraft was not declined"),
         }
     };
     let transfer = async |client: &mut Purse| {

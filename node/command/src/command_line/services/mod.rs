@@ -92,7 +92,7 @@ fn number(value: &Bytes) -> Result<u64, CallError> {
         .ok()
         .and_then(|text| text.parse().ok());
     number.ok_or_else(|| CallError::NotDone {
-        why: "the object holds no number".to_owned(),
+        why: "the object does not hold a number".to_owned(),
     })
 }
 
@@ -107,7 +107,7 @@ fn disk(is_low: bool) -> Value {
 /// Prints the value of a register, if it was written.
 fn print_register(format: Format, value: Option<Bytes>) -> Result<Exit> {
     let Some(value) = value else {
-        note("quorate: nothing has been written there");
+        note("quorate: the register has not been written");
         return Ok(Exit::Absent);
     };
     format.print(&value, data::object([("value", &value[..])]))?;
@@ -136,7 +136,7 @@ impl Cluster {
     pub(crate) fn read(file: &Path) -> Result<Self> {
         let what = || {
             format!(
-                "{}: give --config FILE, as `quorate cluster` writes one",
+                "cannot load the cluster file {} (choose one with --config FILE)",
                 file.display()
             )
         };
@@ -158,7 +158,7 @@ impl Cluster {
         let offers = cluster.service().objects();
         if !wanted.contains(&offers) {
             bail!(
-                "{} is a cluster of {}, which has {offers} and no {}: see `quorate --help`",
+                "{} describes a {} cluster, which has {offers} and no {}: see `quorate --help`",
                 file.display(),
                 cluster.protocol,
                 wanted.join(" or ")
@@ -172,16 +172,17 @@ impl Cluster {
         let nodes = self.nodes.len();
         expect(nodes > 0, "nodes", "a cluster needs at least one node")?;
         let max = ProcessSet::PROCESSES_MAX;
-        let too_many = format!("{nodes} nodes are too many: give at most {max}");
+        let too_many = format!("{nodes} nodes are too many: the maximum is {max}");
         expect(nodes <= max, "nodes", too_many)?;
         let mut known = BTreeSet::new();
         for (setting, addresses) in [("nodes", &self.nodes), ("metrics", &self.metrics)] {
             for address in addresses {
-                let is_twice = format!("{address} is given twice: give each node its own");
+                let is_twice = format!("{address} appears twice: each node needs its own address");
                 expect(known.insert(address), setting, is_twice)?;
                 let is_remote = format!(
-                    "{address} can be reached from other machines, and nothing is encrypted or authenticated: use addresses of this machine, or \
-                     give allow-remote = true if all who can reach them may be trusted"
+                    "{address} can be reached from other machines, but traffic is neither \
+                     encrypted nor authenticated: use loopback addresses, or set allow-remote = \
+                     true on a trusted network"
                 );
                 expect(address.is_local() || self.allow_remote, setting, is_remote)?;
             }
@@ -189,12 +190,12 @@ impl Cluster {
         expect(
             self.disks.is_empty() || self.disks.len() == nodes,
             "disks",
-            "give as many disks as there are nodes, as `quorate cluster` has named them, or none",
+            "`disks` must be empty or have one entry per node, as written by `quorate cluster`",
         )?;
         expect(
             self.metrics.is_empty() || self.metrics.len() == nodes,
             "metrics",
-            "give as many addresses for metrics as there are nodes, or none",
+            "`metrics` must be empty or have one address per node",
         )?;
         expect_positive("clients.connections", self.clients.connections as u64)?;
         expect_positive("clients.idle-seconds", self.clients.idle_seconds)?;
@@ -207,8 +208,8 @@ impl Cluster {
         expect(
             election_milliseconds / 2 >= heartbeat_milliseconds,
             "raft.election-milliseconds",
-            "election-milliseconds is less than twice heartbeat-milliseconds: followers would campaign against a leader that \
-             is up",
+            "election-milliseconds is less than twice heartbeat-milliseconds: followers would \
+             start elections against a healthy leader",
         )?;
         self.service().check(self)
     }
@@ -240,6 +241,6 @@ fn read_text(file: &Path) -> Result<String> {
     // Far more than the settings of any cluster take.
     const BYTES_MAX: usize = 1 << 20;
     let bytes = read_at_most(File::open(file)?, BYTES_MAX)?;
-    let bytes = bytes.with_context(|| format!("it is longer than {BYTES_MAX} bytes"))?;
+    let bytes = bytes.with_context(|| format!("the file is longer than {BYTES_MAX} bytes"))?;
     Ok(String::from_utf8(bytes)?)
 }

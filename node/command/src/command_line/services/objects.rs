@@ -334,7 +334,7 @@ pub(crate) fn read(arguments: &ObjectClientArguments, name: String) -> Result<Ex
 /// The arguments of a client that any node will do for.
 fn any_node(arguments: &ObjectClientArguments) -> Result<&ClientArguments> {
     if arguments.node.is_some() {
-        bail!("registers by Paxos are the same at all nodes: leave --node out");
+        bail!("--node does not apply to Paxos, because all nodes return the same value");
     }
     Ok(&arguments.client)
 }

@@ -125,7 +125,7 @@ pub(crate) fn write(arguments: &ClientArguments, name: String, value: Bytes) -> 
             return Ok(Exit::Done);
         }
         note(format_args!(
-            "quorate: it has been written, and holds for good: {}",
+            "quorate: the register already holds another value: {}",
             data::escape(&holds)
         ));
         Ok(Exit::NotMet)
@@ -146,7 +146,15 @@ fn status(arguments: &ClientArguments) -> Result<Exit> {
         let all = join_all(nodes.iter().map(|(node, _)| client.status(*node))).await;
         let is_well = |status: &Result<Status, _>| status.as_ref().is_ok_and(|it| !it.is_disk_low);
         let are_well = all.iter().all(is_well);
-        let mut rows = Rows::new(&["node", "address", "chosen", "open", "waiting", "disk"]);
+        let mut rows = Rows::new(&["node", "address", "chosen", "open", "waiting", "disk"])
+            .with_headings(&[
+                "node",
+                "address",
+                "chosen",
+                "undecided",
+                "pending requests",
+                "disk",
+            ]);
         for ((node, address), status) in nodes.iter().zip(all) {
             let cells = status.map(|status| {
                 [
@@ -192,7 +200,7 @@ async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
         let held = bench.write(client.process, &name, &value, done);
         match held.await? == value {
             true => Ok(()),
-            false => bail!("register {name} was written by somebody else: empty the cluster"),
+            false => bail!("another client has written register {name}: use an empty cluster"),
         }
     };
     let read = async |client: &mut LoadClient<Arc<Client>>| {

@@ -24,7 +24,7 @@ use super::Arguments;
 use super::kinds::Kind;
 use crate::command_line::cluster::make;
 use crate::command_line::config::{Cluster, Protocol};
-use crate::command_line::output::{Format, print_line};
+use crate::command_line::output::{Format, note, print_line, print_table};
 use crate::command_line::running::Running;
 use crate::command_line::single_threaded;
 
@@ -47,6 +47,8 @@ const BUDGET: Budget = Budget { steps: 50_000_000 };
 #[derive(Debug, Serialize)]
 struct Outcome {
     kind: &'static str,
+    #[serde(skip)]
+    title: &'static str,
     protocol: Protocol,
     network: Way,
     /// The duration of each phase: whole, cut, healed.
@@ -65,32 +67,35 @@ struct Outcome {
 /// Cuts the network of each kind.
 pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     if arguments.nodes < 3 {
-        bail!("--cut needs a majority on one side, and others: give at least 3 --nodes");
+        bail!("--cut needs at least 3 --nodes, to form a majority and a minority");
     }
     let way = arguments.network.unwrap_or_else(Way::best);
     let runtime = single_threaded()?;
     let mut outcomes = Vec::new();
     for kind in Kind::all() {
+        note(format_args!("measuring {} under a partition", kind.title));
         let cluster = kind.cluster(cluster)?;
         let experiment = Experiment {
             cluster,
             directory: arguments.directory.join("cluster"),
+            log: arguments.log(),
             clients: arguments.clients.first().copied().unwrap_or(CLIENTS),
             phase: arguments.seconds,
         };
-        let outcome = runtime.block_on(experiment.run(kind.name, way));
-        let outcome = outcome.with_context(|| kind.name)?;
+        let outcome = runtime.block_on(experiment.run(kind, way));
+        let outcome = outcome.with_context(|| kind.title)?;
         if arguments.format == Format::Json {
             print_line(serde_json::to_string(&outcome)?)?;
         }
         outcomes.push(outcome);
     }
     if arguments.format == Format::Text {
-        print_line(table(&outcomes))?;
+        print_line("Throughput during the partition, and time to converge after it heals:")?;
+        print_table(&table(&outcomes), 1)?;
     }
     if let Some(file) = &arguments.plot {
         picture::draw(&outcomes, file)
-            .map_err(|error| anyhow!("{} is not drawn: {error}", file.display()))?;
+            .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
     }
     Ok(())
 }
@@ -100,6 +105,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
 struct Experiment {
     cluster: Cluster,
     directory: PathBuf,
+    log: PathBuf,
     clients: usize,
     /// The duration of each phase.
     phase: Duration,
@@ -117,7 +123,7 @@ impl Experiment {
         self.directory.join(format!("side-{side}.toml"))
     }
 
-    async fn run(mut self, kind: &'static str, way: Way) -> Result<Outcome> {
+    async fn run(mut self, kind: Kind, way: Way) -> Result<Outcome> {
         let nodes = self.cluster.nodes.len() as u16;
         let network = Network::new(way, nodes).await?;
         self.cluster.room_bytes = ROOM_BYTES;
@@ -151,18 +157,19 @@ impl Experiment {
         let counted = async |side: oneshot::Receiver<Result<Counted>>| side.await?;
         let done = tokio::select! {
             done = async { tokio::try_join!(counted(one.counted), counted(other.counted), scenario) } => done,
-            _ = tokio::signal::ctrl_c() => Err(anyhow!("it was interrupted")),
+            _ = tokio::signal::ctrl_c() => Err(anyhow!("interrupted")),
         };
         // They stop their nodes.
         for thread in [one.thread, other.thread] {
-            thread.join().map_err(|_| anyhow!("a side has panicked"))?;
+            thread.join().map_err(|_| anyhow!("the thread of one side of the partition panicked"))?;
         }
         fs::remove_dir_all(&self.directory)?;
         let (one, other, ()) = done?;
         let (keeps, undecided) = strongest(&lock(&shared.history));
         let agreement = lock(&shared.agreement);
         Ok(Outcome {
-            kind,
+            kind: kind.name,
+            title: kind.title,
             protocol: self.cluster.protocol,
             network: way,
             phase_seconds: self.phase.as_secs_f64(),
@@ -182,7 +189,7 @@ impl Experiment {
         serves: [oneshot::Receiver<()>; 2],
     ) -> Result<()> {
         for side in serves {
-            side.await.context("a side does not serve")?;
+            side.await.context("one side of the partition did not become ready")?;
         }
         let begin = Instant::now();
         let enter = |phase| {
@@ -244,11 +251,11 @@ impl Experiment {
             phase: self.phase,
             shared,
         };
-        let mut running = Running::start(&self.directory, &file, nodes, Some("error"))?;
+        let mut running = Running::start(&self.directory, &file, nodes, Some(&self.log))?;
         let counted = tokio::select! {
             counted = async {
                 if !cluster.service().serves(&cluster, &[]).await {
-                    bail!("the nodes do not serve: see what they have said");
+                    bail!("the cluster did not become ready in time");
                 }
                 let _ = serves.send(());
                 Ok(clients.work().await)
@@ -292,7 +299,7 @@ impl Outcome {
     /// The kept and the undecided consistency models, for people.
     fn verdict(&self) -> String {
         let kept = self.keeps.iter().map(|model| (*model).to_owned());
-        let undecided = self.undecided.iter().map(|model| format!("{model}?"));
+        let undecided = self.undecided.iter().map(|model| format!("{model} (undecided)"));
         let mut models: Vec<String> = kept.chain(undecided).collect();
         if self.recorded == 0 && self.agreed_after_seconds.is_some() {
             // The same at all shards.
@@ -304,7 +311,7 @@ impl Outcome {
     fn agreement(&self) -> String {
         match self.agreed_after_seconds {
             Some(time) => format!("{time:.2} s"),
-            None => "no".to_owned(),
+            None => "timed out".to_owned(),
         }
     }
 }
@@ -312,25 +319,24 @@ impl Outcome {
 /// The results as a table for people.
 fn table(outcomes: &[Outcome]) -> Table {
     let mut table = Table::new();
-    table.load_style(comfy_table::presets::UTF8_FULL_CONDENSED);
     table.set_header([
-        "",
-        "the history is",
-        "majority, while cut: writes/s",
-        "reads/s",
-        "the others: writes/s",
-        "reads/s",
-        "both agree after the heal",
+        "protocol",
+        "majority writes/s",
+        "majority reads/s",
+        "minority writes/s",
+        "minority reads/s",
+        "converged after",
+        "consistency of the history",
     ]);
     for outcome in outcomes {
-        let mut row = vec![outcome.kind.to_owned(), outcome.verdict()];
+        let mut row = vec![outcome.title.to_owned()];
         for side in &outcome.sides {
             let counts = [side.while_cut.writes, side.while_cut.reads];
             row.extend(
                 counts.map(|count| format!("{:.0}", f64::from(count) / outcome.phase_seconds)),
             );
         }
-        row.push(outcome.agreement());
+        row.extend([outcome.agreement(), outcome.verdict()]);
         table.add_row(row);
     }
     table

@@ -16,9 +16,9 @@ use serde::Serialize;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Way {
-    /// Each side is a network namespace of Linux, and a bridge joins them. It needs `ip` and the rights of root.
+    /// Bridged Linux network namespaces (needs root and `ip`).
     Namespaces,
-    /// All nodes are at the loopback interface, and each connection between the sides goes by a proxy.
+    /// TCP proxies on the loopback interface.
     Proxies,
 }
 

@@ -11,6 +11,7 @@ use plotters::style::{BLACK, Color, IntoFont, RGBColor, TextStyle, WHITE};
 
 use super::Outcome;
 use super::clients::{Counted, Counts, SLOT};
+use crate::command_line::table::wrap;
 
 /// Width of the picture, in pixels.
 const WIDTH: u32 = 1200;
@@ -44,12 +45,12 @@ pub(super) fn draw(outcomes: &[Outcome], file: &Path) -> Drawn {
         let (name, rest) = row.split_horizontally(NAME);
         let (one, rest) = rest.split_horizontally(SIDE);
         let (other, verdict) = rest.split_horizontally(SIDE);
-        lines(&name, outcome.kind, 13, 26)?;
+        lines(&name, outcome.title, 13, 26)?;
         draw_side(&one, &outcome.sides[0], outcome.phase_seconds, most)?;
         draw_side(&other, &outcome.sides[1], outcome.phase_seconds, most)?;
         let agreement = match outcome.agreed_after_seconds {
-            Some(time) => format!("both sides agree {time:.2} s after the heal"),
-            None => "the sides do not agree in the end".to_owned(),
+            Some(time) => format!("converged {time:.2} s after healing"),
+            None => "did not converge".to_owned(),
         };
         lines(&verdict, &outcome.verdict(), 13, 52)?;
         verdict.draw(&Text::new(agreement, (12, 54), font(11)))?;
@@ -62,14 +63,14 @@ fn draw_head(head: &Area<'_>) -> Drawn {
     let text = |text: &str, x: u32, y, style: TextStyle<'static>| {
         head.draw(&Text::new(text.to_owned(), (x as i32, y), style))
     };
-    text("answered operations a second:", 12, 10, font(13))?;
+    text("operations per second:", 12, 10, font(13))?;
     text("writes", 200, 10, font(13).color(&WRITES))?;
     text("reads", 246, 10, font(13).color(&READS))?;
     text("errors", 286, 10, font(13).color(&ERRORS))?;
-    text("(the network is cut where it is grey)", 330, 10, font(13))?;
-    text("on the side of the majority", NAME, 38, font(14))?;
-    text("on the other side", NAME + SIDE, 38, font(14))?;
-    text("its history is", NAME + 2 * SIDE + 12, 38, font(14))?;
+    text("(grey: the network is partitioned)", 330, 10, font(13))?;
+    text("majority side", NAME, 38, font(14))?;
+    text("minority side", NAME + SIDE, 38, font(14))?;
+    text("consistency of the history", NAME + 2 * SIDE + 12, 38, font(14))?;
     Ok(())
 }
 
@@ -79,19 +80,7 @@ fn font(size: u32) -> TextStyle<'static> {
 
 /// Text in lines of so many characters at most, broken at spaces.
 fn lines(area: &Area<'_>, text: &str, size: u32, length: usize) -> Drawn {
-    let mut lines = vec![String::new()];
-    for word in text.split(' ') {
-        let last = lines.last_mut().expect("there is one");
-        if !last.is_empty() && last.chars().count() + 1 + word.chars().count() > length {
-            lines.push(word.to_owned());
-            continue;
-        }
-        if !last.is_empty() {
-            last.push(' ');
-        }
-        last.push_str(word);
-    }
-    for (line, y) in lines.into_iter().zip((12..).step_by(16)) {
+    for (line, y) in wrap(text, length).into_iter().zip((12..).step_by(16)) {
         area.draw(&Text::new(line, (12, y), font(size)))?;
     }
     Ok(())
