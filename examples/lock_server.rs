@@ -11,6 +11,7 @@ use quorate_checker::check::{AnyModel, any_model};
 use quorate_checker::cli::CommandLine;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::{Headline, Presentation};
 use quorate_checker::stateright::Model;
 use quorate_checker::{Claimed, Condition, Fairness, Property};
 use serde::Serialize;
@@ -131,6 +132,15 @@ impl Family for Locks {
     type Parameters = Parameters;
     const NAME: &'static str = "lock-server";
     const SUMMARY: &'static str = "a server that grants a lock to one client at a time";
+
+    fn presentation() -> Presentation {
+        let mut presentation = Presentation::default();
+        presentation.headlines = vec![
+            Headline::holds(ONE_HOLDER, "mutual exclusion"),
+            Headline::holds(GETS_IT, "no client starves"),
+        ];
+        presentation
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         vec![Instance::new(

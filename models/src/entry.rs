@@ -28,7 +28,7 @@ pub fn mutant<R: Copy, P: Protocol>(
 ) -> Result<&'static Mutant<R, P>, UsageError> {
     if framework == Framework::ActorModel {
         return Err(UsageError(
-            "mutants live in Quorate's own environment: choose --framework system, or another instance"
+            "mutants need Quorate's own environment: use --framework system, or another instance"
                 .into(),
         ));
     }

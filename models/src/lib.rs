@@ -1,17 +1,32 @@
-//! The models of Quorate's protocols: applications, properties, instances and mutants.
+//! Stateright models of Quorate's protocols, with their properties, instances and mutants.
 //!
-//! * [`two_phase_commit`], [`three_phase_commit`], [`paxos`] and [`raft`] are the core protocols.
-//! * [`atomic_commit`] has the application and the properties that the commit protocols share.
-//! * [`ledger`] is accounts over shards, above one of the commit protocols.
-//! * [`registers`] is write-once registers, above Paxos. [`register`] is their specification.
-//! * [`replication`] is replicated objects, and the atlas of their guarantees.
-//! * [`sketches`] is three protocols as a textbook prints them.
-//! * [`museum`] lists bugs of public implementations of Raft.
-//! * [`catalogue`] lists all models for the command line, with help from [`mod@entry`] and
-//!   [`mutant`].
+//! Each model runs the protocol code of the [`quorate`] crate in an environment of networks, disks,
+//! timers and crashes. `cargo models` checks them all. A program can check one instance:
 //!
-//! The environment that they run in is the package [`quorate_system`]. Depend on that package to
-//! check a protocol of your own. Its modules are re-exported here.
+//! ```
+//! use quorate_checker::Options;
+//! use quorate_checker::entry::no_flags;
+//! use quorate_checker::report::{Engine, Outcome};
+//!
+//! let raft = quorate_models::catalogue::model("raft")?;
+//! let report = raft.check("election-two", &no_flags(raft), Engine::Quorate, &Options::default())?;
+//! assert_eq!(report.outcome(), Outcome::AsExpected);
+//! # Ok::<(), quorate_checker::entry::UsageError>(())
+//! ```
+//!
+//! | modules | contents |
+//! | --- | --- |
+//! | [`two_phase_commit`], [`three_phase_commit`], [`paxos`], [`raft`] | the core protocols |
+//! | [`atomic_commit`] | the application and properties that the commit protocols share |
+//! | [`ledger`] | sharded accounts on a commit protocol |
+//! | [`registers`], [`register`] | write-once registers on Paxos, and their specification |
+//! | [`replication`] | replicated objects, and the atlas of their guarantees |
+//! | [`sketches`] | three protocols exactly as a textbook presents them |
+//! | [`museum`] | bugs of public Raft implementations, reproduced as mutants |
+//! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
+//!
+//! The environment is the crate [`quorate_system`], whose modules are re-exported here. Depend on
+//! that crate to check a protocol of your own.
 
 pub use quorate_system as system;
 pub use quorate_system::{actor, adversary, cost, framework, other_words, reduction};
@@ -23,6 +38,7 @@ pub mod ledger;
 pub mod museum;
 pub mod mutant;
 pub mod paxos;
+mod presentation;
 pub mod raft;
 pub mod register;
 pub mod registers;

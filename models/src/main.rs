@@ -12,7 +12,7 @@ use quorate_models::replication::cap::CapCommand;
 fn main() -> ExitCode {
     let line = CommandLine {
         name: "cargo models",
-        about: "Checks, breaks and explores Quorate's protocol models",
+        about: "Model checker for Quorate's Stateright models of Paxos, Raft and atomic commit",
         version: env!("CARGO_PKG_VERSION"),
         models: MODELS,
         commands: &[

@@ -10,6 +10,7 @@ use quorate_checker::report::{MutantReport, Outcome};
 use serde::Serialize;
 
 use crate::catalogue::model;
+use crate::presentation::title;
 
 /// A bug that a public implementation of Raft had, or Quorate itself.
 #[derive(Clone, Copy, Debug)]
@@ -298,7 +299,7 @@ impl Exhibit {
             "| {} | {} | {found} | {harm} | {} | `{}` | {steps} | `{}` |",
             report.summary,
             seen.join(", "),
-            report.breaks,
+            title(report.breaks),
             report.instance,
             self.mutant,
         )

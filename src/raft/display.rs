@@ -136,7 +136,11 @@ impl<M: StateMachine> Debug for Message<M> {
                 round,
             } => {
                 write!(f, "InstallSnapshot(term {term}, up to {last:?}, ")?;
-                write!(f, "chunk {} of {chunks}: {chunk:?}", u128::from(*number) + 1)?;
+                write!(
+                    f,
+                    "chunk {} of {chunks}: {chunk:?}",
+                    u128::from(*number) + 1
+                )?;
                 write_round(f, *round)
             }
             Message::Received {
@@ -175,11 +179,7 @@ impl<M: StateMachine> Debug for Record<M> {
                 snapshot,
                 keeps_suffix,
             } => {
-                let rest = if *keeps_suffix {
-                    ""
-                } else {
-                    ", log discarded"
-                };
+                let rest = if *keeps_suffix { "" } else { ", log discarded" };
                 write!(f, "Snapshot({snapshot:?}{rest})")
             }
         }
@@ -266,7 +266,12 @@ impl<M: StateMachine> Debug for Leader<M> {
             }
         }
         if !self.reads.is_empty() {
-            write!(f, ", {} reads pending, round {}", self.reads.len(), self.round)?;
+            write!(
+                f,
+                ", {} reads pending, round {}",
+                self.reads.len(),
+                self.round
+            )?;
         }
         if self.unanswered > 0 {
             write!(f, ", {} heartbeats unanswered", self.unanswered)?;

@@ -535,7 +535,10 @@ fn a_file_that_is_none_of_a_cluster_is_refused() {
     fails(get(), "choose one with --config FILE");
     // The limit on memory ends a program that reads on.
     let endless = quorate(["get", "key", "--config", "/dev/zero"]);
-    fails(in_shell("ulimit -v 2000000", &endless), "the file is longer than");
+    fails(
+        in_shell("ulimit -v 2000000", &endless),
+        "the file is longer than",
+    );
 }
 
 #[test]
@@ -684,10 +687,7 @@ fn a_node_is_not_started_on_a_disk_that_replaces_its_own() {
             1,
             "this is not the store that the cluster file lists for node 0",
         ),
-        (
-            5,
-            "lists different `disks` than when this node first ran",
-        ),
+        (5, "lists different `disks` than when this node first ran"),
     ] {
         let disk = disks.split('"').nth(place).unwrap();
         let altered = cluster.directory.path().join("altered.toml");
@@ -749,7 +749,10 @@ fn new_nodes_run_once_all_are_up_and_no_disk_is_replaced_afterwards() {
     let status = cluster.prints(0, ["status"]);
     // Errors are wrapped to the width of the table.
     let status = status.replace('\n', " ");
-    assert!(status.contains("node 0 previously had a different store"), "{status}");
+    assert!(
+        status.contains("node 0 previously had a different store"),
+        "{status}"
+    );
 }
 
 #[test]

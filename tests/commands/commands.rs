@@ -5,13 +5,14 @@ mod cluster;
 mod data;
 mod data_loss;
 mod disk;
+mod documentation;
+mod examples;
 mod fixtures;
 mod ledger;
 mod load;
 mod objects;
 mod operations;
 mod output;
-
 mod programs;
 #[path = "../cluster/promises.rs"]
 mod promises;

@@ -192,7 +192,10 @@ fn a_name_look_up_that_never_ends_does_not_defeat_the_timeout() {
     get.arg(cluster.file()).env("RESOLV_HOST_CONF", fifo);
     let (status, error) = Running::start(get).ends();
     assert_eq!(status.code(), Some(4), "{error}");
-    assert!(error.contains("timed out waiting for the remote side"), "{error}");
+    assert!(
+        error.contains("timed out waiting for the remote side"),
+        "{error}"
+    );
 }
 
 #[test]

@@ -112,7 +112,10 @@ fn what_is_written_first_stays_though_nodes_are_down_and_started_again() {
     let output = cluster.ask(&["write", "greeting", "good day"]);
     assert_eq!(output.status.code(), Some(6));
     let told = String::from_utf8(output.stderr).unwrap();
-    assert!(told.contains("already holds another value: hello"), "{told}");
+    assert!(
+        told.contains("already holds another value: hello"),
+        "{told}"
+    );
     assert_eq!(cluster.prints(0, &["read", "greeting"]), "hello\n");
     let status = cluster.prints(0, &["status"]);
     assert_eq!(status.matches("127.0.0.1").count(), 3, "{status}");

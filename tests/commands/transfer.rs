@@ -53,7 +53,10 @@ fn leadership_goes_where_it_is_sent() {
         cluster.prints(status, arguments.chain(to.iter().copied()))
     };
     for to in ["2", "1", "1", "0"] {
-        assert_eq!(transfer(&["--to", to], 0), format!("node {to} is the leader\n"));
+        assert_eq!(
+            transfer(&["--to", to], 0),
+            format!("node {to} is the leader\n")
+        );
         assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
     }
     assert_ne!(transfer(&[], 0), "node 0 is the leader\n");

@@ -252,7 +252,7 @@ async fn takes_a_step(page: &Page) -> Result {
         .wait_for("//*[@id='place'][.='step 1 of 1']")
         .await?;
     let marks = page.browser.texts("#panels mark").await?;
-    assert_eq!(marks, ["the application works"]);
+    assert_eq!(marks, ["working"]);
     let faults = page.text("#next .faults").await?;
     assert!(faults.contains("coordinator crashes"), "{faults}");
     // Another action in the middle of a run is the beginning of another run.

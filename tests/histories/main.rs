@@ -176,7 +176,11 @@ fn bad_files_are_refused_with_their_line() -> Result<(), Failed> {
     let files: &[(&str, &str, &str)] = &[
         ("nothing", "", "the file has no events"),
         ("blank lines", "\n \n", "the file has no events"),
-        ("some text", "\nhello\n", "line 2: expected JSON, EDN or a Jepsen log line"),
+        (
+            "some text",
+            "\nhello\n",
+            "line 2: expected JSON, EDN or a Jepsen log line",
+        ),
         ("half a line", "{\"process\": 0, \"ty", "line 1: EOF"),
         (
             "no type",
@@ -462,9 +466,7 @@ fn public_histories() -> Vec<Trial> {
         None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories"),
     };
     let Ok(verdicts) = fs::read_to_string(directory.join("verdicts.tsv")) else {
-        eprintln!(
-            "Skipping public histories: set {PUBLIC} to a directory with verdicts.tsv."
-        );
+        eprintln!("Skipping public histories: set {PUBLIC} to a directory with verdicts.tsv.");
         let name = "public histories have their verdicts";
         return vec![Trial::test(name, || Ok(())).with_ignored_flag(true)];
     };

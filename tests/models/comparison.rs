@@ -152,9 +152,7 @@ fn the_model_and_the_benchmark_count_a_decree_alike() {
         Cost {
             delays, messages, ..
         },
-    ) in ["from the request", "promises in hand"]
-        .into_iter()
-        .zip(counted)
+    ) in ["phases 1 and 2", "phase 2 only"].into_iter().zip(counted)
     {
         let row = format!("| {name} | {delays}.00 ({delays}) | {messages}.0 |");
         assert!(

@@ -191,7 +191,10 @@ fn a_partition_and_its_healing_are_lines_across_all_lanes_and_are_told_in_words(
     }
     let state = model.next_state(&initial, Action::Partition(cut));
     let healed = told(&state.expect("it changes something"), Action::Heal);
-    assert!(healed.contains("all processes can communicate again\n"), "{healed}");
+    assert!(
+        healed.contains("all processes can communicate again\n"),
+        "{healed}"
+    );
     assert!(!healed.contains("partitioned"), "{healed}");
 }
 

@@ -36,6 +36,7 @@ mod symmetry;
 mod three_phase_commit_parameters;
 mod three_phase_commit_partition;
 mod time;
+mod titles;
 mod tours;
 mod two_phase_commit_liveness;
 mod two_phase_commit_properties;

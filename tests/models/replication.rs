@@ -277,10 +277,7 @@ fn what_objects_cannot_do_is_refused() {
     let error = refused("log-based", "default", "--terms 0");
     assert!(error.contains("must be at least 1"), "{error}");
     let error = refused("log-based", "default", "--terms-left 1");
-    assert!(
-        error.contains("requires a partition that heals"),
-        "{error}"
-    );
+    assert!(error.contains("requires a partition that heals"), "{error}");
     let error = refused("operation-based", "default", "--keeps regular-strong");
     assert!(
         error.contains("regular-strong applies only to read/write registers"),

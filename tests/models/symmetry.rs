@@ -201,7 +201,10 @@ fn a_protocol_that_prefers_a_server_is_refused() {
     assert_eq!(differences(&Published, None), (vec![], true));
     let (differences, same_steps) = differences(&FirstServerIsEnough, None);
     assert!(!same_steps);
-    assert!(differences[0].contains("is not symmetric to"), "{differences:?}");
+    assert!(
+        differences[0].contains("is not symmetric to"),
+        "{differences:?}"
+    );
 }
 
 #[test]

@@ -33,7 +33,11 @@ fn quorums_that_need_not_intersect_are_refused_and_two_of_them_named() {
     };
     assert_eq!((one.len(), two.len()), (2, 2));
     assert!(one.iter().all(|acceptor| !two.contains(acceptor)));
-    assert!(refused.to_string().contains("use larger quorums in either phase"));
+    assert!(
+        refused
+            .to_string()
+            .contains("use larger quorums in either phase")
+    );
     assert!(Quorums::counts(4, 3, 2).is_ok());
     assert!(Quorums::counts(4, 2, 3).is_ok());
     assert!(matches!(

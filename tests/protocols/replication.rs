@@ -510,8 +510,14 @@ fn a_configuration_that_makes_no_sense_is_refused() {
         let refused = QuorumRegisters::<char, u64>::new(configuration);
         refused.expect_err("it makes no sense").to_string()
     };
-    assert_eq!(quorum(|c| c.replicas = 0), "cannot have 0 replicas: use 1 to 64");
-    assert_eq!(quorum(|c| c.replicas = 65), "cannot have 65 replicas: use 1 to 64");
+    assert_eq!(
+        quorum(|c| c.replicas = 0),
+        "cannot have 0 replicas: use 1 to 64"
+    );
+    assert_eq!(
+        quorum(|c| c.replicas = 65),
+        "cannot have 65 replicas: use 1 to 64"
+    );
     quorums(64, Tags::Queried, Repair::Awaited);
     assert_eq!(
         quorum(|c| c.write_quorum = 4),
@@ -532,10 +538,7 @@ fn a_configuration_that_makes_no_sense_is_refused() {
         let refused = PrimaryBackup::<char, u64>::new(configuration);
         refused.expect_err("it makes no sense").to_string()
     };
-    assert_eq!(
-        primary(0, 0),
-        "primary-backup needs at least 1 process"
-    );
+    assert_eq!(primary(0, 0), "primary-backup needs at least 1 process");
     assert!(primary(2, 2).ends_with("use fewer backups"));
 }
 

@@ -63,7 +63,7 @@ impl<M: Model> AsStateright<M> {
         let claims: Vec<_> = properties.iter().filter(is_of_states).cloned().collect();
         assert!(
             claims.len() <= PROPERTIES_MAX,
-            "{} claims about states, and Stateright gets at most {PROPERTIES_MAX}",
+            "the model has {} state properties, but Stateright's search takes at most {PROPERTIES_MAX}",
             claims.len(),
         );
         Self {

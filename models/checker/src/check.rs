@@ -12,10 +12,11 @@ use crate::instances::Named;
 use crate::listed::MutantSummary;
 use crate::report::{CheckReport, Engine, MutantReport, PanicReport, RunReport, check_report};
 use crate::shown::{AsTree, Shows};
-use crate::simulate::simulate;
+use crate::simulate::simulate_with;
+use crate::stepper::ModelStepper;
 use crate::{
-    Answer, Claimed, End, Exploration, Fairness, Options, Property, Run, Settings,
-    StaterightSearch, explore,
+    Answer, Claimed, End, Exploration, Options, Property, Run, Settings, StaterightSearch,
+    explore_with,
 };
 
 /// A model with its claims, of whatever type: all that a command line does with it.
@@ -77,11 +78,34 @@ where
     M::Action: Clone + Debug + PartialEq + Send + Sync,
 {
     fn check(&self, named: Named, engine: Engine, options: &Options<'_>) -> CheckReport {
-        check_and(named, &self.0, engine, options, RunReport::of, |_, _| ()).0
+        self.check_with(named, engine, &options.clone().into())
+    }
+
+    fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
+        check_by_settings(named, &self.0, engine, settings, RunReport::of, |_, _| ()).0
     }
 
     fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport {
-        check_mutant(mutant, &(self.0)(), options, RunReport::of)
+        self.check_mutant_with(mutant, &options.clone().into())
+    }
+
+    fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
+        let claimed = (self.0)();
+        check_mutant_by(
+            mutant,
+            &claimed,
+            &settings.options,
+            RunReport::of,
+            |options| {
+                explore_or_walk(
+                    &claimed,
+                    &Settings {
+                        options,
+                        ..settings.clone()
+                    },
+                )
+            },
+        )
     }
 
     fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
@@ -104,25 +128,43 @@ where
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
     M::Action: Clone + Debug + PartialEq + Send + Sync,
 {
-    let Claimed {
-        model: searched,
-        properties,
-        fairness,
-    } = build();
+    let settings = options.clone().into();
+    check_by_settings(named, build, engine, &settings, describe, finally)
+}
+
+fn check_by_settings<M, T>(
+    named: Named,
+    build: impl Fn() -> Claimed<M>,
+    engine: Engine,
+    settings: &Settings<'_>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+    finally: impl Fn(&M, &Exploration<M>) -> T,
+) -> (CheckReport, Option<T>)
+where
+    M: Model + Send + Sync + 'static,
+    M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+    M::Action: Clone + Debug + PartialEq + Send + Sync,
+{
+    let build = || {
+        let mut claimed = build();
+        claimed.select(settings.properties);
+        claimed
+    };
+    let (claimed, options) = (build(), &settings.options);
     let mut found = None;
     let exploration: Exploration<M> = match engine {
         Engine::Quorate => {
-            let exploration = explore_or_walk(&searched, &properties, &fairness, options);
-            found = Some(finally(&searched, &exploration));
+            let exploration = explore_or_walk(&claimed, settings);
+            found = Some(finally(&claimed.model, &exploration));
             exploration
         }
         Engine::StaterightBfs => {
             let search = StaterightSearch::BreadthFirst;
-            check_erased(searched, &properties, search, options)
+            check_erased(claimed.model, &claimed.properties, search, options)
         }
         Engine::StaterightDfs => {
             let search = StaterightSearch::DepthFirst;
-            check_erased(searched, &properties, search, options)
+            check_erased(claimed.model, &claimed.properties, search, options)
         }
     };
     // Stateright's searches have kept the model.
@@ -131,20 +173,17 @@ where
 }
 
 /// Searches the model, or takes random walks if the options say so.
-fn explore_or_walk<M>(
-    model: &M,
-    properties: &[Property<M>],
-    fairness: &[Fairness<M>],
-    options: &Options<'_>,
-) -> Exploration<M>
+fn explore_or_walk<M>(claimed: &Claimed<M>, settings: &Settings<'_>) -> Exploration<M>
 where
     M: Model + Sync,
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
-    match options.walks {
-        None => explore(model, properties, fairness, options),
-        Some(walks) => simulate(model, properties, walks, options),
+    let (model, properties, fairness) = (&claimed.model, &claimed.properties, &claimed.fairness);
+    let stepper = || ModelStepper::new(model, properties, fairness);
+    match settings.options.walks {
+        None => explore_with(model, properties, fairness, settings, &stepper),
+        Some(walks) => simulate_with(model, properties, walks, settings),
     }
 }
 
@@ -161,12 +200,7 @@ where
     M::Action: Clone + Debug + PartialEq + Send,
 {
     check_mutant_by(mutant, claimed, options, describe, |options| {
-        explore_or_walk(
-            &claimed.model,
-            &claimed.properties,
-            &claimed.fairness,
-            &options,
-        )
+        explore_or_walk(claimed, &options.into())
     })
 }
 
@@ -196,7 +230,7 @@ where
     let mut reason = Vec::new();
     if let Some(walks) = options.walks.as_mut().filter(|_| needs_search) {
         walks.count = 0;
-        reason.push("No walk can refute this kind of claim: use `mutants`.".to_owned());
+        reason.push("Random walks cannot decide this kind of property: use `mutants`.".to_owned());
     }
     MutantReport {
         reason,

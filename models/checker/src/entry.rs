@@ -7,7 +7,8 @@ use serde::Serialize;
 
 use crate::check::AnyModel;
 use crate::explorer::opened::{About, Opened};
-use crate::instances::{DEFAULT, Instance, instance, named, with_flags};
+use crate::instances::{DEFAULT, Instance, instance, named, parameter_flags, with_flags};
+use crate::presentation::Presentation;
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::tours::{Tour, read_tours};
 use crate::{Options, Settings};
@@ -67,8 +68,14 @@ pub trait Family: Sync {
         Vec::new()
     }
 
-    /// Whether its tables say which claims are refuted: then the summary does not list them.
+    /// Whether its tables give the verdicts. If so, `check MODEL` prints them instead of a list of
+    /// properties.
     const TABULATES_REFUTED: bool = false;
+
+    /// Titles, bounds and headline properties. By default, people see names and parameters.
+    fn presentation() -> Presentation {
+        Presentation::default()
+    }
 }
 
 /// A family of models, whatever the type of its parameters.
@@ -78,6 +85,11 @@ pub trait Entry: Sync {
 
     /// The family's purpose, in a line.
     fn summary(&self) -> &'static str;
+
+    /// See [`Family::presentation`].
+    fn presentation(&self) -> Presentation {
+        Presentation::default()
+    }
 
     /// The named instances.
     fn instances(&self) -> Vec<InstanceSummary>;
@@ -191,6 +203,10 @@ impl<F: Family> Entry for F {
         F::SUMMARY
     }
 
+    fn presentation(&self) -> Presentation {
+        F::presentation()
+    }
+
     fn instances(&self) -> Vec<InstanceSummary> {
         F::instances().iter().map(|i| i.summary(F::NAME)).collect()
     }
@@ -204,7 +220,7 @@ impl<F: Family> Entry for F {
     }
 
     fn flags(&self, command: Command) -> Command {
-        F::Parameters::augment_args_for_update(command)
+        parameter_flags::<F::Parameters>(command)
     }
 
     fn check(
@@ -277,7 +293,7 @@ impl<F: Family> Entry for F {
     }
 }
 
-/// The model of this name.
+/// The model with this name or alias.
 ///
 /// # Errors
 ///
@@ -285,7 +301,9 @@ impl<F: Family> Entry for F {
 pub fn find(models: &[&'static dyn Entry], name: &str) -> Result<&'static dyn Entry, UsageError> {
     let known = || models.iter().map(|model| model.name());
     let found = models.iter().find(|model| model.name() == name);
+    let has_alias = |model: &&&dyn Entry| model.presentation().alias == Some(name);
     found
+        .or_else(|| models.iter().find(has_alias))
         .copied()
         .ok_or_else(|| UsageError::unknown("model", name, known()))
 }

@@ -18,7 +18,9 @@ use super::memory_limit::MemoryLimit;
 use super::segmented::{BitSet, Segmented};
 use super::stepper::{Fingerprint, ModelStepper, Plane, Stepper};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
-use super::{Condition, End, Exploration, Fairness, Options, Progress, Property, Strength};
+use super::{
+    Condition, End, Exploration, Fairness, Options, Progress, Property, Settings, Strength,
+};
 
 mod decisions;
 mod expander;
@@ -55,7 +57,13 @@ where
     M::Action: Clone + Send,
 {
     let stepper = || ModelStepper::new(model, properties, fairness);
-    explore_with(model, properties, fairness, options, &stepper)
+    explore_with(
+        model,
+        properties,
+        fairness,
+        &options.clone().into(),
+        &stepper,
+    )
 }
 
 /// [`explore`], with steppers that `stepper` makes. They must have the steps, the fingerprints and
@@ -65,15 +73,16 @@ pub fn explore_with<M, S: Stepper<M>>(
     model: &M,
     properties: &[Property<M>],
     fairness: &[Fairness<M>],
-    options: &Options<'_>,
+    settings: &Settings<'_>,
     stepper: &dyn Fn() -> S,
 ) -> Exploration<M>
 where
     M: Model<State: Clone + Hash + PartialEq, Action: Clone> + Sync,
 {
-    let claims = properties.iter().map(ClaimOutline::of).collect();
+    let outline = |property| ClaimOutline::of(property, settings);
+    let claims = properties.iter().map(outline).collect();
     let strengths = fairness.iter().map(|assumed| assumed.strength).collect();
-    let search = Search::new(claims, strengths, options);
+    let search = Search::new(claims, strengths, &settings.options);
     let searched = search.run(&Expander::new(&search, model, stepper));
     let replay = Replay {
         search: &search,
@@ -111,6 +120,8 @@ struct ClaimOutline {
     temporal: Option<Temporal>,
     cases: usize,
     has_bound: bool,
+    /// Whether the search stops when the property has a witness.
+    ends_search: bool,
 }
 
 /// The kinds of [`Condition`] that are about fair runs.
@@ -123,7 +134,8 @@ enum Temporal {
 }
 
 impl ClaimOutline {
-    fn of<M: Model>(property: &Property<M>) -> Self {
+    fn of<M: Model>(property: &Property<M>, settings: &Settings<'_>) -> Self {
+        let is_unexpected = property.expected != property.condition.witness_is_example();
         Self {
             name: property.name,
             temporal: match property.condition {
@@ -138,6 +150,8 @@ impl ClaimOutline {
             },
             cases: property.condition.cases(),
             has_bound: property.bound.is_some(),
+            ends_search: settings.options.stop_at == Some(property.name)
+                || settings.fails_fast && is_unexpected,
         }
     }
 }
@@ -399,7 +413,7 @@ impl<'a> Search<'a> {
             let witness = self.witnesses[index].lock();
             if witness.expect("no worker panics holding it").is_some() {
                 self.found[index].store(true, Ordering::Relaxed);
-                is_over |= self.options.stop_at == Some(claim.name);
+                is_over |= claim.ends_search;
             }
         }
         is_over

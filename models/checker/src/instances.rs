@@ -1,6 +1,8 @@
 //! Named instances of a model: parameters, and the flags that set them.
 
-use clap::{ArgMatches, Args, Command, FromArgMatches};
+use std::any::TypeId;
+
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
 use serde::Serialize;
 
@@ -103,6 +105,22 @@ impl<P: Args, X: Args> Args for Extended<P, X> {
     }
 }
 
+/// Adds a flag for each parameter. A boolean flag without a value means `true`.
+pub(crate) fn parameter_flags<P: Args>(command: Command) -> Command {
+    P::augment_args_for_update(command).mut_args(with_optional_true)
+}
+
+fn with_optional_true(flag: Arg) -> Arg {
+    let is_boolean = flag.get_value_parser().type_id() == TypeId::of::<bool>();
+    match is_boolean && matches!(flag.get_action(), ArgAction::Set) && !flag.is_positional() {
+        true => flag
+            .num_args(0..=1)
+            .default_missing_value("true")
+            .hide_possible_values(true),
+        false => flag,
+    }
+}
+
 /// Reads instances that are written as a user would type them: a name, a colon and the instance's purpose; below, indented, its
 /// flags in place of the default parameters. A star behind the name says that the instance is checked by request only. A line that
 /// begins with `#` is a comment.
@@ -135,7 +153,7 @@ pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Inst
             ..Instance::new(name.trim_end_matches('*'), summary, P::default())
         });
     }
-    let parser = P::augment_args_for_update(Command::new("instance").no_binary_name(true));
+    let parser = parameter_flags::<P>(Command::new("instance").no_binary_name(true));
     for instance in &mut instances {
         let flags = instance.flags.split_whitespace();
         let matches = parser.clone().try_get_matches_from(flags);
@@ -209,7 +227,6 @@ pub fn named<P: Serialize>(model: &'static str, instance: &Instance<P>, paramete
 
 #[cfg(test)]
 mod tests {
-    use clap::ArgAction;
     use serde_json::json;
 
     use super::*;

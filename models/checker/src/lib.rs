@@ -1,36 +1,13 @@
-//! The checker: every reachable state of any [`stateright::Model`], every property in one pass. It knows no protocol.
+//! A model checker for any [`stateright::Model`], with safety properties and liveness under fairness.
 //!
-//! [`explore`] visits states breadth first, level by level, on any number of threads. For each state it
-//! keeps a fingerprint, a number and where it was reached from; for claims about runs also the steps, with
-//! the class of each. What it reports, but for time and memory, is the same for any number of threads.
+//! [`explore`] visits every reachable state breadth first and decides all properties in one pass.
+//! Its results, apart from time and memory, do not depend on the number of threads. The crate knows
+//! no protocol.
 //!
-//! # What a verdict means
+//! # Example
 //!
-//! * A space is *exhausted* when the frontier has emptied, nothing stopped the search, and the model's
-//!   boundary cut nothing off. Two states with one fingerprint are taken for one: the chance that this
-//!   happened is [`Exploration::collision_chance`], and [`Options::fingerprint_bits`] makes it smaller.
-//! * **Holds**, of *always* and *every step*: no reachable state, no step breaks it. Of *sometimes* and
-//!   *some step*: here is a shortest run to an example. Of a claim about fair runs (*eventually*, *leads to*,
-//!   *infinitely often*, *eventually always*): no infinite run that keeps every [`Fairness`] assumption
-//!   refutes it; runs may stutter where fairness allows. A claim that asks for nothing, since its trigger
-//!   never occurs without its goal, holds *vacuously* and says so ([`Verdict::is_vacuous`]); and so does every claim
-//!   about all states of a model that has none. Fairness has TLA+'s meaning: a class of actions
-//!   is enabled where one of them leads to *another* state.
-//! * **Fails**: here is a counterexample. To a claim about states or steps it is a shortest run. To one about
-//!   fair runs it is a *lasso*, a run and a cycle that can be repeated for ever, or a *dead end*, where a
-//!   run may stand still because no fair class is enabled ([`Run::cycle`]). Whatever is reported has been
-//!   replayed on the model by [`validate()`], which shares nothing with the search. It counts however far the
-//!   search has come.
-//! * **Panicked**: the model's own code did, in a step or in what is claimed of it. The search ends there, and
-//!   [`Exploration::panic`] has the run to it. What was found until then counts; all else is undecided.
-//! * **Undecided**: the search did not exhaust the space and found nothing that decides the claim, or the
-//!   claim could fail only in runs that a bound of the model cuts short ([`Property::bound`]). Never a
-//!   pass.
-//!
-//! # On a model of your own
-//!
-//! A traffic light of which somebody may press the button. It turns green again and again, if what it
-//! does is not put off for ever; without that assumption it need not:
+//! A traffic light has a button. The light is green infinitely often if its changes are weakly fair.
+//! Without that assumption, it may stay red forever.
 //!
 //! ```
 //! use quorate_checker::{Answer, Condition, Fairness, Options, Property, explore};
@@ -59,28 +36,57 @@
 //!     }
 //! }
 //!
-//! let green = Property::holds("green again and again", Condition::infinitely_often(|_: &Light, light| light.0));
+//! let green = Property::holds("the light is green infinitely often", Condition::infinitely_often(|_: &Light, light| light.0));
 //! let change = Fairness::weak("change", |_: &Light, action| (*action == Action::Change).then_some(0));
 //! let fair = explore(&Light, &[green.clone()], &[change], &Options::default());
 //! assert!(fair.exhausted());
 //! assert_eq!(fair.verdicts[0].answer, Answer::Holds);
 //! let unfair = explore(&Light, &[green], &[], &Options::default());
-//! let dead_end = unfair.verdicts[0].counterexample().expect("it may stay red for ever");
+//! let dead_end = unfair.verdicts[0].counterexample().expect("it may stay red forever");
 //! assert_eq!((dead_end.steps.len(), dead_end.cycle), (0, Some(0)));
 //! ```
 //!
-//! # On a command line
+//! # Verdicts
 //!
-//! An [`entry::Family`] of models has instances with names, mutants, flags for its parameters, tables, JSON, exit codes and
-//! the Explorer: [`cli::CommandLine`] is a program over any of them. `examples/lock_server.rs` is a lock server as such a program.
+//! A search is *exhaustive* if it visited every reachable state: no limit stopped it, and the model's
+//! boundary excluded nothing. The search stores a fingerprint of each state, so a collision could
+//! hide states. [`Exploration::collision_chance`] bounds that risk, and
+//! [`Options::fingerprint_bits`] lowers it.
 //!
-//! * [`check`](mod@check) and [`instances`] are what families are made of, [`report`] is the result of a check.
-//! * [`explorer`] serves a model in the browser, and [`shown`] is how a model says what its states look like there.
-//! * [`tours`] guide through runs of a model, with texts.
-//! * [`words`] turns values into text for people.
-//! * [`quotient`] takes states for one that are equal but for names.
-//! * [`svg`] writes pictures.
-//! * [`stateright`] is the version of Stateright whose `Model` all of this is about.
+//! | kind | conditions | holds if |
+//! | --- | --- | --- |
+//! | safety | *always*, *every step* | no reachable state or step violates it |
+//! | reachability | *sometimes*, *some step* | some run reaches it; the witness is a shortest one |
+//! | liveness | *eventually*, *leads to*, *infinitely often*, *eventually always* | every fair run satisfies it |
+//!
+//! * **Fairness** has TLA+'s meaning (see [`Fairness`]). A class of actions is enabled if one of them
+//!   leads to a *different* state. A run may stutter wherever fairness allows it.
+//! * A **violated** property has a counterexample, which counts even if the search did not finish.
+//!   For safety it is a shortest run. For liveness it ends in a cycle, or in a state where no fair
+//!   action is enabled ([`Run::cycle`]). [`validate()`] shares no code with the search, and replays
+//!   every run before it is reported.
+//! * A property is **undecided** if the search did not finish, or if only a bound of the model could
+//!   cause a violation ([`Property::bound`]). This is never a pass.
+//! * A property is **vacuous** ([`Verdict::is_vacuous`]) if it demands nothing: its trigger never
+//!   occurs without its goal, or the model has no state or no step. This is not a pass either.
+//! * If the model **panics**, the search ends and [`Exploration::panic`] has the run. Earlier findings
+//!   count, and all other properties are undecided.
+//!
+//! # A command line for your model
+//!
+//! Implement [`entry::Family`] and pass it to [`cli::CommandLine`]. This gives the model named
+//! instances, flags, mutants, JSON output and the Explorer. `examples/lock_server.rs` is a complete
+//! program.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`check`](mod@check), [`instances`] | the models and instances of a family |
+//! | [`presentation`] | titles, bounds and headline properties |
+//! | [`report`] | the results of a check, as data |
+//! | [`explorer`], [`shown`], [`tours`] | the browser page, its view of states, and guided tours |
+//! | [`quotient`] | merges states that are equal up to renaming |
+//! | [`words`], [`svg`] | text and pictures for people |
+//! | [`stateright`] | the version of Stateright that this crate uses |
 
 use std::fmt::{self, Debug};
 use std::sync::atomic::AtomicBool;
@@ -104,6 +110,7 @@ pub mod instances;
 mod listed;
 mod liveness;
 mod memory_limit;
+pub mod presentation;
 mod property;
 pub mod quotient;
 pub mod report;
@@ -128,9 +135,14 @@ pub use property::{
     Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Property, Strength,
 };
 pub use settings::Settings;
-pub use simulate::{Walks, simulate};
+pub use simulate::{Walks, simulate, simulate_with};
 pub use stateright_engine::{StaterightSearch, check_with_stateright};
 pub use validate::validate;
+
+/// Compiles and runs the example of the README.
+#[cfg(doctest)]
+#[doc = include_str!("../../../README.md")]
+struct Readme;
 
 /// How to explore.
 #[derive(Clone)]

@@ -58,8 +58,10 @@ impl UsageError {
         let hint = match nearest {
             _ if known.is_empty() => "there are none".to_owned(),
             _ if known.len() <= LISTED_MAX => format!("the known ones are: {}", known.join(", ")),
-            Some((_, nearest)) => format!("did you mean '{nearest}'? `list MODEL` prints all"),
-            None => "`list MODEL` prints all".to_owned(),
+            Some((_, nearest)) => {
+                format!("did you mean '{nearest}'? `list MODEL` prints the names")
+            }
+            None => "`list MODEL` prints the names".to_owned(),
         };
         Self(format!("there is no {what} '{name}'; {hint}"))
     }

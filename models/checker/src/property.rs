@@ -7,6 +7,8 @@ use derive_where::derive_where;
 use serde::Serialize;
 use stateright::Model;
 
+use crate::quotient::SAME_STEPS;
+
 /// A predicate over states.
 pub type OnState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
 /// A predicate over steps: state, action, next state.
@@ -356,4 +358,18 @@ pub struct Claimed<M: Model> {
     pub properties: Vec<Property<M>>,
     /// The fairness assumptions of the claims about fair runs.
     pub fairness: Vec<Fairness<M>>,
+}
+
+impl<M: Model> Claimed<M> {
+    /// Keeps the named properties and the check of the quotient. `None` keeps all.
+    #[doc(hidden)]
+    pub fn select(&mut self, names: Option<&[&str]>) {
+        let Some(names) = names else {
+            return;
+        };
+        (self.properties).retain(|p| p.name == SAME_STEPS || names.contains(&p.name));
+        if !self.properties.iter().any(|p| p.condition.is_liveness()) {
+            self.fairness.clear();
+        }
+    }
 }

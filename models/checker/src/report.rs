@@ -51,12 +51,12 @@ pub struct CheckReport {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Engine {
-    /// Quorate's own.
+    /// Quorate's breadth-first search, which checks every kind of property.
     #[default]
     Quorate,
-    /// Stateright's breadth-first search; it cannot check properties of steps.
+    /// Stateright's breadth-first search; state properties only.
     StaterightBfs,
-    /// Stateright's depth-first search; it cannot check properties of steps.
+    /// Stateright's depth-first search; state properties only.
     StaterightDfs,
 }
 
@@ -131,7 +131,7 @@ impl RunReport {
     /// The run for people, line by line: the actions, what came of each, and the state at the end.
     pub fn narrated(&self) -> Vec<String> {
         let mut lines = self.lines(true);
-        lines.push("at the end:".to_owned());
+        lines.push("Final state:".to_owned());
         let last = self.steps.last().map_or(&self.initial, |step| &step.state);
         lines.extend(last.iter().map(|line| format!("     {line}")));
         lines
@@ -141,15 +141,14 @@ impl RunReport {
         let mut lines = Vec::new();
         for (at, step) in self.steps.iter().enumerate() {
             if self.cycle == Some(at) {
-                lines.push("     and from here on for ever, again and again:".to_owned());
+                lines.push("     The following steps repeat forever:".to_owned());
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));
             let events = step.events.iter().filter(|_| with_events);
             lines.extend(events.map(|event| format!("       {event}")));
         }
         if self.cycle == Some(self.steps.len()) {
-            let nothing =
-                "     and from here on for ever nothing, for nothing fair is left to happen";
+            let nothing = "     The run stutters forever: no fair action is enabled.";
             lines.push(nothing.to_owned());
         }
         lines
@@ -188,7 +187,7 @@ impl PanicReport {
     /// The run to it for people, line by line.
     pub fn lines(&self) -> Vec<String> {
         let Some(run) = &self.run else {
-            return vec!["where is not known".to_owned()];
+            return vec!["this engine does not record the run".to_owned()];
         };
         let mut lines = run.actions();
         match &self.action {

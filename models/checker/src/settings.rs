@@ -1,5 +1,7 @@
 //! The extensible settings of a search.
 
+use std::sync::atomic::AtomicU64;
+
 use crate::Options;
 
 /// All settings of a search: the [`Options`], and those added since.
@@ -21,6 +23,17 @@ pub struct Settings<'a> {
     /// If true (the default), a property that declares which parts of a state it reads is evaluated
     /// once for each distinct argument. If false, it is evaluated on every state.
     pub caches_properties: bool,
+    /// The names of the properties to check; `None` (the default) for all. The checks of reductions
+    /// always run, because every verdict depends on them.
+    pub properties: Option<&'a [&'static str]>,
+    /// If true, Quorate's search stops at the end of the first level on which a safety property is
+    /// violated unexpectedly. The default is false.
+    pub fails_fast: bool,
+    /// The seed of the first random walk. Each further walk takes the next number. The default is 0.
+    pub first_seed: u64,
+    /// Receives the number of random walks that were taken. If a walk ends the simulation by finding
+    /// a violation, it is the last of these.
+    pub walks_taken: Option<&'a AtomicU64>,
 }
 
 impl<'a> From<Options<'a>> for Settings<'a> {
@@ -29,6 +42,10 @@ impl<'a> From<Options<'a>> for Settings<'a> {
         Self {
             options,
             caches_properties: true,
+            properties: None,
+            fails_fast: false,
+            first_seed: 0,
+            walks_taken: None,
         }
     }
 }

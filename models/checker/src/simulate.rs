@@ -26,12 +26,14 @@ use stateright::Model;
 
 use super::explore::{REPORT_EVERY, panic_message};
 use super::memory_limit::MemoryLimit;
-use super::{End, Exploration, Memory, Options, Panic, Progress, Property, Run, Verdict, validate};
+use super::{
+    End, Exploration, Memory, Options, Panic, Progress, Property, Run, Settings, Verdict, validate,
+};
 
 /// Random walks, in place of a search.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Walks {
-    /// Their number. Each has a seed: its number, from 0.
+    /// Their number. Their seeds count up from [`Settings::first_seed`].
     pub count: u64,
     /// The most steps of a walk, in all its branches. It keeps as many states in memory.
     pub steps: usize,
@@ -59,7 +61,25 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
+    simulate_with(model, properties, walks, &options.clone().into())
+}
+
+/// [`simulate`], with all settings.
+#[doc(hidden)]
+pub fn simulate_with<M>(
+    model: &M,
+    properties: &[Property<M>],
+    walks: Walks,
+    settings: &Settings<'_>,
+) -> Exploration<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + PartialEq + Send,
+{
+    let options = &settings.options;
     let simulation = Simulation {
+        first_seed: settings.first_seed,
         model,
         properties,
         walks,
@@ -77,6 +97,13 @@ where
     let stopped = on_all_threads(options, &|is_first| {
         simulation.work(options.progress.filter(|_| is_first))
     });
+    if let Some(taken) = settings.walks_taken {
+        let begun = simulation.next.load(Ordering::Relaxed);
+        taken.store(
+            begun.min(simulation.end.load(Ordering::Relaxed)),
+            Ordering::Relaxed,
+        );
+    }
     simulation.result(stopped)
 }
 
@@ -155,6 +182,8 @@ struct Simulation<'a, M: Model> {
     model: &'a M,
     properties: &'a [Property<M>],
     walks: Walks,
+    /// All other seeds here are offsets from this one.
+    first_seed: u64,
     options: &'a Options<'a>,
     /// Of each property, the walk with the lowest seed that shows it, or refutes it.
     shown: Vec<Shown<M>>,
@@ -234,7 +263,8 @@ where
 
     /// Takes the walk with this seed. `walk` has it as far as it has come. Returns the limit that has stopped it, if one has.
     fn walk(&self, seed: u64, walk: &mut Option<Walk<M>>) -> Option<End> {
-        let mut random = Rng::with_seed(seed);
+        let absolute_seed = self.first_seed.wrapping_add(seed);
+        let mut random = Rng::with_seed(absolute_seed);
         let mut initial = self.model.init_states();
         initial.retain(|state| self.model.within_boundary(state));
         let state = random.choice(initial)?;
@@ -251,7 +281,7 @@ where
         self.states.add(fingerprint(&state));
         let mut branches = Branches {
             random,
-            preferences: seed,
+            preferences: absolute_seed,
             visited: HashSet::from([fingerprint(&state)]),
             steps: Vec::new(),
             forks: Vec::new(),
@@ -423,7 +453,7 @@ where
             validate(self.model, property, &[], &run)
         }));
         if let Ok(Err(error)) = valid {
-            panic!("a walk cannot be taken again: {error}: the model is not deterministic");
+            panic!("the model is not deterministic, because a walk cannot be replayed: {error}");
         }
         run
     }

@@ -38,8 +38,8 @@ fn a_claim_that_fails_is_exit_code_1_and_its_run_is_told_with_the_programs_own_n
     assert_eq!(code(&output), Some(1));
     let told = String::from_utf8(output.stdout).expect("text");
     for part in [
-        "no starvation: each client that waits gets the lock: a counterexample",
-        "to see it: lock-server explore lock-server --instance default --server serves-the-last",
+        "no starvation: each client that waits gets the lock: violated",
+        "Explore: lock-server explore lock-server --instance default --server serves-the-last",
     ] {
         assert!(told.contains(part), "{told}");
     }
@@ -51,8 +51,8 @@ fn a_mutants_counterexample_is_told_with_the_programs_own_name() {
     assert_eq!(code(&output), Some(0));
     let told = String::from_utf8(output.stdout).expect("text");
     for part in [
-        "and from here on for ever, again and again:",
-        "to see it: lock-server explore lock-server --mutant serves-the-last",
+        "The following steps repeat forever:",
+        "Explore: lock-server explore lock-server --mutant serves-the-last",
     ] {
         assert!(told.contains(part), "{told}");
     }
@@ -63,7 +63,7 @@ fn random_walks_find_a_mutant_and_say_that_they_prove_nothing_of_the_model() {
     let output = lock_server(&["simulate", "lock-server", "--mutant", "lends-twice"]);
     assert_eq!(code(&output), Some(0));
     let told = String::from_utf8(output.stdout).expect("text");
-    assert!(told.contains("breaks"), "{told}");
+    assert!(told.contains("violated"), "{told}");
     let output = lock_server(&["simulate", "lock-server", "--seeds", "100"]);
     assert_eq!(code(&output), Some(0));
     let told = String::from_utf8(output.stdout).expect("text");
@@ -102,4 +102,11 @@ fn its_mutants_are_found_and_another_is_wrong_usage_that_names_it() {
         told.contains("the known ones are: lends-twice, serves-the-last"),
         "{told}"
     );
+}
+
+#[test]
+fn the_summary_has_the_headline_properties_of_the_model() {
+    let told = String::from_utf8(lock_server(&[]).stdout).expect("text");
+    let lines = "  ✓ safety    mutual exclusion\n  ✓ liveness  no client starves\n";
+    assert!(told.contains(lines), "{told}");
 }

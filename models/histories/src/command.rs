@@ -90,9 +90,11 @@ impl AddedCommand for HistoryCommand {
                     .long("consistency")
                     .value_name("MODEL")
                     .help("Consistency model, or `all` to find the strongest that hold")
-                    .value_parser(clap::builder::PossibleValuesParser::new(
-                        models.chain([DELTA_ATOMIC, K_ATOMIC, ALL]),
-                    ))
+                    .value_parser(clap::builder::PossibleValuesParser::new(models.chain([
+                        DELTA_ATOMIC,
+                        K_ATOMIC,
+                        ALL,
+                    ])))
                     .default_value(Consistency::Linearizable.name()),
             )
             .arg(
@@ -227,7 +229,8 @@ fn question(consistency: &str, matches: &ArgMatches) -> Result<Question, UsageEr
 
 fn datum(text: &str) -> Result<Datum, UsageError> {
     let read = edn::read_string(text);
-    let read = read.map_err(|_| UsageError(format!("--initial: {text} is not a valid EDN value")))?;
+    let read =
+        read.map_err(|_| UsageError(format!("--initial: {text} is not a valid EDN value")))?;
     Ok(Datum::from(&read))
 }
 

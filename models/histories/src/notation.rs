@@ -64,7 +64,10 @@ pub trait Notation: Specification + Sized {
 
 /// The object has no such function.
 fn unknown<T>(object: &str, function: Function) -> Result<T, String> {
-    Err(format!("a {object} does not support the function {}", function.name()))
+    Err(format!(
+        "a {object} does not support the function {}",
+        function.name()
+    ))
 }
 
 /// The object has one value at first.
@@ -293,9 +296,7 @@ fn parts(datum: Datum, data: &mut Data) -> Result<Vec<ReadPart>, String> {
                 match &*function {
                     "read" | "r" => Ok((Part::Read(key), value)),
                     "write" | "w" => Ok((Part::Write(key, data.id(value)), Datum::Nil)),
-                    other => Err(format!(
-                        "txn supports only read and write, not {other}"
-                    )),
+                    other => Err(format!("txn supports only read and write, not {other}")),
                 }
             }
             _ => Err(format!(
@@ -462,7 +463,9 @@ impl Notation for Set<DatumId> {
             (SetRequest::Read, Datum::Nil) => Vec::new(),
             (SetRequest::Read, Datum::List(elements)) => elements,
             (SetRequest::Read, other) => {
-                return Err(format!("a read of a set must return a list of elements, not {other}"));
+                return Err(format!(
+                    "a read of a set must return a list of elements, not {other}"
+                ));
             }
         };
         let elements = elements.into_iter().map(|element| data.id(element));

@@ -6,6 +6,7 @@ use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 
 use super::mutants::MUTANTS;
 use super::parameters::{Commitment, Parameters, SHARDS, instances};
@@ -40,7 +41,11 @@ fn published<P: Checked + Send + Sync>(
 impl Family for LedgerEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "ledger";
-    const SUMMARY: &'static str = "accounts over shards, above two-phase or three-phase commit";
+    const SUMMARY: &'static str = "sharded accounts on two-phase or three-phase commit";
+
+    fn presentation() -> Presentation {
+        crate::presentation::ledger()
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         instances()
@@ -64,9 +69,7 @@ impl Family for LedgerEntry {
     fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         if parameters.commitment != Commitment::TwoPhaseCommit {
             return Err(UsageError(
-                "mutants of the ledger are above two-phase commit: choose --commitment two-phase-commit, or another \
-                 instance"
-                    .into(),
+                "the ledger's mutants require --commitment two-phase-commit".into(),
             ));
         }
         let mutant = mutant(name, MUTANTS, Framework::System)?;

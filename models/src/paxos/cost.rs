@@ -45,7 +45,7 @@ pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
     };
     let runs = [
         ("decides in two phases", in_two_phases),
-        ("decides with a stable leader", holding_promises),
+        ("decides, its leader holds promises", holding_promises),
     ];
     let reports = runs.into_iter().map(|(run, counted)| CostReport {
         model,

@@ -4,6 +4,7 @@ use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
 use super::actor_model::actor_model;
@@ -24,8 +25,12 @@ pub struct PaxosEntry;
 impl Family for PaxosEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "paxos";
-    const SUMMARY: &'static str = "agreement on one value in an asynchronous network";
+    const SUMMARY: &'static str = "single-decree consensus";
     const TOURS: &'static str = include_str!("tours.txt");
+
+    fn presentation() -> Presentation {
+        crate::presentation::paxos()
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         instances()

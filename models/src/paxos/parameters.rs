@@ -124,8 +124,7 @@ impl Parameters {
         }
         if self.reads > 0 && self.is_unbounded() {
             return Err(
-                "--reads needs bounded ballots: give --ballots 1 or more, or --reads 0"
-                    .into(),
+                "--reads needs bounded ballots: give --ballots 1 or more, or --reads 0".into(),
             );
         }
         if self.reads > 0 && self.framework == Framework::ActorModel {
@@ -138,10 +137,7 @@ impl Parameters {
         self.framework.validate(&self.environment, self.requests)?;
         if self.symmetry {
             if self.is_unbounded() {
-                return Err(
-                    "--symmetry needs bounded ballots: give --ballots 1 or more"
-                        .into(),
-                );
+                return Err("--symmetry needs bounded ballots: give --ballots 1 or more".into());
             }
             self.framework
                 .validate_symmetry(&self.environment, &self.interchangeable())?;

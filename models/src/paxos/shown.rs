@@ -12,7 +12,8 @@ pub fn facts<V: Debug>(name: &dyn Fn(ProcessId) -> String, state: &State<V>) -> 
     let or_nothing = |value: Option<String>| value.unwrap_or_else(|| "nothing".to_owned());
     match state {
         State::Proposer(proposer) => proposers(name, proposer),
-        State::Acceptor(acceptor) => vec![
+        State::Acceptor(acceptor) => {
+            vec![
             Fact::new("promised", or_nothing(acceptor.promised.as_ref().map(words))).meaning(
                 "The highest ballot that the acceptor has promised. It rejects proposals in lower \
                  ballots (§2.2).",
@@ -21,7 +22,8 @@ pub fn facts<V: Debug>(name: &dyn Fn(ProcessId) -> String, state: &State<V>) -> 
                 "The last value that the acceptor accepted, and its ballot. Every promise reports \
                  them (§2.2).",
             ),
-        ],
+        ]
+        }
         State::Learner(Learner::Counting(votes)) => {
             let votes = votes.iter();
             let votes: Vec<_> = votes
@@ -56,26 +58,39 @@ fn proposers<V: Debug>(name: &dyn Fn(ProcessId) -> String, proposer: &Proposer<V
             let promises = promises.iter().map(name);
             let adopted = adopted.as_ref().map(vote);
             facts.extend([
-                phase("1: prepare", "The proposer collects promises from a quorum of acceptors (§2.2)."),
-                Fact::new("promises", Vec::from_iter(promises)).meaning(
-                    "These acceptors have promised to reject lower ballots.",
+                phase(
+                    "1: prepare",
+                    "The proposer collects promises from a quorum of acceptors (§2.2).",
                 ),
-                Fact::new("adopts", adopted.unwrap_or_else(|| "its own proposal".to_owned())).meaning(
+                Fact::new("promises", Vec::from_iter(promises))
+                    .meaning("These acceptors have promised to reject lower ballots."),
+                Fact::new(
+                    "adopts",
+                    adopted.unwrap_or_else(|| "its own proposal".to_owned()),
+                )
+                .meaning(
                     "The value with the highest ballot among those that the promises report. The \
                      proposer must propose it in phase 2, because it may have been chosen (§2.2).",
                 ),
             ]);
         }
         Progress::Accepting { value } => facts.extend([
-            phase("2: accept", "The proposer asks the acceptors to accept a value (§2.2)."),
+            phase(
+                "2: accept",
+                "The proposer asks the acceptors to accept a value (§2.2).",
+            ),
             Fact::new("proposes", words(value)).meaning(
                 "The value proposed in phase 2. It is chosen once a quorum accepts it in this \
                  ballot.",
             ),
         ]),
         Progress::Waiting { heard } => facts.extend([
-            phase("waiting", "The proposer was rejected or has restarted. It will retry with a higher ballot."),
-            Fact::new("highest ballot seen", words(heard)).meaning("The proposer's next ballot will be higher than this one."),
+            phase(
+                "waiting",
+                "The proposer was rejected or has restarted. It will retry with a higher ballot.",
+            ),
+            Fact::new("highest ballot seen", words(heard))
+                .meaning("The proposer's next ballot will be higher than this one."),
         ]),
         Progress::Decided { value } => facts.push(chosen(value)),
     }

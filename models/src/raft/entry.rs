@@ -3,6 +3,7 @@
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 
 use super::actor_model::actor_model;
 use super::liveness::Unbounded;
@@ -20,8 +21,12 @@ pub struct RaftEntry;
 impl Family for RaftEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "raft";
-    const SUMMARY: &'static str = "a replicated log";
+    const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
     const TOURS: &'static str = include_str!("tours.txt");
+
+    fn presentation() -> Presentation {
+        crate::presentation::raft()
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         instances()

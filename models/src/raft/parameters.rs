@@ -182,10 +182,7 @@ impl Parameters {
             false => self.validate_bounded()?,
         }
         if self.persistent && self.proposals == 0 {
-            return Err(
-                "--persistent needs a client session: give --proposals 1"
-                    .into(),
-            );
+            return Err("--persistent needs a client session: give --proposals 1".into());
         }
         if self.stranger && (self.proposals == 0 || self.persistent) {
             return Err(
@@ -202,26 +199,16 @@ impl Parameters {
             );
         }
         if self.takes_first && self.snapshots == 0 {
-            return Err(
-                "--takes-first needs snapshots: give --snapshots 1 or more".into(),
-            );
+            return Err("--takes-first needs snapshots: give --snapshots 1 or more".into());
         }
         if self.keeps_tail && self.snapshots == 0 {
-            return Err(
-                "--keeps-tail needs snapshots: give --snapshots 1 or more"
-                    .into(),
-            );
+            return Err("--keeps-tail needs snapshots: give --snapshots 1 or more".into());
         }
         if self.check_quorum > 0 && !self.heartbeats {
-            return Err(
-                "--check-quorum needs --heartbeats".into(),
-            );
+            return Err("--check-quorum needs --heartbeats".into());
         }
         if self.transfers > 0 && !self.heartbeats {
-            return Err(
-                "--transfers needs --heartbeats"
-                    .into(),
-            );
+            return Err("--transfers needs --heartbeats".into());
         }
         if self.in_flight_max == 0 {
             return Err("--in-flight-max must be at least 1".into());
@@ -257,9 +244,7 @@ impl Parameters {
 
     fn validate_symmetry(&self) -> Result<(), String> {
         if self.is_unbounded() {
-            return Err(
-                "--symmetry needs bounded terms: give --terms 1 or more".into(),
-            );
+            return Err("--symmetry needs bounded terms: give --terms 1 or more".into());
         }
         if self.requests == RequestOrder::Any || self.reads_at > 0 {
             return Err(
@@ -327,8 +312,7 @@ impl Parameters {
     fn validate_bounded(&self) -> Result<(), String> {
         if self.hub || self.first_lags {
             return Err(
-                "--hub and --first-lags need the election-only model: give --terms 0"
-                    .into(),
+                "--hub and --first-lags need the election-only model: give --terms 0".into(),
             );
         }
         if self.absent > 0 {
@@ -345,8 +329,7 @@ impl Parameters {
         }
         if self.environment.stabilises && self.terms_left == 0 {
             return Err(
-                "--stabilises needs terms for later elections: give --terms-left 1 or more"
-                    .into(),
+                "--stabilises needs terms for later elections: give --terms-left 1 or more".into(),
             );
         }
         if !self.environment.stabilises && self.terms_left > 0 {
@@ -357,8 +340,7 @@ impl Parameters {
         }
         if self.environment.stabilises && !self.heartbeats {
             return Err(
-                "--stabilises needs --heartbeats, because heartbeats resend lost messages"
-                    .into(),
+                "--stabilises needs --heartbeats, because heartbeats resend lost messages".into(),
             );
         }
         Ok(())

@@ -17,7 +17,9 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
         None => "nobody".to_owned(),
     };
     let mut facts = vec![
-        Fact::new("role", role).meaning("The server's role in its current term: follower, candidate or leader (§5.1)."),
+        Fact::new("role", role).meaning(
+            "The server's role in its current term: follower, candidate or leader (§5.1).",
+        ),
         Fact::new("currentTerm", state.term.to_string())
             .meaning("The latest term that the server has seen (Figure 2)."),
         Fact::new("votedFor", voted_for)
@@ -28,7 +30,8 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
         ),
     ];
     if let Some(snapshot) = &state.snapshot {
-        let meaning = "The snapshot replaces the entries up to this position, written term.index (§7).";
+        let meaning =
+            "The snapshot replaces the entries up to this position, written term.index (§7).";
         facts.push(Fact::new("snapshot", words(snapshot)).meaning(meaning));
     }
     if let Some(taken) = &state.taken {

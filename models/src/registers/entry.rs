@@ -3,6 +3,7 @@
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 
 use super::mutants::MUTANTS;
 use super::parameters::{Parameters, instances};
@@ -18,7 +19,11 @@ pub struct RegistersEntry;
 impl Family for RegistersEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "registers";
-    const SUMMARY: &'static str = "registers that are written once, above Paxos";
+    const SUMMARY: &'static str = "write-once registers on Paxos";
+
+    fn presentation() -> Presentation {
+        crate::presentation::registers()
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         instances()

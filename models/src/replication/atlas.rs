@@ -149,9 +149,12 @@ impl AddedCommand for AtlasCommand {
             let reports = check_all(environment)?;
             for report in &reports {
                 if let Some(claim) = failed_premises(report).first() {
-                    let arguments = report.arguments().join(" ");
+                    let (title, arguments) = (
+                        crate::presentation::title(claim),
+                        report.arguments().join(" "),
+                    );
                     eprintln!(
-                        "error: cannot compute the atlas, because \"{claim}\" is violated\n\
+                        "error: cannot compute the atlas, because \"{title}\" is violated\n\
                          For details, run: cargo models check {arguments}"
                     );
                     return Ok(Outcome::NotAsExpected);
@@ -334,12 +337,12 @@ fn svg(asynchronous: &[CheckReport], cut: &[CheckReport]) -> String {
                 asynchronous,
                 Promise::SameAtEveryMoment,
             ),
+            ("converges".to_owned(), asynchronous, Promise::Convergent),
             (
-                "converges".to_owned(),
-                asynchronous,
-                Promise::Convergent,
+                "available in a partition".to_owned(),
+                cut,
+                Promise::Available,
             ),
-            ("available in a partition".to_owned(), cut, Promise::Available),
         ])
         .collect();
     let width = LEFT + CELL * columns.len() as i32 + TOP / 2;

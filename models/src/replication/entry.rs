@@ -4,6 +4,7 @@ use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError};
 use quorate_checker::instances::{Instance, instance};
+use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
 use super::cut::ToAttack;
@@ -77,6 +78,10 @@ impl<R: Replication> Family for ReplicationEntry<R> {
     const NAME: &'static str = R::NAME;
     const SUMMARY: &'static str = R::SUMMARY;
     const TOURS: &'static str = R::TOURS;
+
+    fn presentation() -> Presentation {
+        crate::presentation::replication(R::NAME)
+    }
 
     fn instances() -> Vec<Instance<R::Parameters>> {
         R::Parameters::instances()

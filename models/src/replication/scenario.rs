@@ -145,12 +145,17 @@ impl Scenario {
         match (campaigns, self.terms, self.terms_left) {
             (true, 0, _) => Err("--terms must be at least 1 for Raft and Paxos".into()),
             (false, 0, 0) => Ok(()),
-            (false, ..) => Err(
-                "--terms and --terms-left apply only to Raft and Paxos: leave both at 0".into(),
-            ),
-            (true, _, left) if left > 0 && !(self.environment.partitions > 0 && self.environment.heals) => Err(
-                "--terms-left requires a partition that heals: use --partitions 1 --heals".into(),
-            ),
+            (false, ..) => {
+                Err("--terms and --terms-left apply only to Raft and Paxos: leave both at 0".into())
+            }
+            (true, _, left)
+                if left > 0 && !(self.environment.partitions > 0 && self.environment.heals) =>
+            {
+                Err(
+                    "--terms-left requires a partition that heals: use --partitions 1 --heals"
+                        .into(),
+                )
+            }
             (true, ..) => Ok(()),
         }
     }

@@ -3,6 +3,7 @@
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::Family;
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 
 use super::instances::instances;
 use super::parameters::{Parameters, Which};
@@ -16,8 +17,11 @@ pub struct SketchesEntry;
 impl Family for SketchesEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "sketches";
-    const SUMMARY: &'static str =
-        "two-phase commit, Raft and Paxos as a textbook sketches them, and what that breaks";
+    const SUMMARY: &'static str = "flawed textbook versions of 2PC, Raft and Paxos";
+
+    fn presentation() -> Presentation {
+        crate::presentation::sketches()
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         instances()

@@ -65,11 +65,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
                 ..Parameters::of(Which::TwoPhaseCommit(Participants::Empty), 2)
             },
         ),
-        instance(
-            "2pc",
-            "2PC without failures; 2 participants",
-            two.clone(),
-        ),
+        instance("2pc", "2PC without failures; 2 participants", two.clone()),
         instance(
             "2pc-refusing",
             "2PC in which participants may vote No",

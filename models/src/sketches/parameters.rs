@@ -120,9 +120,7 @@ impl Parameters {
             return Err("--values must be at least 1 for Paxos".into());
         }
         if self.gives_up && !is_two_phase_commit {
-            return Err(
-                "--gives-up applies only to two-phase commit".into(),
-            );
+            return Err("--gives-up applies only to two-phase commit".into());
         }
         let (processes, most) = (self.processes(), PROCESSES_MAX);
         if processes > u32::from(most) {

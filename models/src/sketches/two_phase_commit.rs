@@ -83,7 +83,10 @@ impl Debug for State {
         match self {
             Self::Coordinator(Coordinator::Idle) => write!(f, "waiting for the application"),
             Self::Coordinator(Coordinator::Calling { number, method, of }) => {
-                write!(f, "attempt {number}: calling {method:?} on participant {of:?}")
+                write!(
+                    f,
+                    "attempt {number}: calling {method:?} on participant {of:?}"
+                )
             }
             Self::Participant(participant) => participant.fmt(f),
         }

@@ -6,6 +6,7 @@ use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
@@ -29,8 +30,11 @@ pub struct ThreePhaseCommitEntry;
 impl Family for ThreePhaseCommitEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "three-phase-commit";
-    const SUMMARY: &'static str =
-        "atomic commit that does not block, where failures can be told from slowness";
+    const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
+
+    fn presentation() -> Presentation {
+        crate::presentation::three_phase_commit()
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         instances()

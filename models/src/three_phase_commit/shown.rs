@@ -82,10 +82,7 @@ fn responses(undecided: &Undecided) -> Vec<String> {
     };
     if !undecided.failed.is_empty() {
         let failed = undecided.failed.iter().map(|process| name(*process));
-        lines.push(format!(
-            "suspects: {}",
-            failed.into_iter().join(", ")
-        ));
+        lines.push(format!("suspects: {}", failed.into_iter().join(", ")));
     }
     lines
 }

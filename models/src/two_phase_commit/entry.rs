@@ -5,6 +5,7 @@ use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
 use super::mutants::{MUTANTS, unmutated};
@@ -25,9 +26,12 @@ pub struct TwoPhaseCommitEntry;
 impl Family for TwoPhaseCommitEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "two-phase-commit";
-    const SUMMARY: &'static str =
-        "atomic commit with presumed abort; cooperative termination by configuration";
+    const SUMMARY: &'static str = "atomic commit with presumed abort";
     const TOURS: &'static str = include_str!("tours.txt");
+
+    fn presentation() -> Presentation {
+        crate::presentation::two_phase_commit()
+    }
 
     fn instances() -> Vec<Instance<Parameters>> {
         instances()

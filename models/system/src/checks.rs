@@ -9,7 +9,7 @@ use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::{DEFAULT_ADDRESS, Exhibit, Found, address_of_run};
 use quorate_checker::instances::Named;
 use quorate_checker::report::{CheckReport, Engine, MutantReport, RunReport, check_report};
-use quorate_checker::{Claimed, Exploration, Options, Run, Settings, simulate};
+use quorate_checker::{Claimed, Exploration, Options, Run, Settings, simulate_with};
 
 use crate::ids::model::{IdModel, Reduction, Subject, claimed, describe_turns};
 use crate::ids::stepper::search;
@@ -27,6 +27,9 @@ pub(crate) trait Built {
     /// The model that keeps spent messages, with the property that they change nothing. That
     /// property is the only one, or else the last.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
+
+    /// See [`Settings::properties`].
+    fn select(&mut self, names: Option<&[&str]>);
 
     fn exhibit(self: Box<Self>) -> Exhibit;
 }
@@ -49,6 +52,10 @@ where
         }
         self.properties.push(M::spent_messages_change_nothing());
         self
+    }
+
+    fn select(&mut self, names: Option<&[&str]>) {
+        Claimed::select(self, names);
     }
 
     fn exhibit(self: Box<Self>) -> Exhibit {
@@ -80,11 +87,18 @@ fn search_or_walk<'a>(
     let (model, properties) = (&claimed.model, &claimed.properties);
     match settings.options.walks {
         None => search(model, properties, &claimed.fairness, settings),
-        Some(walks) => simulate(model, properties, walks, &settings.options),
+        Some(walks) => simulate_with(model, properties, walks, settings),
     }
 }
 
 impl SystemModel {
+    /// The model with the properties that the settings select.
+    fn selected(&self, settings: &Settings<'_>) -> Box<dyn Built> {
+        let mut built = (self.0)();
+        built.select(settings.properties);
+        built
+    }
+
     /// Checks that spent messages change nothing, if the subject forgets any. Returns what `report`
     /// makes of the finding.
     fn check_spent<T>(
@@ -120,15 +134,15 @@ impl SystemModel {
         &self,
         named: Named,
         engine: Engine,
-        options: &Options<'_>,
+        settings: &Settings<'_>,
     ) -> CheckReport {
         // Stateright's threads may outlive the check, so the model is never freed.
-        let subject: &'static dyn Subject = Box::leak(Box::leak((self.0)()).subject());
+        let subject: &'static dyn Subject = Box::leak(Box::leak(self.selected(settings)).subject());
         let (mut report, _) = check_and(
             named,
             || claimed(subject),
             engine,
-            options,
+            &settings.options,
             describe,
             |_, _| (),
         );
@@ -188,9 +202,9 @@ impl AnyModel for SystemModel {
 
     fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
         if engine != Engine::Quorate {
-            return self.check_by_stateright(named, engine, &settings.options);
+            return self.check_by_stateright(named, engine, settings);
         }
-        let built = (self.0)();
+        let built = self.selected(settings);
         let subject = built.subject();
         let claimed = claimed(&*subject);
         let exploration = search_or_walk(&claimed, settings);

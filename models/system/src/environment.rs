@@ -210,7 +210,8 @@ impl Environment {
             self.validate_partitions(processes)?;
         } else if self.one_way {
             return Err(
-                "--one-way needs a partition: set --partitions to at least 1, or omit --one-way".into(),
+                "--one-way needs a partition: set --partitions to at least 1, or omit --one-way"
+                    .into(),
             );
         }
         Ok(())

@@ -158,7 +158,10 @@ impl<P: Protocol + 'static> Violation<P> {
             Some(knows) => format!("{}, {knows:?}", name(process.id)),
             None => format!("{}, down, disk: {:?}", name(process.id), process.durable),
         };
-        let mut sentences = vec![format!("{} is treated as obsolete", envelope(&self.message))];
+        let mut sentences = vec![format!(
+            "{} is treated as obsolete",
+            envelope(&self.message)
+        )];
         sentences.extend(match &self.fault {
             Fault::Revived { before, after } => vec![
                 format!("it is obsolete at {}", known(before)),

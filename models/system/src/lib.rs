@@ -93,6 +93,10 @@ pub use subject::{Searchable, explore};
 use symmetry::Permuting;
 pub use symmetry::{Permutable, orbits};
 
+/// Titles of the properties and fairness assumptions that this crate defines, in the format of
+/// [`Presentation::titles`](quorate_checker::presentation::Presentation::titles).
+pub const TITLES: &str = include_str!("titles.txt");
+
 /// The application above the processes: what it may ask, and what it remembers of what it was told.
 ///
 /// Its view is the history over which claims are stated. Processes' crashes do not erase it.

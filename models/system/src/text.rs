@@ -213,9 +213,7 @@ impl Narrator<'_> {
                 format!("messages are blocked: {}", self.sides(*cut))
             }
             EventText::Healed => "all processes can communicate again".to_owned(),
-            EventText::Stabilised => {
-                "no more faults occur, and timeouts are accurate".to_owned()
-            }
+            EventText::Stabilised => "no more faults occur, and timeouts are accurate".to_owned(),
         }
     }
 
@@ -268,7 +266,10 @@ impl Narrator<'_> {
             facts.push(("partitioned", self.sides(cut_set(counters.cut))));
         }
         if counters.stable {
-            facts.push(("time", "stable: no more faults, accurate timeouts".to_owned()));
+            facts.push((
+                "time",
+                "stable: no more faults, accurate timeouts".to_owned(),
+            ));
         }
         if let Some(id) = counters.campaigned {
             let last = &self.names[id.index()];

@@ -23,7 +23,8 @@ impl Entrance {
     pub fn enter(&self) -> Result<()> {
         let path = &self.0;
         let file = File::open(path).with_context(|| format!("{}", path.display()))?;
-        move_into(&file).with_context(|| format!("cannot enter the network namespace {}", path.display()))
+        move_into(&file)
+            .with_context(|| format!("cannot enter the network namespace {}", path.display()))
     }
 }
 

@@ -429,7 +429,10 @@ impl Display for Trouble {
             Self::Refused(Refusal::Full) => write!(f, "{FULL}"),
             Self::Refused(Refusal::Ended) => write!(f, "the session has expired"),
             Self::Refused(Refusal::TooLong { key_max, value_max }) => {
-                write!(f, "a key is limited to {key_max} bytes, and a value to {value_max} bytes")
+                write!(
+                    f,
+                    "a key is limited to {key_max} bytes, and a value to {value_max} bytes"
+                )
             }
             Self::Refused(Refusal::DiskNearlyFull) => {
                 write!(

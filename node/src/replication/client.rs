@@ -69,7 +69,9 @@ impl<O: Objects> Client<O> {
     pub async fn read(&self, name: String) -> Result<O::Value, CallError> {
         match self.request(name, replication::Operation::Read).await {
             Ok(Response::Value(value)) => Ok(value),
-            Ok(Response::Written) => Err(CallError::not_done("the node responded to a read as if it were a write")),
+            Ok(Response::Written) => Err(CallError::not_done(
+                "the node responded to a read as if it were a write",
+            )),
             // Reading changes no object.
             Err(error) => Err(CallError::not_done(error.why())),
         }

@@ -17,7 +17,9 @@ pub enum Error {
     )]
     NotEmpty,
     /// There is no store where a node is said to have one.
-    #[error("the directory has no data, although this node has run before: use its original directory")]
+    #[error(
+        "the directory has no data, although this node has run before: use its original directory"
+    )]
     Empty,
     /// There is one that was never finished.
     #[error(

@@ -77,8 +77,10 @@ pub enum Error {
         found: u16,
     },
     /// The other side is of another cluster.
-    #[error("cluster name mismatch: received {found:?}, expected {expected:?}; check that all \
-         addresses belong to one cluster")]
+    #[error(
+        "cluster name mismatch: received {found:?}, expected {expected:?}; check that all \
+         addresses belong to one cluster"
+    )]
     OtherCluster {
         /// The cluster of the other side.
         found: String,
@@ -86,8 +88,10 @@ pub enum Error {
         expected: String,
     },
     /// The other side runs another protocol.
-    #[error("protocol mismatch: received {found:?}, expected {expected:?}; check that all addresses \
-         belong to one cluster")]
+    #[error(
+        "protocol mismatch: received {found:?}, expected {expected:?}; check that all addresses \
+         belong to one cluster"
+    )]
     OtherProtocol {
         /// The protocol of the other side.
         found: String,
@@ -106,8 +110,10 @@ pub enum Error {
         node: ProcessId,
     },
     /// The other side belongs to a cluster with another number of nodes.
-    #[error("the peer's cluster has {found} nodes, not {expected}: use the same cluster file on all \
-         nodes")]
+    #[error(
+        "the peer's cluster has {found} nodes, not {expected}: use the same cluster file on all \
+         nodes"
+    )]
     OtherSize {
         /// The number of nodes that the other side knows.
         found: usize,
@@ -126,9 +132,7 @@ pub enum Error {
         why: String,
     },
     /// The other side is no node that is known here.
-    #[error(
-        "node {node:?} is not a known peer: use the same addresses on all nodes"
-    )]
+    #[error("node {node:?} is not a known peer: use the same addresses on all nodes")]
     Stranger {
         /// The node that the other side says it is.
         node: ProcessId,

@@ -208,7 +208,10 @@ fn a_timer_that_is_read_off_and_was_not_told_ends_the_search_with_the_run_to_it(
     let system = System::new(silent, Mayor, harsh(Timers::Asynchronous, false));
     let exploration = explore(&system, &[], &[], &Options::default());
     let panic = exploration.panic.expect("the comparison");
-    assert!(panic.message.contains("the running timers are"), "{panic:?}");
+    assert!(
+        panic.message.contains("the running timers are"),
+        "{panic:?}"
+    );
     // Once process 0 has heard, it says so again until all have.
     assert!(panic.run.is_some() && panic.action.is_some());
 }

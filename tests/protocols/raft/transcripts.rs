@@ -90,7 +90,9 @@ fn a_candidate_whose_log_is_behind_raises_the_term_and_is_not_elected() {
     cluster.transcript.part("server 3 campaigns");
     cluster.campaign(THREE);
     cluster.settle();
-    cluster.transcript.part("a server that has the entry campaigns");
+    cluster
+        .transcript
+        .part("a server that has the entry campaigns");
     cluster.campaign(TWO);
     cluster.settle();
     assert_golden("election_stale_candidate.txt", &cluster);
@@ -111,7 +113,9 @@ fn entries_are_replicated_ahead_of_disks_and_answers() {
     cluster.flush(ONE, 1);
     cluster.flush(ONE, 1);
     cluster.settle();
-    cluster.transcript.part("the other follower flushes its disk");
+    cluster
+        .transcript
+        .part("the other follower flushes its disk");
     cluster.flush(THREE, 2);
     cluster.settle();
     assert_golden("replication.txt", &cluster);
@@ -195,7 +199,9 @@ fn a_new_leader_reads_when_it_knows_how_far_and_that_it_still_leads() {
         .part("the new leader has not committed an entry in its term");
     cluster.read(TWO, 5);
     cluster.settle();
-    cluster.transcript.part("the new leader has committed an entry in its term");
+    cluster
+        .transcript
+        .part("the new leader has committed an entry in its term");
     cluster.read(TWO, 6);
     cluster.settle();
     assert_golden("reads.txt", &cluster);

@@ -1,10 +1,10 @@
-//! What the command line understands.
+//! The commands and flags.
 
 use std::num::{NonZeroU16, NonZeroU32, NonZeroU64};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::builder::{EnumValueParser, PossibleValuesParser};
+use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, ValueEnum, value_parser};
 
@@ -14,12 +14,14 @@ use crate::explorer::{DEFAULT_ADDRESS, RunNumbers};
 use crate::report::Engine;
 use crate::{FingerprintBits, Walks};
 
-/// How to report.
+const FAIL_FAST: &str = "fail-fast";
+
+/// The output format.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Format {
-    /// Tables, for people.
+    /// Text and tables.
     Table,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 
@@ -31,172 +33,232 @@ pub fn command(line: &CommandLine) -> Command {
         .about(line.about)
         .long_about(format!(
             "{}.\n\n\
-             Without a command it checks the default instances of every model.\n\n\
-             Exit codes: 0 every claim came out as expected, 1 not as expected, 2 wrong usage, \
-             3 not exhausted.",
+             Without a command, it checks the default instances of every model.\n\n\
+             Exit status:\n  \
+             0  every verdict is the expected one\n  \
+             1  a verdict is unexpected\n  \
+             2  usage error\n  \
+             3  a search did not finish, or a property is undecided",
             line.about
         ))
         .disable_help_subcommand(true)
         .arg(
             Arg::new("format")
                 .long("format")
-                .help("How to report")
+                .value_name("FORMAT")
+                .help("Output format")
                 .global(true)
                 .value_parser(EnumValueParser::<Format>::new())
                 .default_value("table"),
         )
-        .arg(
-            Arg::new("threads")
-                .long("threads")
-                .help("Worker threads [default: as many as the machine has]")
-                .global(true)
-                .value_name("COUNT")
-                .value_parser(value_parser!(NonZeroU16)),
+        .args(
+            search_flags()
+                .into_iter()
+                .filter(|flag| flag.get_id() != FAIL_FAST || !is_taken(line, flag)),
         )
+        .subcommand(without_search_flags(list()))
+        .subcommand(check(line))
+        .subcommand(mutants())
+        .subcommand(simulate(line))
+        .subcommand(without_search_flags(explore(line)))
+        .subcommand(without_search_flags(draw(line)))
+        .subcommands((line.commands.iter()).map(|added| without_search_flags(added.command())))
+}
+
+/// The flags of the commands that search. They are global, so they may come before the command.
+fn search_flags() -> [Arg; 7] {
+    let flag = |name: &'static str| Arg::new(name).long(name).global(true);
+    [
+        flag("threads")
+            .help("Worker threads [default: the number of processors]")
+            .value_name("COUNT")
+            .value_parser(value_parser!(NonZeroU16)),
+        flag("memory")
+            .help("Stop a search when resident memory has grown by this many MiB")
+            .value_name("MIB")
+            .value_parser(value_parser!(NonZeroU64))
+            .default_value("8192"),
+        flag("time")
+            .help("Stop each search after this many seconds")
+            .value_name("SECONDS")
+            .value_parser(value_parser!(NonZeroU64)),
+        flag("fingerprint")
+            .help("Size of a state's fingerprint; more bits make collisions less likely")
+            .value_name("BITS")
+            .value_parser(["64", "128"])
+            .default_value("64"),
+        flag("no-property-cache")
+            .help("Evaluate every property on every state, without caching results")
+            .action(ArgAction::SetTrue),
+        flag(FAIL_FAST)
+            .help("Stop at the first unexpected verdict")
+            .action(ArgAction::SetTrue),
+        flag("verbose")
+            .short('v')
+            .help("Print all instances, properties, counterexamples and tables")
+            .action(ArgAction::SetTrue),
+    ]
+}
+
+/// Whether a command already has a flag with the same name.
+fn has_flag(command: &Command, flag: &Arg) -> bool {
+    (command.get_arguments()).any(|own| own.get_long() == flag.get_long())
+}
+
+/// Whether a model or an added command has a flag with the same name, which takes precedence.
+fn is_taken(line: &CommandLine, flag: &Arg) -> bool {
+    let added = line.commands.iter().map(|added| added.command());
+    let mut commands = (line.models.iter().map(|model| model_command(*model))).chain(added);
+    commands.any(|command| has_flag(&command, flag))
+}
+
+/// Adds flags to a model's command. A parameter with the same name takes precedence.
+fn with_flags(model: Command, flags: impl IntoIterator<Item = Arg>) -> Command {
+    flags
+        .into_iter()
+        .fold(model, |model, flag| match has_flag(&model, &flag) {
+            true => model,
+            false => model.arg(flag),
+        })
+}
+
+/// Hides the search flags from the help of a command that refuses them.
+fn without_search_flags(command: Command) -> Command {
+    let is_refused = |flag: &Arg| is_refused(flag, command.get_name());
+    let flags = search_flags().into_iter();
+    let hidden = flags.filter(|flag| is_refused(flag) && !has_flag(&command, flag));
+    let hidden: Vec<Arg> = hidden.map(|flag| flag.hide(true)).collect();
+    command.args(hidden)
+}
+
+/// Whether a command that does not search refuses this search flag.
+fn is_refused(flag: &Arg, command: &str) -> bool {
+    (command, flag.get_id().as_str()) != ("list", "verbose")
+}
+
+fn list() -> Command {
+    Command::new("list")
+        .about("List the models, or one model's instances and mutants")
         .arg(
-            Arg::new("memory")
-                .long("memory")
-                .help("Growth of resident memory at which a search stops, in MiB")
-                .global(true)
-                .value_name("MIB")
-                .value_parser(value_parser!(NonZeroU64))
-                .default_value("8192"),
-        )
-        .arg(
-            Arg::new("time")
-                .long("time")
-                .help("Seconds after which the search of an instance stops [default: none]")
-                .global(true)
-                .value_name("SECONDS")
-                .value_parser(value_parser!(NonZeroU64)),
-        )
-        .arg(
-            Arg::new("fingerprint")
-                .long("fingerprint")
-                .help("Bits that a state is known by: two states with equal ones are taken for one")
-                .global(true)
-                .value_name("BITS")
-                .value_parser(["64", "128"])
-                .default_value("64"),
-        )
-        .arg(
-            Arg::new("no-property-cache")
-                .long("no-property-cache")
-                .help("Evaluate every property on every state, without caching results")
-                .global(true)
-                .action(ArgAction::SetTrue),
+            Arg::new("model")
+                .value_name("MODEL")
+                .help("List this model's instances and mutants"),
         )
         .arg(
             Arg::new("verbose")
                 .long("verbose")
                 .short('v')
-                .help("Tell every instance, claim and assumption, and a run for each claim that fails")
-                .global(true)
+                .help("Add bounds, flags, and the property that each mutant violates")
                 .action(ArgAction::SetTrue),
         )
-        .subcommand(
-            Command::new("list")
-                .about("Lists models, or one model's instances and mutants")
-                .arg(
-                    Arg::new("model")
-                        .value_name("MODEL")
-                        .help("This model's instances and mutants"),
-                ),
+}
+
+fn mutants() -> Command {
+    Command::new("mutants")
+        .about("Check that the model checker finds each planted bug")
+        .arg(
+            Arg::new("model")
+                .value_name("MODEL")
+                .help("Check only this model's mutants"),
         )
-        .subcommand(check(line))
-        .subcommand(
-            Command::new("mutants")
-                .about("Looks for each mutant: a bug that survives is a failure")
-                .arg(
-                    Arg::new("model")
-                        .value_name("MODEL")
-                        .help("Only this model's"),
-                )
-                .arg(
-                    Arg::new("mutant")
-                        .long("mutant")
-                        .value_name("NAME")
-                        .help("Only this mutant"),
-                ),
+        .arg(
+            Arg::new("mutant")
+                .long("mutant")
+                .value_name("NAME")
+                .help("Check only this mutant"),
         )
-        .subcommand(simulate(line))
-        .subcommand(explore(line))
-        .subcommand(draw(line))
-        .subcommands(line.commands.iter().map(|added| added.command()))
 }
 
 fn check(line: &CommandLine) -> Command {
     let check = Command::new("check")
-        .about("Checks one model, or all: the default instances, or one named or described")
+        .about("Check all models, one model, or one instance")
         .subcommand_value_name("MODEL")
         .subcommand_help_heading("Models")
         .disable_help_subcommand(true)
         .allow_external_subcommands(true)
         .arg(instance_argument())
+        .arg(property_argument())
         .arg(engine_argument())
         .arg(
             Arg::new("except")
                 .long("except")
                 .value_name("MODEL")
-                .help("Not this model, if all are checked; may be given several times")
+                .help("Skip this model when all are checked; may be repeated")
                 .action(ArgAction::Append)
-                .value_parser(PossibleValuesParser::new(
-                    line.models.iter().map(|model| model.name()),
-                )),
+                .value_parser(PossibleValuesParser::new((line.models.iter()).map(
+                    |model| PossibleValue::new(model.name()).aliases(model.presentation().alias),
+                ))),
         );
     let model = |entry: &&dyn Entry| {
-        model_command(*entry)
-            .arg(instance_argument())
-            .arg(engine_argument())
+        let flags = [instance_argument(), property_argument(), engine_argument()];
+        with_flags(model_command(*entry), flags)
     };
     check.subcommands(line.models.iter().map(model))
 }
 
 fn simulate(line: &CommandLine) -> Command {
     let simulate = Command::new("simulate")
-        .about("Takes random walks through a model that is too large to be searched")
+        .about("Take random walks through a model that is too large to check")
         .long_about(
-            "Takes random walks through a model that is too large to be searched, or through a mutant.\n\n\
-             Exit codes: 0 no walk refutes a claim, 1 one does or the model panicked, 2 wrong usage. For a mutant 0 means that it was found.",
+            "Take random walks through a model that is too large to check, or through a mutant.\n\n\
+             Exit status:\n  \
+             0  no walk found an unexpected violation; with --mutant, a walk found it\n  \
+             1  a walk found an unexpected violation, or the model panicked\n  \
+             2  usage error\n  \
+             3  with --mutant, no walk found it",
         )
         .subcommand_required(true)
         .arg_required_else_help(true);
     let arguments = [
+        Arg::new("first-seed")
+            .long("seed")
+            .value_name("NUMBER")
+            .help("Seed of the first walk; each further walk takes the next number")
+            .value_parser(value_parser!(u64))
+            .default_value("0"),
         Arg::new("seeds")
             .long("seeds")
             .value_name("COUNT")
-            .help("How many walks, each with a seed of its own")
+            .help("Number of walks")
             .value_parser(value_parser!(NonZeroU64))
             .default_value("1000"),
         Arg::new("steps")
             .long("steps")
             .value_name("COUNT")
-            .help("The most steps of a walk, in all its branches")
+            .help("Maximum number of steps in a walk, over all its branches")
             .value_parser(value_parser!(NonZeroU32))
             .default_value("10000"),
     ];
     with_models(line, simulate, &arguments)
 }
 
-/// The walks asked for.
-pub fn walks(flags: &ArgMatches) -> Walks {
+/// The requested walks, and the seed of the first.
+pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
     let count: NonZeroU64 = *flags.get_one("seeds").expect("has a default");
     let steps: NonZeroU32 = *flags.get_one("steps").expect("has a default");
-    Walks {
+    let seed: u64 = given(flags, "first-seed").copied().unwrap_or(0);
+    if seed.checked_add(count.get() - 1).is_none() {
+        return Err(UsageError(format!(
+            "--seed {seed} with --seeds {count} exceeds the largest seed, {}",
+            u64::MAX
+        )));
+    }
+    let walks = Walks {
         count: count.get(),
         steps: steps.get() as usize,
-    }
+    };
+    Ok((walks, seed))
 }
 
 fn explore(line: &CommandLine) -> Command {
     let explore = Command::new("explore")
-        .about("Serves a model, or a mutant, in the browser; all others can be opened there")
+        .about("Step through models and mutants in the browser")
         .subcommand_required(false)
         .arg_required_else_help(false);
     let address = Arg::new("address")
         .long("address")
         .value_name("HOST:PORT")
-        .help("Where to serve; port 0 takes a free one")
+        .help("Address to listen on; port 0 picks a free port")
         .default_value(DEFAULT_ADDRESS)
         .global(true);
     with_models(line, explore.arg(address), &[])
@@ -204,30 +266,30 @@ fn explore(line: &CommandLine) -> Command {
 
 fn draw(line: &CommandLine) -> Command {
     let draw = Command::new("draw")
-        .about("Draws a run as a sequence diagram")
+        .about("Draw a run as a sequence diagram")
         .subcommand_required(true)
         .arg_required_else_help(true);
     let arguments = [
         Arg::new("run")
             .long("run")
             .value_name("NUMBERS")
-            .help("The run, as the address of the Explorer has it: 0/3/1, or 0/3/1?cycle=1")
+            .help("The run, as in the Explorer's URL: 0/3/1, or 0/3/1?cycle=1")
             .value_parser(value_parser!(RunNumbers))
             .required(true),
         Arg::new("svg")
             .long("svg")
             .value_name("FILE")
-            .help("Where to write the picture [default: standard output]")
+            .help("Write the diagram to this file [default: standard output]")
             .value_parser(value_parser!(PathBuf)),
         Arg::new("width")
             .long("width")
             .value_name("PIXELS")
-            .help("About how wide the picture is")
+            .help("Approximate width of the diagram")
             .value_parser(value_parser!(u16))
             .default_value("900"),
         Arg::new("light")
             .long("light")
-            .help("On a light ground")
+            .help("Use a light background")
             .action(ArgAction::SetTrue),
     ];
     with_models(line, draw, &arguments)
@@ -236,15 +298,13 @@ fn draw(line: &CommandLine) -> Command {
 /// A command that opens a model, or a mutant, and takes these arguments.
 fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let model = |entry: &&dyn Entry| {
-        model_command(*entry)
-            .arg(instance_argument())
-            .arg(
-                Arg::new("mutant")
-                    .long("mutant")
-                    .value_name("NAME")
-                    .help("This mutant, in the instance that shows it"),
-            )
-            .args(arguments)
+        let model = model_command(*entry).arg(instance_argument()).arg(
+            Arg::new("mutant")
+                .long("mutant")
+                .value_name("NAME")
+                .help("Use this mutant, in the instance that exposes it"),
+        );
+        with_flags(model, arguments.iter().cloned())
     };
     command
         .subcommand_value_name("MODEL")
@@ -256,11 +316,12 @@ fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Comma
 
 /// A model by its name, with a flag for each of its parameters.
 fn model_command(entry: &dyn Entry) -> Command {
-    let heading = "Parameters, in place of the instance's own";
+    let heading = "Parameters (these override the instance's)";
     let model = entry.flags(Command::new(entry.name()).next_help_heading(heading));
     // The flags bring a description of their own.
     model
         .about(entry.summary())
+        .visible_aliases(entry.presentation().alias)
         .long_about(None)
         .next_help_heading(None)
 }
@@ -269,33 +330,73 @@ fn instance_argument() -> Arg {
     Arg::new("instance")
         .long("instance")
         .value_name("NAME")
-        .help("A named instance; see 'list'")
+        .help("Use this instance; `list MODEL` prints their names")
+}
+
+fn property_argument() -> Arg {
+    Arg::new("only-property")
+        .long("property")
+        .value_name("NAME")
+        .help("Check only this property: its name, or part of its title; may be repeated")
+        .action(ArgAction::Append)
 }
 
 fn engine_argument() -> Arg {
     Arg::new("engine")
         .long("engine")
-        .help("Which search visits the states; Stateright's cannot check properties of steps and of fair runs [default: quorate]")
+        .value_name("ENGINE")
+        .help("Search engine [default: quorate]")
         .value_parser(EnumValueParser::<Engine>::new())
 }
 
-/// Refuses flags of searches, of a command that searches no state space.
+/// Refuses the search flags for a command that does not search.
 pub fn refuse_search_flags(matches: &ArgMatches, command: &str) -> Result<(), UsageError> {
-    let flags = [
-        "threads",
-        "memory",
-        "time",
-        "fingerprint",
-        "no-property-cache",
-        "verbose",
-    ];
-    let is_given = |flag: &&str| matches.value_source(flag) == Some(ValueSource::CommandLine);
-    match flags.into_iter().find(is_given) {
+    let is_given = |flag: &Arg| {
+        let id = flag.get_id().as_str();
+        matches.ids().any(|known| known == id)
+            && matches.value_source(id) == Some(ValueSource::CommandLine)
+    };
+    let mut flags = search_flags().into_iter();
+    match flags.find(|flag| is_given(flag) && is_refused(flag, command)) {
         None => Ok(()),
         Some(flag) => Err(UsageError(format!(
-            "--{flag} is about searches, and '{command}' searches no state space: leave it out"
+            "--{} applies only to check, mutants and simulate, not to '{command}'",
+            flag.get_id()
         ))),
     }
+}
+
+/// The output format.
+pub fn format(matches: &ArgMatches) -> Format {
+    *matches.get_one("format").expect("has a default")
+}
+
+/// The value of a flag that the command may lack.
+fn given<'a, T: Clone + Send + Sync + 'static>(flags: &'a ArgMatches, id: &str) -> Option<&'a T> {
+    flags.try_get_one(id).ok()?
+}
+
+/// Whether `--fail-fast` is given.
+pub fn fails_fast(matches: &ArgMatches) -> bool {
+    given(matches, FAIL_FAST) == Some(&true)
+}
+
+/// The value of a flag of `check`. One after the model's name overrides one before it.
+pub fn last_given<'a, T: Clone + Send + Sync + 'static>(
+    check: &'a ArgMatches,
+    flag: &str,
+) -> Option<&'a T> {
+    let after = check.subcommand();
+    let after = after.and_then(|(_, flags)| given(flags, flag));
+    after.or_else(|| check.get_one(flag))
+}
+
+/// The values of `--property`, before and after the model's name.
+pub fn properties(check: &ArgMatches) -> Vec<&str> {
+    let after = check.subcommand().map(|(_, flags)| flags);
+    let places = std::iter::once(check).chain(after);
+    let values = places.filter_map(|flags| flags.try_get_many::<String>("only-property").ok()?);
+    values.flatten().map(String::as_str).collect()
 }
 
 /// The threads asked for, or as many as the machine has.
@@ -333,10 +434,4 @@ pub fn has_parameters(entry: &dyn Entry, flags: &ArgMatches) -> bool {
     command
         .get_arguments()
         .any(|flag| flags.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine))
-}
-
-/// The models that are left out.
-pub fn except(check: &ArgMatches) -> Vec<&str> {
-    let except = check.get_many::<String>("except");
-    except.into_iter().flatten().map(String::as_str).collect()
 }

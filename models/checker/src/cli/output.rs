@@ -1,487 +1,357 @@
-//! What the command line prints on standard output.
+//! Reports for people: instances, their verdicts, counterexamples and mutants.
 
-use std::io::Write;
-use std::path::PathBuf;
-
-use clap::ArgMatches;
-use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
-use indicatif::HumanCount;
 use itertools::Itertools;
-use serde::Serialize;
 
 use super::CommandLine;
-use super::arguments::Format;
+use super::json::Seeds;
+use super::layout::{Table, count, counted, paragraph, print};
+use super::verdict::{Shown, kind, rank};
 use crate::Strength;
-use crate::entry::{Entry, UsageError};
-use crate::explorer::{Opened, RunNumbers};
-use crate::report::{
-    AddedTable, Cell, CheckReport, Engine, MutantReport, Outcome, PropertyReport, json_line,
-};
-use crate::shown::Colours;
+use crate::entry::Entry;
+use crate::presentation::Presentation;
+use crate::report::{AddedTable, Cell, CheckReport, MutantReport, Outcome, PropertyReport};
 
-/// Writes to standard output. Whoever reads it may stop reading.
-pub fn print(text: &str) {
-    let _ = writeln!(std::io::stdout(), "{text}");
-}
-
-/// Prints an object on a line.
-pub fn json(object: &impl Serialize) {
-    print(&json_line(object));
-}
-
-/// A table that fits the terminal.
-pub fn table(header: &[&str]) -> Table {
-    let mut table = Table::new();
-    table
-        .load_style(presets::UTF8_FULL_CONDENSED)
-        .set_content_arrangement(ContentArrangement::Dynamic)
-        .set_header(header);
-    table
-}
-
-pub fn count(number: usize) -> String {
-    HumanCount(number as u64).to_string()
-}
-
-fn word(outcome: Outcome) -> &'static str {
-    match outcome {
-        Outcome::AsExpected => "as expected",
-        Outcome::NotAsExpected => "NOT AS EXPECTED",
-        Outcome::NotExhausted => "NOT EXHAUSTED",
-    }
-}
-
-/// Draws the run that these flags describe, and writes the picture where they say.
-pub fn diagram(opened: &Opened, flags: &ArgMatches) -> Result<(), UsageError> {
-    let run: &RunNumbers = flags.get_one("run").expect("it is required");
-    let width: u16 = *flags.get_one("width").expect("has a default");
-    let colours = match flags.get_flag("light") {
-        true => Colours::Light,
-        false => Colours::Dark,
-    };
-    let diagram = opened.exhibit.diagram(run, width, colours);
-    let diagram = diagram.map_err(|error| UsageError(error.to_string()))?;
-    let no_diagram = || UsageError("this model draws no diagrams".to_owned());
-    let diagram = diagram.ok_or_else(no_diagram)?;
-    match flags.get_one::<PathBuf>("svg") {
-        None => print(&diagram),
-        Some(file) => std::fs::write(file, diagram + "\n").map_err(|error| {
-            UsageError(format!("{} cannot be written: {error}", file.display()))
-        })?,
-    }
-    Ok(())
-}
-
-/// Models, each in a line.
-pub fn list_models(line: &CommandLine) {
-    let mut models = table(&["model", "what it is", "instances", "mutants"]);
-    for model in line.models {
-        models.add_row([
-            model.name(),
-            model.summary(),
-            &model.instances().len().to_string(),
-            &model.mutants().len().to_string(),
-        ]);
-    }
-    print(&format!(
-        "{models}\nto see those of one: {} list MODEL",
-        line.name
-    ));
-}
-
-/// Models with their instances and mutants.
-pub fn list(models: &[&dyn Entry], format: Format) {
-    for model in models {
-        if format == Format::Json {
-            model.instances().iter().for_each(json);
-            model.mutants().iter().for_each(json);
-            continue;
-        }
-        print(&format!("{}: {}\n", model.name(), model.summary()));
-        let mut instances = table(&["instance", "what it shows", "by default", "its parameters"]);
-        for listed in model.instances() {
-            let by_default = if listed.by_default { "yes" } else { "" };
-            instances.add_row([listed.instance, listed.summary, by_default, &listed.flags]);
-        }
-        print(&instances.to_string());
-        let mut mutants = table(&["mutant", "what it does wrong", "breaks", "in instance"]);
-        for listed in model.mutants() {
-            mutants.add_row([
-                listed.mutant,
-                listed.summary,
-                listed.breaks,
-                listed.instance,
-            ]);
-        }
-        print(&mutants.to_string());
-    }
-}
-
-/// A finished check in a line.
-pub fn check_line(report: &CheckReport) -> String {
+/// The size of a search, and why it stopped early if it did.
+pub fn search_line(report: &CheckReport) -> String {
     let states = &report.states;
-    let stopped = report.stopped.as_deref();
+    let represented = states.in_orbits.map(count);
+    let represented = represented.map(|all| format!(" ({all} without symmetry)"));
+    let stopped = report.stopped.as_ref();
+    let stopped = stopped.map(|why| format!(", stopped {why}"));
     format!(
-        "{} states{}, {} generated, depth {}, {:.1} s, {}",
-        count(states.unique),
-        states
-            .in_orbits
-            .map_or(String::new(), |all| format!(" for {}", count(all))),
-        count(states.generated),
-        states.depth,
+        "{}{}, {:.1} s{}",
+        counted(states.unique, "state"),
+        represented.unwrap_or_default(),
         report.seconds,
-        stopped.map_or("exhausted".to_owned(), |why| format!("stopped {why}")),
+        stopped.unwrap_or_default(),
     )
 }
 
-/// Of a claim in so many instances each is named.
-const NAMED_MAX: usize = 2;
+/// Prints the reports of one model.
+pub struct Printer<'a> {
+    line: &'a CommandLine,
+    entry: &'a dyn Entry,
+    presentation: Presentation,
+}
 
-/// How sure the counts are, and what claims about fair runs rest on.
-fn assumptions(reports: &[CheckReport]) {
-    let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
-    print(&format!(
-        "chance that two states were taken for one, in all: at most {chance:.1e}"
-    ));
-    let is_fair = |report: &&CheckReport| !report.fairness.is_empty();
-    let fair = reports.iter().filter(is_fair);
-    let by_fairness = fair.into_group_map_by(|report| (report.model, report.fairness.clone()));
-    for (model, fairness) in (reports.iter().map(|r| (r.model, r.fairness.clone()))).unique() {
-        let Some(reports) = by_fairness.get(&(model, fairness.clone())) else {
-            continue;
+impl<'a> Printer<'a> {
+    pub fn new(line: &'a CommandLine, entry: &'a dyn Entry) -> Self {
+        Self {
+            line,
+            entry,
+            presentation: entry.presentation(),
+        }
+    }
+
+    fn bounds(&self, report: &CheckReport) {
+        let bounds = (self.presentation.bounds)(&report.parameters);
+        paragraph(&format!("{} {}: {bounds}.", report.model, report.instance));
+    }
+
+    /// One instance: its bounds, its verdicts, its fairness and all counterexamples.
+    pub fn instance(&self, report: &CheckReport) {
+        self.bounds(report);
+        // An instance with changed parameters has another name, and its summary may not apply.
+        let mut listed = self.entry.instances().into_iter();
+        if let Some(listed) = listed.find(|listed| listed.instance == report.instance) {
+            paragraph(&format!("Purpose: {}.", listed.summary));
+        }
+        paragraph(&format!(
+            "Search: {}; {} generated, depth {}.\n",
+            search_line(report),
+            count(report.states.generated),
+            report.states.depth
+        ));
+        let mut table = Table::new(["verdict", "kind", "property"]);
+        for property in report.properties.iter().sorted_by_key(|p| rank(p)) {
+            let verdict = Shown::of(report, property).words().to_string();
+            let title = self.presentation.title(property.name);
+            table.row([&verdict, kind(property), title]);
+        }
+        for name in &report.unchecked {
+            table.row(["not checked", "", self.presentation.title(name)]);
+        }
+        print(&format!("{table}\n"));
+        self.fairness(std::slice::from_ref(report));
+        self.findings(report, |_| true);
+    }
+
+    /// A row for each instance.
+    pub fn searches(&self, reports: &[CheckReport]) {
+        let mut table = Table::new(["instance", "states", "generated", "verdicts", "s", "result"]);
+        for report in reports {
+            let result = match report.outcome() {
+                Outcome::AsExpected => "passed",
+                Outcome::NotExhausted => "UNDECIDED",
+                Outcome::NotAsExpected => "FAILED",
+            };
+            table.row([
+                report.instance.clone(),
+                count(report.states.unique),
+                count(report.states.generated),
+                count(report.properties.len()),
+                format!("{:.1}", report.seconds),
+                result.to_owned(),
+            ]);
+        }
+        print(&format!("Instances of {}:\n{table}\n", self.entry.name()));
+    }
+
+    /// A row for each property and verdict, with the instances that have this verdict.
+    pub fn properties(&self, reports: &[CheckReport]) {
+        let all = || {
+            let reports = reports.iter();
+            reports.flat_map(|r| r.properties.iter().map(move |p| (r, p, Shown::of(r, p))))
         };
-        let instances = reports.iter().map(|report| report.instance.as_str());
-        let assumed = fairness.iter().map(|assumption| match assumption.strength {
-            Strength::Weak => format!("{} (weak)", assumption.name),
-            Strength::Strong => format!("{} (strong)", assumption.name),
-        });
+        let mut table = Table::new(["verdict", "kind", "property [instances]"]);
+        let rows = all().unique_by(|(_, p, shown)| (p.name, *shown));
+        let place = |name| all().position(|(_, p, _)| p.name == name);
+        let rows = rows.sorted_by_cached_key(|(_, p, _)| (rank(p), place(p.name)));
+        for (first, property, shown) in rows {
+            let alike = all().filter(|(_, p, other)| (p.name, *other) == (property.name, shown));
+            let instances = match (alike.count(), shown) {
+                (1, _) => first.instance.clone(),
+                (many, Shown::Holds) => counted(many, "instance"),
+                (many, _) => format!("{} and {} more", first.instance, many - 1),
+            };
+            let title = self.presentation.title(property.name);
+            let verdict = shown.words().to_string();
+            table.row([&verdict, kind(property), &format!("{title} [{instances}]")]);
+        }
+        print(&format!("Properties of {}:\n{table}\n", self.entry.name()));
+    }
+
+    /// The fairness assumptions of the liveness properties.
+    pub fn fairness(&self, reports: &[CheckReport]) {
+        let sets = reports.iter().map(|report| &report.fairness).unique();
+        for set in sets.filter(|set| !set.is_empty()) {
+            let sharing = reports.iter().filter(|report| report.fairness == *set);
+            let scope = match reports.len() {
+                1 => String::new(),
+                _ => format!(" in {}", sharing.map(|report| &report.instance).join(", ")),
+            };
+            paragraph(&format!("Liveness{scope} assumes fairness of:"));
+            for assumption in set {
+                let strength = match assumption.strength {
+                    Strength::Weak => "weak",
+                    Strength::Strong => "strong",
+                };
+                let title = self.presentation.title(assumption.name);
+                paragraph(&format!("  {title} ({strength})"));
+            }
+            print("");
+        }
+    }
+
+    /// Every unexpected verdict. If `with_expected`, also the shortest counterexample of each
+    /// expected violation.
+    pub fn counterexamples(&self, reports: &[CheckReport], with_expected: bool) {
+        for report in reports {
+            let is_wanted = |property: &PropertyReport| {
+                with_expected && has_shortest_run(reports, report, property)
+            };
+            if report.outcome() == Outcome::NotAsExpected
+                || (report.properties.iter()).any(|p| has_evidence(p) && is_wanted(p))
+            {
+                self.bounds(report);
+            }
+            if let Some(why) = &report.stopped {
+                paragraph(&format!(
+                    "{} {}: the search stopped {why}.",
+                    report.model, report.instance
+                ));
+            }
+            self.findings(report, is_wanted);
+        }
+    }
+
+    /// A panic, every unexpected verdict, and the expected violations that `is_wanted` selects.
+    fn findings(&self, report: &CheckReport, is_wanted: impl Fn(&PropertyReport) -> bool) {
+        if let Some(panic) = &report.panic {
+            paragraph(&format!("The model panicked: {}", panic.message));
+            indented(&panic.lines());
+            print("");
+        }
+        for property in &report.properties {
+            let is_unexpected = report.outcome_of(property) == Outcome::NotAsExpected;
+            if is_unexpected || has_evidence(property) && is_wanted(property) {
+                self.finding(report, property);
+            }
+        }
+    }
+
+    fn finding(&self, report: &CheckReport, property: &PropertyReport) {
+        let title = self.presentation.title(property.name);
+        let verdict = Shown::of(report, property).words();
+        paragraph(&format!("{title}: {verdict}"));
+        let lines = match &property.counterexample {
+            Some(run) if property.expected => run.narrated(),
+            Some(run) => run.actions(),
+            None if property.reason.is_empty() => vec![explanation(property).to_owned()],
+            None => Vec::new(),
+        };
+        indented(&lines);
+        indented(&property.reason);
+        if let Some(address) = &property.address {
+            self.link(&report.arguments().join(" "), address);
+        }
+        print("");
+    }
+
+    /// Commands and addresses are never wrapped, so that they can be copied.
+    fn link(&self, arguments: &str, address: &str) {
         print(&format!(
-            "{model} {}: claims about fair runs assume fairness of {}",
-            instances.collect::<Vec<_>>().join(", "),
-            assumed.collect::<Vec<_>>().join(", "),
+            "  Explore: {} explore {arguments}\n  Open:    {address}",
+            self.line.name
+        ));
+    }
+
+    /// The result of random walks.
+    pub fn simulated(&self, report: &CheckReport, seeds: Option<Seeds>) {
+        let steps = report.states.generated;
+        self.bounds(report);
+        paragraph(&format!(
+            "Random walks: {} steps ({} per second), about {} distinct states, longest run {}.",
+            count(steps),
+            count((steps as f64 / report.seconds.max(1e-3)) as usize),
+            count(report.states.unique),
+            counted(report.states.depth - 1, "step"),
+        ));
+        if let Some(why) = &report.stopped {
+            paragraph(&format!("The simulation stopped {why}."));
+        }
+        self.findings(report, |_| false);
+        let unreached = report.properties.iter();
+        for property in unreached.filter(|p| p.holds.is_none() && kind(p) == "reachability") {
+            let title = self.presentation.title(property.name);
+            paragraph(&format!("Not reached: {title}"));
+        }
+        let has_failed = report.outcome() == Outcome::NotAsExpected;
+        print_seeds(seeds, has_failed);
+        if !has_failed {
+            paragraph("No walk found an unexpected violation, which proves nothing: use `check`.");
+        }
+        print("Liveness was not checked, because random walks cannot decide it.");
+    }
+
+    /// One mutant, with its shortest counterexample.
+    pub fn mutant(&self, report: &MutantReport) {
+        paragraph(&format!("{}: {}", report.mutant, report.summary));
+        let (title, instance) = (self.presentation.title(report.breaks), report.instance);
+        let result = match (report.steps, &report.panic) {
+            (Some(steps), _) => format!("violated in {instance}, {}", counted(steps, "step")),
+            _ if report.found => format!("violated in {instance}"),
+            _ if report.complete => format!("not violated in {instance}: the mutant SURVIVES"),
+            (_, Some(panic)) => format!("the mutant PANICS in {instance}: {}", panic.message),
+            (_, None) => format!("undecided in {instance}: the search did not finish"),
+        };
+        paragraph(&format!("{title}: {result}"));
+        indented(&report.reason);
+        match (&report.counterexample, &report.panic) {
+            (Some(run), _) => indented(&run.narrated()),
+            (None, Some(panic)) => indented(&panic.lines()),
+            (None, None) if report.found && report.reason.is_empty() => {
+                print("  The mutant can never reach this event.");
+            }
+            (None, None) => {}
+        }
+        if let Some(address) = &report.address {
+            let arguments = format!("{} --mutant {}", report.model, report.mutant);
+            self.link(&arguments, address);
+        }
+        print("");
+    }
+}
+
+/// Prints the seeds of random walks. The walks end with the one that finds a violation.
+pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
+    let Some(Seeds {
+        first_seed,
+        last_seed,
+    }) = seeds
+    else {
+        return;
+    };
+    print(&format!("Seeds: {first_seed} to {last_seed}."));
+    if is_found {
+        print(&format!(
+            "To repeat the last walk alone, add: --seed {last_seed} --seeds 1"
         ));
     }
 }
 
-/// Finished checks: a table of instances, a table of claims, and each counterexample.
-pub fn checks(line: &CommandLine, reports: &[CheckReport]) {
-    let header = [
-        "model",
-        "instance",
-        "states",
-        "generated",
-        "depth",
-        "seconds",
-        "exhausted",
-        "claims",
-    ];
-    let mut instances = table(&header);
-    for column in 2..=5 {
-        if let Some(column) = instances.column_mut(column) {
-            column.set_cell_alignment(CellAlignment::Right);
-        }
-    }
-    for report in reports {
-        let total = report.properties.len();
-        let as_expected = |p: &&PropertyReport| report.outcome_of(p) == Outcome::AsExpected;
-        let expected = report.properties.iter().filter(as_expected).count();
-        instances.add_row([
-            report.model.to_owned(),
-            report.instance.clone(),
-            count(report.states.unique),
-            count(report.states.generated),
-            report.states.depth.to_string(),
-            format!("{:.1}", report.seconds),
-            if report.exhausted { "yes" } else { "NO" }.to_owned(),
-            format!("{expected} of {total} {}", word(report.outcome())),
-        ]);
-    }
-    print(&instances.to_string());
-    for report in reports {
-        if let Some(summary) = summary(line, report) {
-            print(&format!("{} {}: {summary}", report.model, report.instance));
-        }
-        if let Some(all) = report.states.in_orbits {
-            print(&format!(
-                "{} {}: by symmetry these states stand for {}",
-                report.model,
-                report.instance,
-                count(all)
-            ));
-        }
-    }
-    claims(reports);
-    assumptions(reports);
-    // Of what is expected to fail, one run is enough to read.
-    runs(line, reports, |report, property| {
-        is_shortest(reports, report, property)
-    });
+fn has_evidence(property: &PropertyReport) -> bool {
+    property.counterexample.is_some() || !property.reason.is_empty()
 }
 
-/// Prints each result that is not as expected, with its runs.
-pub fn exceptions(line: &CommandLine, reports: &[CheckReport]) {
-    runs(line, reports, |_, _| false);
-}
-
-/// Random walks, and what they have shown.
-pub fn simulated(line: &CommandLine, report: &CheckReport) {
-    let steps = report.states.generated;
-    print(&format!(
-        "{} {}: {} steps, {} a second, about {} distinct states, runs of at most {} steps",
-        report.model,
-        report.instance,
-        count(steps),
-        count((steps as f64 / report.seconds.max(1e-3)) as usize),
-        count(report.states.unique),
-        count(report.states.depth - 1),
-    ));
-    exceptions(line, std::slice::from_ref(report));
-    let unseen = report.properties.iter().filter(|property| {
-        property.holds.is_none() && ["sometimes", "some step"].contains(&property.kind)
-    });
-    let unseen = unseen.map(|property| property.name).join("; ");
-    if !unseen.is_empty() {
-        print(&format!("no walk has shown: {unseen}"));
-    }
-    if report.outcome() == Outcome::NotExhausted {
-        print("no walk refutes a claim, which proves nothing: `check` visits every state");
+/// Explains an unexpected verdict that has no counterexample.
+fn explanation(property: &PropertyReport) -> &'static str {
+    match (property.holds, property.vacuous, property.kind) {
+        (Some(true), true, "always") => "The model has no initial state.",
+        (Some(true), true, "every step") => "The model takes no step.",
+        (Some(true), true, _) => "The property is vacuously true: its trigger never occurs.",
+        (Some(true), false, "sometimes" | "some step") => "This event should be unreachable.",
+        (Some(true), false, _) => "A violation was expected, but there is none.",
+        _ => "This event is unreachable. The instance is too small, or the protocol has a bug.",
     }
 }
 
-/// The runs of what did not come out as expected, and of the other claims that are named.
-fn runs(
-    line: &CommandLine,
-    reports: &[CheckReport],
-    is_shown: impl Fn(&CheckReport, &PropertyReport) -> bool,
-) {
-    for report in reports {
-        if let Some(why) = &report.stopped {
-            print(&format!(
-                "{} {}: stopped {why}",
-                report.model, report.instance
-            ));
-        }
-        if let Some(panic) = &report.panic {
-            print(&format!(
-                "{} {}: the model's own code panicked: {}",
-                report.model, report.instance, panic.message
-            ));
-            indented(&panic.lines());
-        }
-        for property in &report.properties {
-            if report.outcome_of(property) != Outcome::AsExpected || is_shown(report, property) {
-                counterexample(line, report, property);
-            }
-        }
-    }
-    let unchecked = reports.iter().flat_map(|report| {
-        let why = match report.engine {
-            Engine::Quorate => "symmetry leaves out claims about fair runs",
-            Engine::StaterightBfs | Engine::StaterightDfs => {
-                "Stateright has no properties of steps and of fair runs"
-            }
-        };
-        report.unchecked.iter().map(move |name| (why, name))
-    });
-    for (why, name) in unchecked.unique() {
-        print(&format!("not checked, for {why}: {name}"));
-    }
-}
-
-/// The summary of an instance, if it was checked with its own parameters.
-fn summary(line: &CommandLine, report: &CheckReport) -> Option<&'static str> {
-    let mut models = line.models.iter();
-    let model = models.find(|model| model.name() == report.model)?;
-    let mut instances = model.instances().into_iter();
-    let listed = instances.find(|listed| listed.instance == report.instance);
-    listed.map(|listed| listed.summary)
-}
-
-fn claims(reports: &[CheckReport]) {
-    let mut claims = table(&["model", "claim", "kind", "expected", "verdict"]);
-    let all = reports
-        .iter()
-        .flat_map(|report| report.properties.iter().map(move |p| (report, p)));
-    let named = all.into_group_map_by(|(report, p)| (report.model, p.name, p.kind, p.expected));
-    // In the order in which the models state them.
-    let order = reports
-        .iter()
-        .flat_map(|r| {
-            r.properties
-                .iter()
-                .map(move |p| (r.model, p.name, p.kind, p.expected))
-        })
-        .unique();
-    for key @ (model, name, kind, expected) in order {
-        let checked = &named[&key];
-        let verdict = |wanted: Outcome| {
-            let instances = checked.iter().filter(|(r, p)| r.outcome_of(p) == wanted);
-            let instances: Vec<&str> = instances.map(|(r, _)| r.instance.as_str()).collect();
-            (!instances.is_empty()).then(|| instances.join(", "))
-        };
-        let verdict = if let Some(different) = verdict(Outcome::NotAsExpected) {
-            format!("NOT AS EXPECTED in {different}")
-        } else if let Some(undecided) = verdict(Outcome::NotExhausted) {
-            format!("UNDECIDED in {undecided}")
-        } else {
-            match checked.len() {
-                few @ 1..=NAMED_MAX => {
-                    let instances = checked.iter().take(few).map(|(r, _)| r.instance.as_str());
-                    let instances: Vec<&str> = instances.collect();
-                    format!("as expected in {}", instances.join(", "))
-                }
-                many => format!("as expected in {many} instances"),
-            }
-        };
-        let expected = if expected { "holds" } else { "fails" };
-        claims.add_row([model, name, kind, expected, &verdict]);
-    }
-    print(&claims.to_string());
-}
-
-/// Whether no other instance has a shorter counterexample to the same claim.
-pub fn is_shortest(
+/// Whether no other instance has a shorter counterexample for the same property.
+fn has_shortest_run(
     reports: &[CheckReport],
     report: &CheckReport,
     property: &PropertyReport,
 ) -> bool {
-    let length = |p: &PropertyReport| p.counterexample.as_ref().map(|run| run.steps.len());
-    let runs = reports.iter().filter(|other| other.model == report.model);
-    let runs = runs.flat_map(|other| other.properties.iter().map(move |p| (other, p)));
-    let of_claim = runs.filter(|(_, p)| p.name == property.name && p.counterexample.is_some());
-    let shortest = of_claim.min_by_key(|(_, p)| length(p));
+    let runs = reports.iter().filter_map(|other| {
+        let same = other.properties.iter().find(|p| p.name == property.name)?;
+        Some((other, same.counterexample.as_ref()?.steps.len()))
+    });
+    let shortest = runs.min_by_key(|(_, steps)| *steps);
     shortest.is_none_or(|(other, _)| other.instance == report.instance)
 }
 
-fn counterexample(line: &CommandLine, report: &CheckReport, property: &PropertyReport) {
-    let is_missing = property.counterexample.is_none() && property.reason.is_empty();
-    if report.outcome_of(property) != Outcome::NotAsExpected && is_missing {
-        return;
-    }
-    let heading = format!("{} {}: {}", report.model, report.instance, property.name);
-    if is_missing {
-        let reason = match property.holds {
-            Some(true) if property.vacuous => match property.kind {
-                "always" => "holds, but of no state: the model has no initial state",
-                "every step" => "holds, but of no step: the model takes none",
-                _ => "holds, but asks for nothing: its trigger never occurs",
-            },
-            Some(true) => "holds",
-            _ => NEVER_HAPPENS,
-        };
-        return print(&format!("{heading}: {reason}"));
-    }
-    let expected = match report.outcome_of(property) {
-        Outcome::AsExpected => ", as expected",
-        _ => "",
-    };
-    print(&format!("{heading}: a counterexample{expected}"));
-    // Of what should not be, all is told.
-    let lines = property.counterexample.as_ref().map(|run| match expected {
-        "" => run.narrated(),
-        _ => run.actions(),
-    });
-    for line in lines.iter().flatten().chain(&property.reason) {
-        print(line);
-    }
-    if let Some(address) = &property.address {
-        let arguments = report.arguments().join(" ");
-        print(&format!(
-            "  to see it: {} explore {arguments}\n  and open   {address}",
-            line.name
-        ));
-    }
-}
-
-/// Of what was claimed to happen some time. A protocol that has stopped to do something is a bug as well.
-const NEVER_HAPPENS: &str =
-    "never happens: the instance is too weak to show it, or the protocol or the model has a bug";
-
 fn indented(lines: &[String]) {
     for line in lines {
-        print(&format!("  {line}"));
+        paragraph(&format!("  {line}"));
     }
 }
 
-/// The tables of models beside their checks. Tables with the same heading are printed as one.
+/// Prints a model's additional tables. Tables with the same heading are printed as one.
 pub fn tables(added: &[AddedTable]) {
-    let headings = added.iter().map(|added| &added.heading).unique();
-    for heading in headings {
-        let alike = added.iter().filter(|added| added.heading == *heading);
-        let alike: Vec<&AddedTable> = alike.collect();
-        let rows: Vec<&Vec<Cell>> = alike.iter().flat_map(|added| &added.rows).collect();
-        let mut told = table(&alike[0].columns);
-        for (number, column) in told.column_iter_mut().enumerate() {
-            let is_number = |row: &&Vec<Cell>| matches!(row[number], Cell::Number(_));
-            if rows.iter().all(is_number) {
-                column.set_cell_alignment(CellAlignment::Right);
-            }
-        }
-        for row in rows {
-            told.add_row(row.iter().map(|cell| match cell {
+    for first in added.iter().unique_by(|added| &added.heading) {
+        let mut table = Table::new(first.columns.iter().copied());
+        let alike = added.iter().filter(|added| added.heading == first.heading);
+        for row in alike.flat_map(|added| &added.rows) {
+            table.row(row.iter().map(|cell| match cell {
                 Cell::Number(number) => count(*number),
                 Cell::Words(words) => words.clone(),
             }));
         }
-        let footing = alike[0].footing.map(|footing| format!("\n{footing}"));
-        print(&format!("{heading}\n{told}{}", footing.unwrap_or_default()));
-    }
-}
-
-/// One mutant, with its shortest counterexample.
-pub fn mutant(line: &CommandLine, report: &MutantReport) {
-    print(&format!("{}: {}", report.mutant, report.summary));
-    let (breaks, instance) = (report.breaks, report.instance);
-    let Some(steps) = report.steps else {
-        let why = match (report.found, report.complete) {
-            (true, _) => format!("breaks {breaks} in {instance}: it never happens"),
-            (false, true) => format!("SURVIVES in {instance}: {breaks} is not broken"),
-            (false, false) => match &report.panic {
-                Some(panic) => format!("PANICS in {instance}: {}", panic.message),
-                None => format!("NOT EXHAUSTED in {instance}: {breaks} is not broken"),
-            },
-        };
-        print(&format!("  {why}"));
-        indented(&report.reason);
-        if let Some(panic) = &report.panic {
-            indented(&panic.lines());
-        }
+        paragraph(&first.heading);
+        print(&table.to_string());
+        first.footing.into_iter().for_each(paragraph);
         print("");
-        return;
-    };
-    print(&format!(
-        "  breaks {breaks} in {steps} steps, in {instance}:"
-    ));
-    indented(&report.reason);
-    if let Some(run) = &report.counterexample {
-        indented(&run.narrated());
-    }
-    if let Some(address) = &report.address {
-        print(&format!(
-            "  to see it: {} explore {} --mutant {}\n  and open   {address}\n",
-            line.name, report.model, report.mutant
-        ));
     }
 }
 
-/// All mutants, in a table.
+/// A row for each mutant, and the number that were found.
 pub fn mutants(reports: &[MutantReport]) {
-    let mut mutants = table(&[
-        "model", "mutant", "breaks", "instance", "steps", "seconds", "found",
-    ]);
-    for report in reports {
-        mutants.add_row([
-            report.model.to_owned(),
-            report.mutant.to_owned(),
-            report.breaks.to_owned(),
-            report.instance.to_owned(),
-            report
-                .steps
-                .map(|steps| steps.to_string())
-                .unwrap_or_default(),
-            format!("{:.1}", report.seconds),
-            if report.found { "yes" } else { "NO" }.to_owned(),
-        ]);
+    for reports in reports.chunk_by(|one, next| one.model == next.model) {
+        let mut table = Table::new(["mutant", "instance", "steps", "s", "found"]);
+        for report in reports {
+            table.row([
+                report.mutant.to_owned(),
+                report.instance.to_owned(),
+                report.steps.map(count).unwrap_or_default(),
+                format!("{:.1}", report.seconds),
+                if report.found { "yes" } else { "NO" }.to_owned(),
+            ]);
+        }
+        print(&format!("Mutants of {}:\n{table}\n", reports[0].model));
     }
-    print(&mutants.to_string());
+    let found = reports.iter().filter(|report| report.found).count();
+    print(&format!(
+        "Found {found} of {}.",
+        counted(reports.len(), "mutant")
+    ));
 }

@@ -40,7 +40,7 @@ impl Watch {
     pub fn report(&self, progress: &Progress) {
         let rate = progress.unique as f64 / progress.elapsed.as_secs_f64().max(f64::MIN_POSITIVE);
         let line = format!(
-            "{} states, {} a second, frontier {}, depth {}",
+            "{} states, {} per second, frontier {}, depth {}",
             HumanCount(progress.unique as u64),
             HumanCount(rate as u64),
             HumanCount(progress.frontier as u64),

@@ -1,121 +1,274 @@
-//! The short report: a line for each model, the claims that are refuted as expected, and a headline.
+//! The summary at the end of a run: headline properties of each model, and the totals.
 
 use std::time::Duration;
 
-use console::{Style, style};
+use console::{measure_text_width, style};
 use itertools::Itertools;
+use serde_json::Value;
 
 use super::CommandLine;
-use super::output::{count, is_shortest, print, table};
-use crate::report::{CheckReport, Outcome, PropertyReport};
+use super::layout::{self, count, counted, paragraph, print};
+use super::verdict::{Shown, kind};
+use crate::entry::Entry;
+use crate::presentation::{Headline, Presentation};
+use crate::report::{CheckReport, Engine, Outcome};
+
+/// The summary is laid out for this many columns, also on a wider terminal.
+const WIDTH_MAX: usize = 80;
+
+/// A headline property with the verdict of this run.
+struct Judged {
+    headline: Headline,
+    kind: &'static str,
+    shown: Shown,
+}
+
+impl Judged {
+    /// `None` if the run did not check the property.
+    fn of(headline: Headline, reports: &[CheckReport]) -> Option<Self> {
+        let is_named = |report: &&CheckReport| {
+            (headline.instance).is_none_or(|instance| instance == report.instance)
+        };
+        let mut verdicts = Vec::new();
+        for report in reports.iter().filter(is_named) {
+            for property in &report.properties {
+                if (property.name, property.expected) != (headline.property, headline.expected) {
+                    continue;
+                }
+                let shown = match Shown::of(report, property) {
+                    // The unexpected verdict may be that of a reduction on which this one depends.
+                    Shown::Holds if report.outcome() == Outcome::NotAsExpected => Shown::Undecided,
+                    shown => shown,
+                };
+                verdicts.push((kind(property), shown));
+            }
+        }
+        let (kind, shown) = verdicts.into_iter().max_by_key(|(_, shown)| match shown {
+            Shown::Holds | Shown::ViolatedAsExpected => 0,
+            Shown::Undecided => 1,
+            Shown::Vacuous | Shown::HoldsUnexpectedly | Shown::Violated => 2,
+        })?;
+        Some(Self {
+            headline,
+            kind,
+            shown,
+        })
+    }
+
+    fn text(&self) -> String {
+        let text = self.headline.text;
+        match self.shown {
+            Shown::Holds => text.to_owned(),
+            Shown::ViolatedAsExpected => format!("{text} (expected)"),
+            Shown::HoldsUnexpectedly => format!("expected violation not found: {text}"),
+            shown => format!("{}: {text}", shown.words()),
+        }
+    }
+}
 
 fn states(reports: &[CheckReport]) -> usize {
     reports.iter().map(|report| report.states.unique).sum()
 }
 
-fn claims(reports: &[CheckReport]) -> usize {
-    reports.iter().map(|report| report.properties.len()).sum()
-}
-
-/// So many things, by the name of one.
-fn counted(number: usize, thing: &str) -> String {
-    let plural = if number == 1 { "" } else { "s" };
-    format!("{} {thing}{plural}", count(number))
-}
-
-/// The finished checks of a model in a line.
-pub fn model(line: &CommandLine, name: &str, reports: &[CheckReport]) {
-    let width = line.models.iter().map(|model| model.name().len()).max();
-    let seconds: f64 = reports.iter().map(|report| report.seconds).sum();
-    print(&format!(
-        "{name:<width$} {:>13} {:>12} {:>18} {seconds:>7.1} s  {}",
-        counted(reports.len(), "instance"),
-        counted(claims(reports), "claim"),
-        counted(states(reports), "state"),
-        verdict(reports),
-        width = width.unwrap_or(0),
-    ));
-}
-
-/// How checks came out, in words that stand out on a terminal.
-fn verdict(reports: &[CheckReport]) -> String {
-    let of = |outcome| {
-        reports
-            .iter()
-            .filter(move |r| r.outcome() == outcome)
-            .count()
+/// Prints a line that ends with the number of states, at the right margin.
+fn print_with_states(text: &str, reports: &[CheckReport]) {
+    let states = match states(reports) {
+        few @ ..100_000 => counted(few, "state"),
+        many => format!("{:.1}M states", many as f64 / 1e6),
     };
-    let different = of(Outcome::NotAsExpected);
-    let unfinished = of(Outcome::NotExhausted);
-    let (words, color) = match (different, unfinished) {
-        (0, 0) => (
-            "all exhausted, as expected".to_owned(),
-            Style::new().green(),
-        ),
-        (0, _) => (
-            format!("NOT EXHAUSTED: {unfinished}"),
-            Style::new().yellow().bold(),
-        ),
-        (_, 0) => (
-            format!("NOT AS EXPECTED: {different}"),
-            Style::new().red().bold(),
-        ),
-        (_, _) => (
-            format!("NOT AS EXPECTED: {different}, NOT EXHAUSTED: {unfinished}"),
-            Style::new().red().bold(),
-        ),
-    };
-    color.apply_to(words).to_string()
+    let used = measure_text_width(text) + states.len();
+    let gap = layout::width().min(WIDTH_MAX).saturating_sub(used).max(1);
+    paragraph(&format!("{text}{}{states}", " ".repeat(gap)));
 }
 
-/// The claims that are refuted, as they should be: what these protocols do not guarantee.
-pub fn refuted(line: &CommandLine, reports: &[CheckReport]) {
-    let mut refuted = table(&["model", "does not guarantee", "see instance", "steps"]);
-    let is_listed = |report: &&CheckReport| {
-        let mut models = line.models.iter();
-        !models.any(|model| model.name() == report.model && model.tabulates_refuted())
-    };
-    let properties = reports
+/// Prints the headline properties of the models that were checked.
+pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
+    let is_brief = |entry: &dyn Entry| entry.presentation().headlines.len() < 2;
+    let (brief, full): (Vec<_>, Vec<_>) = checked.iter().partition(|(entry, _)| is_brief(*entry));
+    for &(entry, reports) in &full {
+        in_full(line, entry, reports);
+        print("");
+    }
+    let names = brief
         .iter()
-        .filter(is_listed)
-        .flat_map(|report| report.properties.iter().map(move |p| (report, p)));
-    let is_refuted = |(report, property): &(&CheckReport, &PropertyReport)| {
-        report.outcome_of(property) == Outcome::AsExpected
-            && property.counterexample.is_some()
-            && is_shortest(reports, report, property)
-    };
-    let shortest = properties
-        .filter(is_refuted)
-        .unique_by(|(report, property)| (report.model, property.name));
-    for (report, property) in shortest {
-        let run = property.counterexample.as_ref();
-        let steps = run.map_or(0, |run| run.steps.len());
-        let steps = match run.and_then(|run| run.cycle) {
-            Some(_) => format!("{steps}, then for ever"),
-            None => steps.to_string(),
-        };
-        refuted.add_row([report.model, property.name, &report.instance, &steps]);
+        .map(|(entry, _): &(&dyn Entry, _)| entry.name());
+    let name_width = names.map(measure_text_width).max().unwrap_or(0);
+    for &(entry, reports) in &brief {
+        let text = in_a_line(&entry.presentation(), reports);
+        print_with_states(&format!("{:name_width$} {text}", entry.name()), reports);
     }
-    if !refuted.is_empty() {
-        print(&format!(
-            "\n{refuted}\nto see one: {} check MODEL --instance INSTANCE",
-            line.name
-        ));
+    if !brief.is_empty() {
+        print("");
+    }
+    if !full.is_empty() {
+        paragraph("✓ holds, ✗ violated. The largest bounds may come from different instances.");
     }
 }
 
-/// All in a line.
-pub fn headline(reports: &[CheckReport], elapsed: Duration) {
-    let models = reports.iter().map(|report| report.model).unique().count();
+fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[CheckReport]) {
+    let presentation = entry.presentation();
+    let heading = style(presentation.heading.unwrap_or(entry.name())).bold();
+    let parameters: Vec<&Value> = reports.iter().map(|report| &report.parameters).collect();
+    let bounds = match presentation.largest_bounds {
+        Some(describe) => describe(&parameters),
+        None => counted(reports.len(), "instance"),
+    };
+    print_with_states(&format!("{heading}: {bounds}"), reports);
+    let headlines = presentation.headlines.iter();
+    let judged = headlines.filter_map(|headline| Judged::of(*headline, reports));
+    let mut judged = judged.peekable();
+    while let Some(first) = judged.next() {
+        let mut text = format!(
+            "  {} {:<9} {}",
+            first.shown.mark(),
+            first.kind,
+            first.text()
+        );
+        // Properties of one kind that hold share a line.
+        while let Some(next) = judged.next_if(|next| {
+            (first.shown, next.shown, next.kind) == (Shown::Holds, Shown::Holds, first.kind)
+                && measure_text_width(&text) + 2 + next.headline.text.len() <= WIDTH_MAX
+        }) {
+            text = format!("{text}, {}", next.text());
+        }
+        paragraph(&text);
+        if let (Shown::ViolatedAsExpected, Some(instance)) = (first.shown, first.headline.instance)
+        {
+            let model = presentation.alias.unwrap_or(entry.name());
+            let command = format!("{} check {model} --instance {instance}", line.name);
+            print(&format!("{:14}{}", "", style(command).dim()));
+        }
+    }
+    if let Some(trouble) = trouble(reports) {
+        paragraph(&format!("  {trouble}"));
+    }
+}
+
+fn in_a_line(presentation: &Presentation, reports: &[CheckReport]) -> String {
+    if let Some(trouble) = trouble(reports) {
+        return trouble;
+    }
+    let headline = presentation.headlines.first();
+    if let Some(judged) = headline.and_then(|headline| Judged::of(*headline, reports)) {
+        return format!("{} {}", judged.shown.mark(), judged.text());
+    }
+    let properties = reports.iter().flat_map(|report| &report.properties);
+    let (hold, violated): (Vec<_>, Vec<_>) = properties.partition(|p| p.holds == Some(true));
+    let (hold, violated) = (hold.len(), violated.len());
+    format!("{hold} ✓, {violated} ✗ (expected)")
+}
+
+/// Counts the instances that had an unexpected verdict or were left undecided, if there are any.
+fn trouble(reports: &[CheckReport]) -> Option<String> {
+    let counts = reports.iter().counts_by(|r| r.outcome().exit_code());
+    let instances = |outcome: Outcome| {
+        let number = counts.get(&outcome.exit_code())?;
+        Some(counted(*number, "instance"))
+    };
+    let failed = instances(Outcome::NotAsExpected);
+    let failed = failed.map(|text| style(format!("{text} FAILED")).red().bold());
+    let undecided = instances(Outcome::NotExhausted);
+    let undecided = undecided.map(|text| style(format!("{text} UNDECIDED")).yellow().bold());
+    let text = failed.into_iter().chain(undecided).join(", ");
+    (!text.is_empty()).then_some(text)
+}
+
+/// Prints the last lines of a run: the totals, the result, and the kinds of properties it skipped.
+pub fn totals(reports: &[CheckReport], elapsed: Duration) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
-    print(&format!(
-        "\n{} of {}, {} and {} in {:.0} s: {}\n\
-         chance that two states were taken for one: at most {chance:.0e}",
-        style(counted(reports.len(), "instance")).bold(),
-        counted(models, "model"),
-        style(counted(claims(reports), "claim")).bold(),
-        style(counted(states(reports), "state")).bold(),
+    let verdicts = reports.iter().map(|report| report.properties.len()).sum();
+    paragraph(&format!(
+        "{}, {}, {} states, {:.1} s, collision risk {chance:.0e}.",
+        counted(reports.len(), "instance"),
+        counted(verdicts, "verdict"),
+        count(states(reports)),
         elapsed.as_secs_f64(),
-        verdict(reports),
     ));
+    let passed = || {
+        let text = "Passed: every search was exhaustive, and no verdict was unexpected";
+        style(text).green().to_string()
+    };
+    paragraph(&format!("{}.", trouble(reports).unwrap_or_else(passed)));
+    let skipping = reports.iter().filter(|report| !report.unchecked.is_empty());
+    let notes = skipping.map(|report| match report.engine {
+        Engine::Quorate => "Liveness was not checked, because symmetry reduction skips it.",
+        Engine::StaterightBfs | Engine::StaterightDfs => {
+            "Liveness, step properties and reductions were not checked by this engine."
+        }
+    });
+    notes.unique().for_each(paragraph);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::{PropertyReport, States};
+
+    fn report(instance: &str, verdicts: &[(&'static str, bool, Option<bool>)]) -> CheckReport {
+        let property = |&(name, expected, holds)| PropertyReport {
+            name,
+            kind: "always",
+            expected,
+            holds,
+            vacuous: false,
+            counterexample: None,
+            reason: Vec::new(),
+            address: None,
+        };
+        CheckReport {
+            model: "model",
+            instance: instance.to_owned(),
+            parameters: Value::Null,
+            engine: Engine::Quorate,
+            exhausted: verdicts.iter().all(|(_, _, holds)| holds.is_some()),
+            stopped: None,
+            panic: None,
+            states: States {
+                unique: 1,
+                generated: 1,
+                depth: 1,
+                in_orbits: None,
+            },
+            collision_chance: 0.0,
+            fairness: Vec::new(),
+            seconds: 0.0,
+            properties: verdicts.iter().map(property).collect(),
+            unchecked: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_headline_holds_only_if_every_instance_that_expects_it_has_passed() {
+        let with_second = |verdicts: &[_]| {
+            let reports = [
+                report("a", &[("p", true, Some(true))]),
+                report("b", verdicts),
+            ];
+            Judged::of(Headline::holds("p", ""), &reports).map(|judged| judged.shown)
+        };
+        let holds = ("p", true, Some(true));
+        assert_eq!(with_second(&[holds]), Some(Shown::Holds));
+        assert_eq!(
+            with_second(&[("p", false, Some(false))]),
+            Some(Shown::Holds)
+        );
+        assert_eq!(
+            with_second(&[("p", true, Some(false))]),
+            Some(Shown::Violated)
+        );
+        assert_eq!(with_second(&[("p", true, None)]), Some(Shown::Undecided));
+        let broken = ("reduction", true, Some(false));
+        assert_eq!(with_second(&[holds, broken]), Some(Shown::Undecided));
+    }
+
+    #[test]
+    fn an_expected_violation_is_a_headline_only_if_its_instance_found_it() {
+        let shown = |instance, holds| {
+            let reports = [report(instance, &[("p", false, holds)])];
+            Judged::of(Headline::violated_in("p", "a", ""), &reports).map(|judged| judged.shown)
+        };
+        assert_eq!(shown("a", Some(false)), Some(Shown::ViolatedAsExpected));
+        assert_eq!(shown("a", Some(true)), Some(Shown::HoldsUnexpectedly));
+        assert_eq!(shown("b", Some(false)), None);
+    }
 }

@@ -1,7 +1,9 @@
 use std::cell::RefCell;
+use std::marker::PhantomData;
 
 use clap::Args;
 use serde::Serialize;
+use serde_json::Value;
 use stateright::Model;
 
 use super::*;
@@ -9,7 +11,8 @@ use crate::check::{AnyModel, any_model};
 use crate::entry::{Family, MutantSummary};
 use crate::explorer::Exhibit;
 use crate::instances::{Instance, Named};
-use crate::{Claimed, Condition, Property};
+use crate::report::{CheckReport, MutantReport};
+use crate::{Claimed, Condition, Options, Property, Settings};
 
 thread_local! {
     /// The value of `caches_properties` in each search that this thread has started.
@@ -66,7 +69,7 @@ impl AnyModel for Recorder {
     }
 }
 
-#[derive(Args, Clone, Serialize)]
+#[derive(Args, Clone, Default, Serialize)]
 struct NoParameters {}
 
 impl Family for Recorder {
@@ -132,5 +135,121 @@ fn a_command_that_does_not_search_refuses_no_property_cache() {
     for command in ["list --no-property-cache", "--no-property-cache list"] {
         let UsageError(message) = run(command).expect_err(command);
         assert!(message.starts_with("--no-property-cache "), "{message}");
+    }
+}
+
+/// Counts to 100 in each of two instances, although it should stay below 3.
+struct Counter<P>(PhantomData<fn() -> P>);
+
+thread_local! {
+    static BUILT: RefCell<Vec<Value>> = const { RefCell::new(Vec::new()) };
+}
+
+struct Count;
+
+impl Model for Count {
+    type State = u8;
+    type Action = ();
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, _: &u8, actions: &mut Vec<()>) {
+        actions.push(());
+    }
+
+    fn next_state(&self, count: &u8, (): ()) -> Option<u8> {
+        (*count < 100).then_some(count + 1)
+    }
+}
+
+fn counter(expected: bool) -> Box<dyn AnyModel> {
+    any_model(move || Claimed {
+        model: Count,
+        properties: vec![
+            Property::holds("starts", Condition::sometimes(|_, count| *count == 1)),
+            Property {
+                expected,
+                ..Property::holds("small", Condition::always(|_, count| *count < 3))
+            },
+        ],
+        fairness: Vec::new(),
+    })
+}
+
+impl<P: Args + Clone + Default + Serialize> Family for Counter<P> {
+    type Parameters = P;
+    const NAME: &'static str = "counter";
+    const SUMMARY: &'static str = "counts too far";
+
+    fn instances() -> Vec<Instance<P>> {
+        let names = [DEFAULT, "second"];
+        names
+            .map(|name| Instance::new(name, "", P::default()))
+            .into()
+    }
+
+    fn model(parameters: &P) -> Box<dyn AnyModel> {
+        BUILT.with_borrow_mut(|built| built.push(crate::instances::json(parameters)));
+        counter(true)
+    }
+}
+
+/// Runs a command that must fail, and returns the parameters of each instance that it checked.
+fn checked(models: &'static [&'static dyn Entry], words: &str) -> Vec<Value> {
+    let line = CommandLine {
+        name: "test",
+        about: "A test",
+        version: "0",
+        models,
+        commands: &[],
+    };
+    let matches = arguments::command(&line).try_get_matches_from(words.split(' '));
+    let outcome = dispatch(&line, &matches.expect("the flags exist"));
+    assert_eq!(outcome, Ok(Outcome::NotAsExpected));
+    BUILT.take()
+}
+
+#[test]
+fn fail_fast_skips_the_instances_after_an_unexpected_verdict() {
+    const MODELS: &[&dyn Entry] = &[&Counter::<NoParameters>(PhantomData)];
+    assert_eq!(checked(MODELS, "test").len(), 2);
+    assert_eq!(checked(MODELS, "test --fail-fast").len(), 1);
+    assert_eq!(checked(MODELS, "test check counter --fail-fast").len(), 1);
+}
+
+#[test]
+fn fail_fast_stops_a_search_only_at_an_unexpected_violation() {
+    let states = |expected, fails_fast| {
+        let settings = Settings {
+            fails_fast,
+            ..Settings::default()
+        };
+        let named = ("counter", String::new(), Value::Null);
+        let report = counter(expected).check_with(named, Engine::Quorate, &settings);
+        report.states.unique
+    };
+    assert_eq!(states(true, false), 101);
+    assert_eq!(states(false, true), 101);
+    assert!(states(true, true) < 6);
+}
+
+#[test]
+fn a_models_own_parameters_take_precedence_over_added_flags_of_the_same_name() {
+    #[derive(Args, Clone, Default, Serialize)]
+    struct Clashing {
+        #[arg(long)]
+        seed: u8,
+        #[arg(long)]
+        property: u8,
+        #[arg(long)]
+        fail_fast: u8,
+    }
+    const MODELS: &[&dyn Entry] = &[&Counter::<Clashing>(PhantomData)];
+    let expected = serde_json::json!({ "seed": 1, "property": 2, "fail_fast": 3 });
+    for command in ["check", "simulate"] {
+        let words = format!("test {command} counter --seed 1 --property 2 --fail-fast 3");
+        assert_eq!(checked(MODELS, &words), std::slice::from_ref(&expected));
     }
 }

@@ -12,7 +12,7 @@ use crate::validate::validate;
 use crate::visited::Number;
 use crate::{Condition, End, Exploration, Fairness, Panic, Property, Run, Verdict};
 
-const NOT_DETERMINISTIC: &str = "the model is not deterministic, or takes states for one that have other steps: a state that was visited is not found again";
+const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the model is not deterministic, or equal states have different transitions";
 
 /// A finished search with its model.
 pub(super) struct Replay<'a, M: Model> {
@@ -106,8 +106,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             && let Err(error) = validate(self.model, property, self.fairness, run)
         {
             panic!(
-                "what was found on {:?} cannot be replayed: {error}. If the model is deterministic, \
-                 two states had one fingerprint: use more bits; or states are taken for one that are not alike",
+                "the run found for {:?} cannot be replayed: {error}. Either the model is not deterministic, \
+                 or two fingerprints collided (use --fingerprint 128), or a reduction merges states that differ",
                 property.name
             );
         }

@@ -19,7 +19,8 @@ pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Ve
         "The vector clock: the number of updates from each process that have been applied here.",
     );
     let objects = state.stored.objects.iter().map(|(key, object)| {
-        Fact::new(key.to_string(), Value::of(object)).meaning("The state of the object after the applied updates.")
+        Fact::new(key.to_string(), Value::of(object))
+            .meaning("The state of the object after the applied updates.")
     });
     let mut facts: Vec<_> = std::iter::once(clock).chain(objects).collect();
     if !state.stored.unconfirmed.is_empty() {

@@ -43,13 +43,13 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
                     Operation::Write(value) => format!("write {key} = {value}"),
                     Operation::Read => format!("read {key}"),
                 };
-                Fact::new(format!("request {ticket}"), operation)
-                    .meaning("The request was forwarded to the primary, which has not responded yet.")
+                Fact::new(format!("request {ticket}"), operation).meaning(
+                    "The request was forwarded to the primary, which has not responded yet.",
+                )
             }));
             facts.extend(member.reads.iter().map(|(ticket, key)| {
-                Fact::new(format!("request {ticket}"), format!("read {key}")).meaning(
-                    "The backup serves this read after it has caught up with the primary.",
-                )
+                Fact::new(format!("request {ticket}"), format!("read {key}"))
+                    .meaning("The backup serves this read after it has caught up with the primary.")
             }));
             facts
         }

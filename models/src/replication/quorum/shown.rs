@@ -44,7 +44,10 @@ pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
                 vec![
                     format!("reads {key}: query phase"),
                     format!("responses: {}", names(*answered)),
-                    format!("latest: {}", latest.as_ref().map_or("none".to_owned(), words)),
+                    format!(
+                        "latest: {}",
+                        latest.as_ref().map_or("none".to_owned(), words)
+                    ),
                 ],
                 "The coordinator queries a read quorum for the latest version.",
             ),

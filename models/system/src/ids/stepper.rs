@@ -38,7 +38,7 @@ pub fn search<'a>(
         candidates: Vec::new(),
         used: 0,
     };
-    explore_with(model, properties, fairness, &settings.options, &stepper)
+    explore_with(model, properties, fairness, settings, &stepper)
 }
 
 /// A stored state is its ids, followed by those of its canonical form if there is a reduction.

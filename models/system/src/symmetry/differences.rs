@@ -61,7 +61,10 @@ where
                 let names = [process, other].map(|process| self.protocol.name(process.id));
                 let [one, another] = names;
                 vec![
-                    format!("{one}, {:?}, is not symmetric to {another}, {:?}", *process, *other),
+                    format!(
+                        "{one}, {:?}, is not symmetric to {another}, {:?}",
+                        *process, *other
+                    ),
                     what,
                 ]
             };

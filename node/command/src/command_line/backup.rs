@@ -62,7 +62,9 @@ fn backup_to_output(arguments: &ClientArguments) -> Result<Exit> {
 /// Fails if a backup at this path would replace anything but an empty file.
 fn check_vacant(path: &Path) -> Result<()> {
     match path.symlink_metadata() {
-        Ok(file) if !file.is_file() || file.len() > 0 => bail!("the file already exists: choose a new one"),
+        Ok(file) if !file.is_file() || file.len() > 0 => {
+            bail!("the file already exists: choose a new one")
+        }
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
         Ok(_) | Err(_) => Ok(()),
     }
@@ -217,9 +219,7 @@ fn report(
         return Ok(Exit::Unavailable);
     }
     if found.len() > 1 {
-        note(
-            "quorate: the nodes differ: stop the minority, and keep its disks for diagnosis",
-        );
+        note("quorate: the nodes differ: stop the minority, and keep its disks for diagnosis");
         return Ok(Exit::NotMet);
     }
     Ok(Exit::done_if(are_all, Exit::Unavailable))

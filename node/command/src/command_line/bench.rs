@@ -116,7 +116,10 @@ impl Arguments {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     let directory = &arguments.directory;
     if directory.exists() {
-        bail!("{} already exists: use another --directory", directory.display());
+        bail!(
+            "{} already exists: use another --directory",
+            directory.display()
+        );
     }
     if arguments.connections == 0 || arguments.clients.contains(&0) {
         bail!("--clients and --connections must be at least 1");
@@ -134,9 +137,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         );
     }
     if !has_proc() {
-        note(
-            "quorate: CPU time and memory are not measured, because /proc is missing",
-        );
+        note("quorate: CPU time and memory are not measured, because /proc is missing");
     }
     let recorder = arguments
         .history

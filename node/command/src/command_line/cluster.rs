@@ -234,7 +234,8 @@ fn create(arguments: &Arguments, file: &Path, backup: Option<&Backup>) -> Result
         cluster.room_bytes >> 20
     ));
     let prepared = prepare(directory);
-    let _locked = prepared.with_context(|| format!("cannot create a cluster in {}", directory.display()))?;
+    let _locked =
+        prepared.with_context(|| format!("cannot create a cluster in {}", directory.display()))?;
     make_with(&cluster, directory, file, backup)
 }
 
@@ -271,7 +272,9 @@ fn prepare(directory: &Path) -> Result<File> {
             Some(UNFINISHED) => {}
             _ if is_lost_and_found(&entry) => {}
             Some(name) if is_node(name) => fs::remove_dir_all(entry.path())?,
-            _ => bail!("the directory is not empty, and has no cluster.toml: use another --directory"),
+            _ => bail!(
+                "the directory is not empty, and has no cluster.toml: use another --directory"
+            ),
         }
     }
     locked.sync_all()?;

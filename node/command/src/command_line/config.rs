@@ -320,9 +320,7 @@ impl ObjectArguments {
             .into_iter()
             .filter(|(_, is_given, its)| *is_given && *its != protocol);
         if let Some((flag, _, its)) = strange.next() {
-            bail!(
-                "{flag} applies to {its}, not to {protocol}: omit it, or pass --protocol {its}"
-            );
+            bail!("{flag} applies to {its}, not to {protocol}: omit it, or pass --protocol {its}");
         }
         let default = ObjectSettings::default();
         let (read_quorum, write_quorum) = self

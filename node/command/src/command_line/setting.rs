@@ -50,5 +50,9 @@ pub(crate) fn expect(
 /// Refuses a number that is 0.
 pub(crate) fn expect_positive(setting: &'static str, number: u64) -> Result<(), WrongSetting> {
     let name = setting.rsplit('.').next().unwrap_or(setting);
-    expect(number > 0, setting, format!("{name} is 0, but must be at least 1"))
+    expect(
+        number > 0,
+        setting,
+        format!("{name} is 0, but must be at least 1"),
+    )
 }

@@ -93,7 +93,12 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     print_table(&table, 2)
 }
 
-async fn measure(directory: &Path, log: &Path, cluster: &Cluster, clients: usize) -> Result<Vec<Outcome>> {
+async fn measure(
+    directory: &Path,
+    log: &Path,
+    cluster: &Cluster,
+    clients: usize,
+) -> Result<Vec<Outcome>> {
     fs::create_dir(directory)?;
     let file = directory.join("cluster.toml");
     make(cluster, directory, &file)?;
@@ -154,7 +159,10 @@ impl Leader {
     async fn goes(&mut self) -> Result<Vec<Outcome>> {
         let mut outcomes = Vec::new();
         for way in [Way::HandsOver, Way::Stopped, Way::Killed] {
-            note(format_args!("measuring Raft: {}, {ROUNDS} times", way.name()));
+            note(format_args!(
+                "measuring Raft: {}, {ROUNDS} times",
+                way.name()
+            ));
             let mut times = Vec::new();
             for _ in 0..ROUNDS {
                 times.push(self.goes_once(way).await?.as_secs_f64() * 1000.0);

@@ -44,18 +44,45 @@ impl Kind {
             with(title, name, Protocol::Quorum, objects)
         };
         vec![
-            kind("2PC", "transactions (two-phase commit)", Protocol::TwoPhaseCommit),
+            kind(
+                "2PC",
+                "transactions (two-phase commit)",
+                Protocol::TwoPhaseCommit,
+            ),
             kind("Raft", "a log by consensus (Raft)", Protocol::Raft),
             kind("Paxos", "write-once registers (Paxos)", Protocol::Paxos),
             kind("ABD", "quorums, two phases (ABD)", Protocol::Abd),
-            primary("primary-backup, sync", "primary and backups, synchronous", Replication::Synchronous, Reads::Primary),
-            primary("primary-backup, async", "primary and backups, asynchronous", Replication::Asynchronous, Reads::Primary),
-            primary("primary-backup, read any", "primary and backups, reads anywhere", Replication::Synchronous, Reads::Any),
-            kind("t-connected", "a centre, or a time-out (t-connected)", Protocol::TConnected),
+            primary(
+                "primary-backup, sync",
+                "primary and backups, synchronous",
+                Replication::Synchronous,
+                Reads::Primary,
+            ),
+            primary(
+                "primary-backup, async",
+                "primary and backups, asynchronous",
+                Replication::Asynchronous,
+                Reads::Primary,
+            ),
+            primary(
+                "primary-backup, read any",
+                "primary and backups, reads anywhere",
+                Replication::Synchronous,
+                Reads::Any,
+            ),
+            kind(
+                "t-connected",
+                "a centre, or a time-out (t-connected)",
+                Protocol::TConnected,
+            ),
             quorums("quorum, R = W = 2", "quorums of 2, last writer wins", 2),
             quorums("quorum, R = W = 1", "any replica, last writer wins", 1),
             kind("causal memory", "causal memory", Protocol::Causal),
-            kind("CRDT register", "register by state, last writer wins", Protocol::Crdt),
+            kind(
+                "CRDT register",
+                "register by state, last writer wins",
+                Protocol::Crdt,
+            ),
         ]
     }
 

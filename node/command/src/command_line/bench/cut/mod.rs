@@ -161,7 +161,9 @@ impl Experiment {
         };
         // They stop their nodes.
         for thread in [one.thread, other.thread] {
-            thread.join().map_err(|_| anyhow!("the thread of one side of the partition panicked"))?;
+            thread
+                .join()
+                .map_err(|_| anyhow!("the thread of one side of the partition panicked"))?;
         }
         fs::remove_dir_all(&self.directory)?;
         let (one, other, ()) = done?;
@@ -189,7 +191,8 @@ impl Experiment {
         serves: [oneshot::Receiver<()>; 2],
     ) -> Result<()> {
         for side in serves {
-            side.await.context("one side of the partition did not become ready")?;
+            side.await
+                .context("one side of the partition did not become ready")?;
         }
         let begin = Instant::now();
         let enter = |phase| {
@@ -299,7 +302,10 @@ impl Outcome {
     /// The kept and the undecided consistency models, for people.
     fn verdict(&self) -> String {
         let kept = self.keeps.iter().map(|model| (*model).to_owned());
-        let undecided = self.undecided.iter().map(|model| format!("{model} (undecided)"));
+        let undecided = self
+            .undecided
+            .iter()
+            .map(|model| format!("{model} (undecided)"));
         let mut models: Vec<String> = kept.chain(undecided).collect();
         if self.recorded == 0 && self.agreed_after_seconds.is_some() {
             // The same at all shards.

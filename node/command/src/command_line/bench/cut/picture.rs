@@ -70,7 +70,12 @@ fn draw_head(head: &Area<'_>) -> Drawn {
     text("(grey: the network is partitioned)", 330, 10, font(13))?;
     text("majority side", NAME, 38, font(14))?;
     text("minority side", NAME + SIDE, 38, font(14))?;
-    text("consistency of the history", NAME + 2 * SIDE + 12, 38, font(14))?;
+    text(
+        "consistency of the history",
+        NAME + 2 * SIDE + 12,
+        38,
+        font(14),
+    )?;
     Ok(())
 }
 

@@ -6,6 +6,11 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 
+mod documentation;
+#[path = "../../../tests/commands/examples.rs"]
+mod examples;
+mod reports;
+
 fn models(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_quorate-models"))
         .args(arguments)
@@ -90,7 +95,7 @@ fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
     for part in [
         "participant 2 crashes",
         "loses Aborted(t1.1): it was not durable",
-        "at the end:",
+        "Final state:",
         "coordinator    epoch 1",
         "cargo models explore two-phase-commit --mutant own-abort-not-forced",
         "http://127.0.0.1:3000/#/steps/0/",
@@ -118,8 +123,9 @@ fn a_model_checked_without_an_instance_reports_what_a_decision_costs_an_object_f
             assert!(cost[count].is_number(), "{cost}");
         }
     }
-    let text = String::from_utf8_lossy(&models(&check).stdout).into_owned();
-    for part in ["what a decision costs", "between nodes", "message delays"] {
+    let verbose = models(&[&check[..], &["--verbose"]].concat());
+    let text = String::from_utf8_lossy(&verbose.stdout);
+    for part in ["Cost of one decision", "between nodes", "message delays"] {
         assert!(text.contains(part), "{part}: {text}");
     }
 }
@@ -135,8 +141,8 @@ fn a_search_out_of_memory_is_exit_code_3_and_says_so_and_decides_nothing() {
         assert_eq!(json_lines(&output)[0]["stopped"], "at the memory limit");
         let output = models(&[&large[..], &limit].concat());
         let text = String::from_utf8_lossy(&output.stdout);
-        assert!(text.contains("UNDECIDED in large"), "{text}");
-        assert!(!text.contains("NOT AS EXPECTED"), "{text}");
+        assert!(text.contains("1 instance UNDECIDED"), "{text}");
+        assert!(!text.contains("FAILED"), "{text}");
     }
 }
 
@@ -307,11 +313,11 @@ fn parameters_that_make_no_sense_are_refused_with_the_reason() {
         ),
         (
             &["--partitions", "2", "--heals", "false"],
-            "give partitions 1",
+            "use --partitions 1",
         ),
         (
             &["--partitions", "1", "--heals", "false", "--stabilises"],
-            "leave heals at true",
+            "conflicts with --heals false",
         ),
         (&["--copies-max", "2"], "no meaning on a set network"),
         (
@@ -325,7 +331,7 @@ fn parameters_that_make_no_sense_are_refused_with_the_reason() {
         ),
         (
             &["--timers", "never", "--stabilises"],
-            "timers never forbids it",
+            "conflicts with --timers never",
         ),
         (&["--framework", "actor-model"], "ActorModel"),
         (&["--crashes", "many"], "many"),
@@ -356,11 +362,17 @@ fn parameters_of_registers_and_the_ledger_that_make_no_sense_are_refused_with_th
     let cases: &[(&[&str], &str)] = &[
         (&["registers", "--nodes", "0"], "at least 1"),
         (&["registers", "--nodes", "70"], "at most 16"),
-        (&["registers", "--writers", "0"], "nothing to find"),
-        (&["registers", "--rounds", "0"], "nobody write"),
+        (
+            &["registers", "--writers", "0"],
+            "--writers must be at least 1",
+        ),
+        (
+            &["registers", "--rounds", "0"],
+            "--rounds must be at least 1",
+        ),
         (
             &["registers", "--writers", "3", "--readers", "1"],
-            "4 are more than the 3 nodes",
+            "need 4 different nodes, but --nodes is 3",
         ),
         (&["ledger", "--transfers", "3"], "give 1 to 2"),
         (
@@ -435,7 +447,7 @@ fn draw_writes_a_run_as_a_picture_and_refuses_one_that_the_model_does_not_have()
     );
     assert_refused(
         &[&draw[..], &["0/99"]].concat(),
-        &["step 1 cannot be action 99"],
+        &["step 1 has no action 99"],
     );
     assert_refused(&[&draw[..], &["here"]].concat(), &["numbers such as 0/3/1"]);
     let nowhere = ["0", "--svg", "/nowhere/run.svg"];
@@ -570,9 +582,9 @@ fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ev
     let text = models(&check);
     let text = String::from_utf8_lossy(&text.stdout);
     for part in [
-        "fairness of delivery",
+        "assumes fairness of:\n  delivery",
         "(weak)",
-        "for ever nothing",
+        "stutters forever",
         "explore two-phase-commit",
     ] {
         assert!(text.contains(part), "{part:?} is in {text}");
@@ -716,14 +728,14 @@ fn a_stale_read_is_as_stale_as_the_least_of_a_family_says() {
         (
             &events.replace(",\"time\":20", ""),
             "--consistency delta-atomic",
-            "not every event has its time",
+            "requires a time field in every event",
         ),
         (
             &events
                 .replace("write", "acquire")
                 .replace("read", "release"),
             "--consistency k-atomic",
-            "k-atomic is about registers",
+            "k-atomic applies only to reads and writes of registers",
         ),
     ] {
         let output = history(events, &arguments.split(' ').collect::<Vec<_>>());
@@ -735,7 +747,7 @@ fn a_stale_read_is_as_stale_as_the_least_of_a_family_says() {
 
 #[test]
 fn the_history_on_the_page_on_consistency_satisfies_what_the_page_says() {
-    let page = include_str!("../../docs/consistency.md");
+    let page = include_str!("../../../docs/consistency.md");
     let (_, events) = page.split_once("<<'END'\n").expect("a history");
     let (events, after) = events.split_once("END\n").expect("its end");
     let output = history(events, &["--consistency", "all"]);
@@ -744,7 +756,10 @@ fn the_history_on_the_page_on_consistency_satisfies_what_the_page_says() {
     let (_, strongest) = said.split_once("strongest: ").expect("a list of models");
     let told = after.replace('\n', " ");
     assert!(
-        told.contains(&format!("history: {}.", strongest.trim())),
+        told.contains(&format!(
+            "history: {}.",
+            strongest.split_whitespace().collect::<Vec<_>>().join(" ")
+        )),
         "{said}"
     );
     let output = history(events, &["--consistency", "sequential"]);

@@ -1,0 +1,107 @@
+//! Reports as JSON lines. The reports' structs cannot gain fields, so titles are added here.
+
+use serde::Serialize;
+use serde_json::Value;
+
+use super::layout::print;
+use crate::entry::MutantSummary;
+use crate::presentation::Presentation;
+use crate::report::{
+    CheckReport, Engine, FairnessReport, MutantReport, PanicReport, PropertyReport, States,
+    json_line,
+};
+
+/// Prints an object on a line.
+pub fn json(object: &impl Serialize) {
+    print(&json_line(object));
+}
+
+/// The seeds of the random walks that were taken.
+#[derive(Clone, Copy, Serialize)]
+pub struct Seeds {
+    pub first_seed: u64,
+    pub last_seed: u64,
+}
+
+#[derive(Serialize)]
+struct Titled<'a, T> {
+    #[serde(flatten)]
+    named: &'a T,
+    title: &'a str,
+}
+
+/// The fields of [`CheckReport`], in their order.
+#[derive(Serialize)]
+struct Check<'a> {
+    model: &'a str,
+    instance: &'a str,
+    parameters: &'a Value,
+    engine: Engine,
+    exhausted: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stopped: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    panic: Option<&'a PanicReport>,
+    states: States,
+    collision_chance: f64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    fairness: Vec<Titled<'a, FairnessReport>>,
+    seconds: f64,
+    properties: Vec<Titled<'a, PropertyReport>>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    unchecked: &'a [&'a str],
+    #[serde(flatten)]
+    seeds: Option<Seeds>,
+}
+
+pub fn check(presentation: &Presentation, report: &CheckReport, seeds: Option<Seeds>) {
+    let fairness = report.fairness.iter().map(|named| Titled {
+        named,
+        title: presentation.title(named.name),
+    });
+    let properties = report.properties.iter().map(|named| Titled {
+        named,
+        title: presentation.title(named.name),
+    });
+    json(&Check {
+        model: report.model,
+        instance: &report.instance,
+        parameters: &report.parameters,
+        engine: report.engine,
+        exhausted: report.exhausted,
+        stopped: report.stopped.as_deref(),
+        panic: report.panic.as_ref(),
+        states: report.states,
+        collision_chance: report.collision_chance,
+        fairness: fairness.collect(),
+        seconds: report.seconds,
+        properties: properties.collect(),
+        unchecked: &report.unchecked,
+        seeds,
+    });
+}
+
+#[derive(Serialize)]
+struct Mutant<'a, T> {
+    #[serde(flatten)]
+    mutant: &'a T,
+    breaks_title: &'a str,
+    #[serde(flatten)]
+    seeds: Option<Seeds>,
+}
+
+pub fn mutant(presentation: &Presentation, mutant: &MutantReport, seeds: Option<Seeds>) {
+    json(&Mutant {
+        mutant,
+        breaks_title: presentation.title(mutant.breaks),
+        seeds,
+    });
+}
+
+pub fn listed_mutant(presentation: &Presentation, mutant: &MutantSummary) {
+    json(&Mutant {
+        mutant,
+        breaks_title: presentation.title(mutant.breaks),
+        seeds: None,
+    });
+}

@@ -1,0 +1,234 @@
+//! Text and tables that fit the terminal. No word or number is ever broken.
+
+use std::fmt::{self, Display};
+use std::io::Write;
+
+use console::{Alignment, Term, measure_text_width, pad_str};
+use indicatif::HumanCount;
+use itertools::Itertools;
+
+/// The spaces between two columns.
+const GAP: usize = 2;
+
+/// The width of the output: `COLUMNS` if it is set, else the terminal's width, else 80.
+pub(super) fn width() -> usize {
+    let columns = std::env::var("COLUMNS").ok();
+    let columns = columns.and_then(|text| text.parse().ok());
+    let terminal = || Some(usize::from(Term::stdout().size_checked()?.1));
+    columns.filter(|&n| n > 0).or_else(terminal).unwrap_or(80)
+}
+
+/// Prints a line on standard output. A closed pipe is not an error.
+pub fn print(text: &str) {
+    let _ = writeln!(std::io::stdout(), "{text}");
+}
+
+/// Prints text, wrapped to the terminal's width. The continuation of an indented line is indented
+/// further.
+pub fn paragraph(text: &str) {
+    let width = width();
+    for line in text.split('\n') {
+        let words = line.trim_start_matches(' ');
+        let indent = &line[..line.len() - words.len()];
+        if measure_text_width(line) <= width {
+            print(line);
+            continue;
+        }
+        let hanging = if indent.is_empty() { "" } else { "    " };
+        let lines = wrap(words, width.saturating_sub(indent.len() + hanging.len()));
+        print(&format!(
+            "{indent}{}",
+            lines.join(&format!("\n{indent}{hanging}"))
+        ));
+    }
+}
+
+/// Splits text into lines at spaces. A word that is wider than `width` gets a line of its own.
+fn wrap(text: &str, width: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    for given in text.split('\n') {
+        let mut words = given.split(' ');
+        let mut line = words.next().unwrap_or_default().to_owned();
+        for word in words {
+            if measure_text_width(&line) + 1 + measure_text_width(word) <= width {
+                line = format!("{line} {word}");
+            } else if !word.is_empty() {
+                lines.push(std::mem::replace(&mut line, word.to_owned()));
+            }
+        }
+        lines.push(line);
+    }
+    lines
+}
+
+/// The first words of a text that fit `width`, with an ellipsis if any are left out.
+pub(super) fn shortened(text: &str, width: usize) -> String {
+    match measure_text_width(text) <= width {
+        true => text.to_owned(),
+        false => format!("{}…", wrap(text, width.saturating_sub(1))[0]),
+    }
+}
+
+/// A number with thousands separators.
+pub(super) fn count(number: usize) -> String {
+    HumanCount(number as u64).to_string()
+}
+
+/// A number with the singular or plural of a regular noun.
+pub(super) fn counted(number: usize, noun: &str) -> String {
+    match (number, noun.strip_suffix('y')) {
+        (1, _) => format!("1 {noun}"),
+        (_, Some(stem)) => format!("{} {stem}ies", count(number)),
+        (_, None) => format!("{} {noun}s", count(number)),
+    }
+}
+
+/// A table that fits the terminal.
+///
+/// Cells wrap at spaces, and columns of numbers are aligned to the right. A table that is still too
+/// wide is split into several tables, and each repeats the first column.
+#[derive(Clone, Debug)]
+pub struct Table {
+    /// The headings, then the rows.
+    rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    /// A table with these headings and no rows.
+    pub fn new(headings: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self {
+            rows: vec![headings.into_iter().map(Into::into).collect()],
+        }
+    }
+
+    /// Adds a row. Missing cells are empty, and cells without a heading are dropped.
+    pub fn row(&mut self, cells: impl IntoIterator<Item = impl Into<String>>) -> &mut Self {
+        let mut row: Vec<String> = cells.into_iter().map(Into::into).collect();
+        row.resize(self.rows[0].len(), String::new());
+        self.rows.push(row);
+        self
+    }
+
+    /// The width of a column whose cells are wrapped to `width`.
+    fn wrapped_width(&self, column: usize, width: usize) -> usize {
+        let lines = self.rows.iter().flat_map(|row| wrap(&row[column], width));
+        let widths = lines.map(|line| measure_text_width(&line));
+        widths.max().unwrap_or(0)
+    }
+
+    fn is_numeric(&self, column: usize) -> bool {
+        let mut characters = self.rows[1..].iter().flat_map(|row| row[column].chars());
+        characters.all(|c| c.is_ascii_digit() || ",.".contains(c))
+    }
+
+    fn render(&self, width: usize) -> String {
+        let narrowest: Vec<usize> = (0..self.rows[0].len())
+            .map(|column| self.wrapped_width(column, 0))
+            .collect();
+        let mut groups = vec![(0..narrowest.len().min(1)).collect_vec()];
+        for column in 1..narrowest.len() {
+            let group = groups.last_mut().expect("there is a first group");
+            let used: usize = group.iter().map(|&other| narrowest[other] + GAP).sum();
+            match group.len() == 1 || used + narrowest[column] <= width {
+                true => group.push(column),
+                false => groups.push(vec![0, column]),
+            }
+        }
+        let tables = groups.iter();
+        let mut tables = tables.map(|columns| self.render_columns(columns, &narrowest, width));
+        tables.join("\n\n")
+    }
+
+    fn render_columns(&self, columns: &[usize], narrowest: &[usize], width: usize) -> String {
+        let widest = |&column: &usize| self.wrapped_width(column, usize::MAX);
+        let mut widths: Vec<usize> = columns.iter().map(widest).collect();
+        while widths.iter().map(|width| width + GAP).sum::<usize>() > width + GAP {
+            let can_shrink = (0..columns.len()).filter(|&at| widths[at] > narrowest[columns[at]]);
+            match can_shrink.max_by_key(|&at| widths[at]) {
+                Some(at) => widths[at] -= 1,
+                None => break,
+            }
+        }
+        let alignment = |&column: &usize| match self.is_numeric(column) {
+            true => Alignment::Right,
+            false => Alignment::Left,
+        };
+        let alignments: Vec<Alignment> = columns.iter().map(alignment).collect();
+        let gap = " ".repeat(GAP);
+        let mut lines = Vec::new();
+        for (number, row) in self.rows.iter().enumerate() {
+            let cells = columns.iter().zip(&widths);
+            let cells = cells.map(|(&column, &width)| wrap(&row[column], width));
+            let cells: Vec<Vec<String>> = cells.collect();
+            for line in 0..cells.iter().map(Vec::len).max().unwrap_or(0) {
+                let mut padded = cells.iter().enumerate().map(|(at, cell)| {
+                    let text = cell.get(line).map_or("", String::as_str);
+                    pad_str(text, widths[at], alignments[at], None)
+                });
+                lines.push(padded.join(&gap).trim_end().to_owned());
+            }
+            if number == 0 {
+                lines.push(widths.iter().map(|&width| "─".repeat(width)).join(&gap));
+            }
+        }
+        lines.join("\n")
+    }
+}
+
+impl Display for Table {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.render(width()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn table() -> Table {
+        let mut table = Table::new(["instance", "purpose", "states", "generated"]);
+        table.row([
+            "replication",
+            "a command is committed",
+            "417,759",
+            "2,918,335",
+        ]);
+        table.row(["élection", "one leader", "15"]);
+        table
+    }
+
+    #[test]
+    fn a_table_that_fits_has_one_line_for_each_row_and_aligns_numbers_right() {
+        let expected = "\
+instance     purpose                  states  generated
+───────────  ──────────────────────  ───────  ─────────
+replication  a command is committed  417,759  2,918,335
+élection     one leader                   15";
+        assert_eq!(table().render(55), expected);
+    }
+
+    #[test]
+    fn a_table_keeps_every_word_whole_at_any_width_and_fits_where_two_columns_do() {
+        let table = table();
+        for width in 0..60 {
+            let text = table.render(width);
+            let printed: Vec<&str> = text.split_whitespace().collect();
+            for word in table
+                .rows
+                .iter()
+                .flatten()
+                .flat_map(|c| c.split_whitespace())
+            {
+                assert!(printed.contains(&word), "{word} at {width}:\n{text}");
+            }
+            let widest = text.lines().map(measure_text_width).max();
+            assert!(widest <= Some(width.max(22)), "at {width}:\n{text}");
+        }
+    }
+
+    #[test]
+    fn a_shortened_text_ends_at_a_word() {
+        assert_eq!(shortened("2,918,335 states", 16), "2,918,335 states");
+        assert_eq!(shortened("2,918,335 states", 15), "2,918,335…");
+    }
+}

@@ -1,0 +1,85 @@
+//! The `list` command.
+
+use console::measure_text_width;
+
+use super::CommandLine;
+use super::json::{json, listed_mutant};
+use super::layout::{self, paragraph, print, shortened};
+use crate::entry::Entry;
+
+/// Prints one line for each item: its name, and as much of its summary as fits.
+fn items(items: &[(String, &str)]) {
+    let names = items.iter().map(|(name, _)| measure_text_width(name));
+    let name_width = names.max().unwrap_or(0);
+    let rest = layout::width().saturating_sub(name_width + 4);
+    for (name, summary) in items {
+        print(&format!(
+            "  {name:name_width$}  {}",
+            shortened(summary, rest)
+        ));
+    }
+}
+
+pub fn models(line: &CommandLine) {
+    let item = |model: &&dyn Entry| (model.name().to_owned(), model.summary());
+    print("Models:");
+    items(&line.models.iter().map(item).collect::<Vec<_>>());
+    print(&format!(
+        "\nTo list a model's instances and mutants: {} list MODEL",
+        line.name
+    ));
+}
+
+pub fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
+    let presentation = model.presentation();
+    paragraph(&format!("{}: {}", model.name(), model.summary()));
+    print("\nInstances (* is checked only on request):");
+    let instances = model.instances();
+    let named = instances.iter().map(|listed| {
+        let star = if listed.by_default { "" } else { "*" };
+        (format!("{}{star}", listed.instance), listed.summary)
+    });
+    let named: Vec<_> = named.collect();
+    if is_verbose {
+        for ((name, summary), listed) in named.iter().zip(&instances) {
+            let bounds = (presentation.bounds)(&listed.parameters);
+            paragraph(&format!("  {name}: {summary}\n    bounds: {bounds}"));
+            if !listed.flags.is_empty() {
+                paragraph(&format!("    flags: {}", listed.flags));
+            }
+        }
+    } else {
+        items(&named);
+    }
+    let mutants = model.mutants();
+    if !mutants.is_empty() {
+        print("\nMutants:");
+    }
+    if is_verbose {
+        for listed in mutants {
+            paragraph(&format!(
+                "  {}: {}\n    in instance {} it violates: {}",
+                listed.mutant,
+                listed.summary,
+                listed.instance,
+                presentation.title(listed.breaks)
+            ));
+        }
+        return;
+    }
+    let named = mutants.iter().map(|m| (m.mutant.to_owned(), m.summary));
+    items(&named.collect::<Vec<_>>());
+    print(&format!(
+        "\nFor bounds and flags: {} list {} --verbose",
+        line.name,
+        model.name()
+    ));
+}
+
+pub fn as_json(model: &dyn Entry) {
+    let presentation = model.presentation();
+    model.instances().iter().for_each(json);
+    for mutant in model.mutants() {
+        listed_mutant(&presentation, &mutant);
+    }
+}

@@ -1,0 +1,146 @@
+//! The instances and properties that a `check` command selects.
+
+use clap::ArgMatches;
+use itertools::Itertools;
+
+use super::{CommandLine, arguments};
+use crate::entry::{Entry, Subject, UsageError, find, no_flags};
+use crate::instances::DEFAULT;
+
+/// An instance to check.
+pub struct Planned<'a> {
+    pub entry: &'a dyn Entry,
+    pub instance: &'a str,
+    pub flags: ArgMatches,
+    /// The names of the properties to check; `None` for all.
+    pub properties: Option<Vec<&'static str>>,
+}
+
+/// The instances to check, in order.
+pub struct Plan<'a> {
+    pub instances: Vec<Planned<'a>>,
+    /// Whether it has all default instances of its models, with all their properties.
+    pub is_whole: bool,
+}
+
+impl<'a> Plan<'a> {
+    /// The default instances of these models, or their instances with the given name.
+    pub fn of_models(models: &[&'a dyn Entry], name: Option<&str>) -> Result<Self, UsageError> {
+        let (mut instances, mut others) = (Vec::new(), Vec::new());
+        for &entry in models {
+            let flags = no_flags(entry);
+            for listed in entry.instances() {
+                if !name.map_or(listed.by_default, |name| name == listed.instance) {
+                    others.push(listed.instance);
+                    continue;
+                }
+                instances.push(Planned {
+                    entry,
+                    instance: listed.instance,
+                    flags: flags.clone(),
+                    properties: None,
+                });
+            }
+        }
+        match name {
+            Some(name) if instances.is_empty() => {
+                Err(UsageError::unknown("instance", name, others))
+            }
+            _ => Ok(Self {
+                instances,
+                is_whole: name.is_none(),
+            }),
+        }
+    }
+
+    /// The plan of a `check` command. Its flags may come before or after the model's name.
+    pub fn of_command(line: &CommandLine, check: &'a ArgMatches) -> Result<Self, UsageError> {
+        let name = arguments::last_given::<String>(check, "instance").map(String::as_str);
+        let plan = match check.subcommand() {
+            None => {
+                let mut models = line.models.to_vec();
+                for name in check.get_many::<String>("except").into_iter().flatten() {
+                    let except = find(line.models, name)?.name();
+                    models.retain(|model| model.name() != except);
+                }
+                Self::of_models(&models, name)?
+            }
+            Some((model, flags)) => {
+                let entry = find(line.models, model)?;
+                let changed = arguments::has_parameters(entry, flags).then_some(DEFAULT);
+                match name.or(changed) {
+                    None => Self::of_models(&[entry], None)?,
+                    Some(instance) => Self {
+                        instances: vec![Planned {
+                            entry,
+                            instance,
+                            flags: flags.clone(),
+                            properties: None,
+                        }],
+                        is_whole: false,
+                    },
+                }
+            }
+        };
+        plan.with_properties(&arguments::properties(check))
+    }
+
+    /// Keeps only the wanted properties, and the instances that have one of them.
+    fn with_properties(mut self, wanted: &[&str]) -> Result<Self, UsageError> {
+        if wanted.is_empty() {
+            return Ok(self);
+        }
+        let known = self.instances.iter().map(Planned::names_and_titles);
+        let known: Vec<Vec<NameAndTitle>> = known.try_collect()?;
+        let all: Vec<NameAndTitle> = known.iter().flatten().copied().unique().collect();
+        let mut selected = Vec::new();
+        for text in wanted {
+            selected.extend(matching(text, &all)?);
+        }
+        for (planned, known) in self.instances.iter_mut().zip(known) {
+            let names = known.into_iter().map(|(name, _)| name);
+            planned.properties = Some(names.filter(|name| selected.contains(name)).collect());
+        }
+        (self.instances).retain(|planned| planned.properties != Some(Vec::new()));
+        self.is_whole = false;
+        Ok(self)
+    }
+}
+
+type NameAndTitle = (&'static str, &'static str);
+
+impl Planned<'_> {
+    fn names_and_titles(&self) -> Result<Vec<NameAndTitle>, UsageError> {
+        let opened = (self.entry).open(Subject::Instance(self.instance), &self.flags)?;
+        let presentation = self.entry.presentation();
+        let names = opened.exhibit.claims().into_iter().map(|shown| shown.name);
+        Ok(names.map(|name| (name, presentation.title(name))).collect())
+    }
+}
+
+/// An error lists at most this many properties.
+const LISTED_MAX: usize = 40;
+
+/// The names of the properties whose name or title is `text`, or else whose title contains it.
+/// Case is ignored.
+fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, UsageError> {
+    let wanted = text.trim().to_lowercase();
+    let names = |is_match: &dyn Fn(String, String) -> bool| {
+        let known = known.iter();
+        let found =
+            known.filter(|(name, title)| is_match(name.to_lowercase(), title.to_lowercase()));
+        Some(found.map(|(name, _)| *name).collect_vec()).filter(|names| !names.is_empty())
+    };
+    let exact = names(&|name, title| name == wanted || title == wanted);
+    let partial = || names(&|_, title| !wanted.is_empty() && title.contains(&wanted));
+    exact.or_else(partial).ok_or_else(|| {
+        let hint = match known.len() {
+            ..=LISTED_MAX => {
+                let titles = known.iter().map(|(_, title)| title).join("\n  ");
+                format!("the selected instances check these:\n  {titles}")
+            }
+            _ => "name a model and an instance to see their properties".to_owned(),
+        };
+        UsageError(format!("there is no property '{text}'; {hint}"))
+    })
+}

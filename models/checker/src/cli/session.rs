@@ -1,0 +1,288 @@
+//! The commands that search: `check`, `mutants` and `simulate`.
+
+use std::io::{IsTerminal, stderr};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use clap::ArgMatches;
+
+use super::json::{self, Seeds};
+use super::layout::print;
+use super::output::{self, Printer};
+use super::plan::{Plan, Planned};
+use super::progress::Watch;
+use super::{CommandLine, Format, arguments, summary};
+use crate::entry::{Entry, Subject, UsageError, find};
+use crate::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
+use crate::{FingerprintBits, Options, Progress, Settings};
+
+/// Whether Ctrl-C was pressed.
+static INTERRUPT: AtomicBool = AtomicBool::new(false);
+
+/// The first Ctrl-C stops the searches, which still report. The second ends the program.
+pub fn stop_when_interrupted() {
+    let stop = || {
+        if INTERRUPT.swap(true, Ordering::Relaxed) {
+            std::process::exit(i32::from(Outcome::NotExhausted.exit_code()));
+        }
+    };
+    if let Err(error) = ctrlc::set_handler(stop) {
+        eprintln!("warning: Ctrl-C will end the program without a report: {error}");
+    }
+}
+
+/// How this run of the program searches and reports.
+pub struct Session<'a> {
+    line: &'a CommandLine,
+    format: Format,
+    threads: usize,
+    memory_max: usize,
+    time_max: Option<Duration>,
+    fingerprint_bits: FingerprintBits,
+    caches_properties: bool,
+    fails_fast: bool,
+    is_verbose: bool,
+}
+
+impl<'a> Session<'a> {
+    pub fn new(line: &'a CommandLine, matches: &ArgMatches) -> Self {
+        Self {
+            line,
+            format: arguments::format(matches),
+            threads: arguments::threads(matches),
+            memory_max: arguments::memory_max(matches),
+            time_max: arguments::time_max(matches),
+            fingerprint_bits: arguments::fingerprint_bits(matches),
+            caches_properties: !matches.get_flag("no-property-cache"),
+            fails_fast: arguments::fails_fast(matches),
+            is_verbose: matches.get_flag("verbose"),
+        }
+    }
+
+    /// Checks the instances of a plan, and reports them.
+    pub fn check(&self, plan: &Plan<'_>, engine: Engine) -> Result<Outcome, UsageError> {
+        let start = Instant::now();
+        let mut reports = Vec::new();
+        for (index, planned) in plan.instances.iter().enumerate() {
+            let place = match plan.instances.len() {
+                1 => String::new(),
+                all => format!("{}/{all} ", index + 1),
+            };
+            let report = self.check_instance(&place, planned, engine)?;
+            let stops = self.fails_fast && report.outcome() == Outcome::NotAsExpected;
+            reports.push(report);
+            if stops {
+                break;
+            }
+        }
+        let skipped = plan.instances.len() - reports.len();
+        let mut checked: Vec<(&dyn Entry, &[CheckReport])> = Vec::new();
+        for reports in reports.chunk_by(|one, next| one.model == next.model) {
+            checked.push((find(self.line.models, reports[0].model)?, reports));
+        }
+        // The summary and the additional tables describe all default instances and properties.
+        let is_whole = plan.is_whole && skipped == 0;
+        let mut tables = Vec::new();
+        for &(entry, reports) in checked.iter().filter(|_| is_whole) {
+            let replaces_properties = checked.len() == 1 && entry.tabulates_refuted();
+            if self.format == Format::Json || self.is_verbose || replaces_properties {
+                tables.extend(self.tables(entry, reports));
+            }
+        }
+        if self.format == Format::Table {
+            for &(entry, reports) in &checked {
+                self.print_model(entry, reports, is_whole, checked.len() == 1);
+            }
+            output::tables(&tables);
+            if is_whole {
+                summary::models(self.line, &checked);
+            }
+            if skipped > 0 {
+                print(&format!("Instances skipped by --fail-fast: {skipped}."));
+            }
+            summary::totals(&reports, start.elapsed());
+        }
+        let is_complete = tables.iter().all(|table| table.is_complete);
+        let incomplete = (!is_complete).then_some(Outcome::NotExhausted);
+        let outcomes = reports.iter().map(CheckReport::outcome);
+        Ok(worst(outcomes.chain(incomplete)))
+    }
+
+    fn print_model(
+        &self,
+        entry: &dyn Entry,
+        reports: &[CheckReport],
+        is_whole: bool,
+        is_only_model: bool,
+    ) {
+        let printer = Printer::new(self.line, entry);
+        if let ([report], true) = (reports, is_only_model || !is_whole) {
+            return printer.instance(report);
+        }
+        if self.is_verbose {
+            printer.searches(reports);
+        }
+        if self.is_verbose || !is_whole || is_only_model && !entry.tabulates_refuted() {
+            printer.properties(reports);
+        }
+        if self.is_verbose {
+            printer.fairness(reports);
+        }
+        printer.counterexamples(reports, self.is_verbose);
+    }
+
+    fn tables(&self, entry: &dyn Entry, reports: &[CheckReport]) -> Vec<AddedTable> {
+        let watch = Watch::start(format!("tables of {}", entry.name()));
+        let tables = entry.tables(reports, &self.settings(&|p| watch.report(p)).options);
+        watch.finish(None);
+        if self.format == Format::Json {
+            let objects = tables.iter().flat_map(|table| &table.objects);
+            objects.for_each(|object| print(object));
+        }
+        tables
+    }
+
+    /// `place` is the instance's position in the run, for the progress line.
+    fn check_instance(
+        &self,
+        place: &str,
+        planned: &Planned<'_>,
+        engine: Engine,
+    ) -> Result<CheckReport, UsageError> {
+        let (entry, instance) = (planned.entry, planned.instance);
+        let watch = Watch::start(format!("{place}{} {instance}", entry.name()));
+        let progress = |progress: &Progress| watch.report(progress);
+        let mut settings = self.settings(&progress);
+        settings.properties = planned.properties.as_deref();
+        let report = entry.check_with(instance, &planned.flags, engine, &settings);
+        let is_logged = !place.is_empty() && (self.is_verbose || !stderr().is_terminal());
+        let logged = report.as_ref().ok().filter(|_| is_logged);
+        watch.finish(logged.map(output::search_line));
+        let report = report?;
+        if self.format == Format::Json {
+            json::check(&entry.presentation(), &report, None);
+        }
+        Ok(report)
+    }
+
+    pub fn mutants(&self, matches: &ArgMatches) -> Result<Outcome, UsageError> {
+        let mutant = matches.get_one::<String>("mutant").map(String::as_str);
+        let models = match matches.get_one::<String>("model") {
+            Some(name) => vec![find(self.line.models, name)?],
+            None => self.line.models.to_vec(),
+        };
+        let all = models
+            .iter()
+            .flat_map(|&entry| entry.mutants().into_iter().map(move |m| (entry, m.mutant)));
+        let (chosen, others): (Vec<_>, Vec<_>) =
+            all.partition(|(_, name)| mutant.is_none_or(|wanted| wanted == *name));
+        if let (true, Some(name)) = (chosen.is_empty(), mutant) {
+            let known = others.iter().map(|(_, known)| *known);
+            return Err(UsageError::unknown("mutant", name, known));
+        }
+        let mut reports = Vec::new();
+        for (entry, name) in chosen {
+            let watch = Watch::start(format!("{} mutant {name}", entry.name()));
+            let progress = |progress: &Progress| watch.report(progress);
+            let mut settings = self.settings(&progress);
+            // A mutant may violate other properties before the one that must find it.
+            settings.fails_fast = false;
+            let report = entry.check_mutant_with(name, &settings);
+            watch.finish(None);
+            let report = report?;
+            match self.format {
+                Format::Json => json::mutant(&entry.presentation(), &report, None),
+                Format::Table => Printer::new(self.line, entry).mutant(&report),
+            }
+            let stops = self.fails_fast && report.outcome() == Outcome::NotAsExpected;
+            reports.push(report);
+            if stops {
+                break;
+            }
+        }
+        if self.format == Format::Table && mutant.is_none() {
+            output::mutants(&reports);
+        }
+        Ok(worst(reports.iter().map(MutantReport::outcome)))
+    }
+
+    /// Takes random walks through an instance or a mutant.
+    pub fn simulate(
+        &self,
+        entry: &dyn Entry,
+        subject: Subject<'_>,
+        flags: &ArgMatches,
+    ) -> Result<Outcome, UsageError> {
+        let (walks, first_seed) = arguments::walks(flags)?;
+        let watch = Watch::start(format!("{}, {subject}", entry.name()));
+        let progress = |progress: &Progress| watch.report(progress);
+        let taken = AtomicU64::new(0);
+        let mut settings = self.settings(&progress);
+        settings.options.walks = Some(walks);
+        settings.first_seed = first_seed;
+        settings.walks_taken = Some(&taken);
+        let seeds = || {
+            let last_seed = first_seed + taken.load(Ordering::Relaxed).checked_sub(1)?;
+            Some(Seeds {
+                first_seed,
+                last_seed,
+            })
+        };
+        let printer = Printer::new(self.line, entry);
+        match subject {
+            Subject::Instance(instance) => {
+                let report = entry.check_with(instance, flags, Engine::default(), &settings);
+                watch.finish(None);
+                let report = report?;
+                match self.format {
+                    Format::Json => json::check(&entry.presentation(), &report, seeds()),
+                    Format::Table => printer.simulated(&report, seeds()),
+                }
+                // Walks are never exhaustive, so finding no violation is a success.
+                Ok(match report.outcome() {
+                    Outcome::NotExhausted => Outcome::AsExpected,
+                    outcome => outcome,
+                })
+            }
+            Subject::Mutant { name, instance } => {
+                if instance.is_some() || arguments::has_parameters(entry, flags) {
+                    let why = "a mutant is simulated in its own instance: omit --instance and all parameters";
+                    return Err(UsageError(why.to_owned()));
+                }
+                let report = entry.check_mutant_with(name, &settings);
+                watch.finish(None);
+                let report = report?;
+                match self.format {
+                    Format::Json => json::mutant(&entry.presentation(), &report, seeds()),
+                    Format::Table => {
+                        printer.mutant(&report);
+                        output::print_seeds(seeds(), report.found);
+                    }
+                }
+                Ok(report.outcome())
+            }
+        }
+    }
+
+    fn settings<'b>(&self, progress: &'b (dyn Fn(&Progress) + Sync)) -> Settings<'b> {
+        let options = Options {
+            threads: self.threads,
+            memory_max: self.memory_max,
+            time_max: self.time_max,
+            interrupt: Some(&INTERRUPT),
+            fingerprint_bits: self.fingerprint_bits,
+            stop_at: None,
+            walks: None,
+            progress: Some(progress),
+        };
+        Settings {
+            caches_properties: self.caches_properties,
+            fails_fast: self.fails_fast,
+            ..options.into()
+        }
+    }
+}
+
+fn worst(outcomes: impl Iterator<Item = Outcome>) -> Outcome {
+    outcomes.max().unwrap_or(Outcome::AsExpected)
+}

@@ -1,0 +1,81 @@
+//! The words for a property's kind and verdict.
+
+use console::{Style, StyledObject};
+
+use crate::quotient::SAME_STEPS;
+use crate::report::{CheckReport, PropertyReport};
+
+/// The kind of a property, in the terms of the literature.
+pub fn kind(property: &PropertyReport) -> &'static str {
+    match property.kind {
+        _ if property.name == SAME_STEPS => "reduction",
+        "always" | "every step" => "safety",
+        "sometimes" | "some step" => "reachability",
+        "reduction" => "reduction",
+        _ => "liveness",
+    }
+}
+
+/// Orders properties by kind, with safety and liveness first.
+pub fn rank(property: &PropertyReport) -> u8 {
+    match kind(property) {
+        "safety" => 0,
+        "liveness" => 1,
+        "reachability" => 2,
+        _ => 3,
+    }
+}
+
+/// A verdict, as people see it.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Shown {
+    Holds,
+    HoldsUnexpectedly,
+    Violated,
+    ViolatedAsExpected,
+    Undecided,
+    Vacuous,
+}
+
+impl Shown {
+    /// An unfinished search never shows "holds".
+    pub fn of(report: &CheckReport, property: &PropertyReport) -> Self {
+        match (property.holds, property.expected) {
+            (Some(false), true) => Self::Violated,
+            (Some(false), false) => Self::ViolatedAsExpected,
+            (None, _) => Self::Undecided,
+            (Some(true), _) if !report.exhausted => Self::Undecided,
+            (Some(true), _) if property.vacuous => Self::Vacuous,
+            (Some(true), true) => Self::Holds,
+            (Some(true), false) => Self::HoldsUnexpectedly,
+        }
+    }
+
+    pub fn words(self) -> StyledObject<&'static str> {
+        self.style().apply_to(match self {
+            Self::Holds => "holds",
+            Self::HoldsUnexpectedly => "holds (unexpected)",
+            Self::Violated => "violated",
+            Self::ViolatedAsExpected => "violated (expected)",
+            Self::Undecided => "undecided",
+            Self::Vacuous => "undecided (vacuous)",
+        })
+    }
+
+    pub fn mark(self) -> StyledObject<&'static str> {
+        self.style().apply_to(match self {
+            Self::Holds | Self::HoldsUnexpectedly => "✓",
+            Self::Violated | Self::ViolatedAsExpected => "✗",
+            Self::Undecided | Self::Vacuous => "?",
+        })
+    }
+
+    fn style(self) -> Style {
+        match self {
+            Self::Holds => Style::new().green(),
+            Self::ViolatedAsExpected => Style::new(),
+            Self::Undecided => Style::new().yellow(),
+            Self::HoldsUnexpectedly | Self::Violated | Self::Vacuous => Style::new().red(),
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! How a model's results are shown to people: titles, bounds and headline properties.
+
+use serde_json::Value;
+
+/// The texts with which the command line and the Explorer present a model.
+///
+/// Programs identify properties by name, and names never change. People see titles.
+///
+/// ```
+/// use quorate_checker::presentation::{Headline, Presentation};
+///
+/// let mut presentation = Presentation::default();
+/// presentation.titles = "mutex\n    At most one client holds the lock";
+/// presentation.headlines = vec![Headline::holds("mutex", "mutual exclusion")];
+/// assert_eq!(presentation.title("mutex"), "At most one client holds the lock");
+/// assert_eq!(presentation.title("progress"), "progress");
+/// ```
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Presentation {
+    /// The model's heading in the summary. The default is its name.
+    pub heading: Option<&'static str>,
+    /// A short name that the command line also accepts.
+    pub alias: Option<&'static str>,
+    /// Titles of properties and fairness assumptions. Each name is on a line of its own, and its
+    /// title is on the next line, indented. Lines that begin with `#` are comments.
+    pub titles: &'static str,
+    /// The properties in the summary. A model with at most one gets a single line.
+    pub headlines: Vec<Headline>,
+    /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
+    pub bounds: fn(&Value) -> String,
+    /// Describes the largest bounds among instances, given their parameters.
+    pub largest_bounds: Option<fn(&[&Value]) -> String>,
+}
+
+impl Default for Presentation {
+    fn default() -> Self {
+        Self {
+            heading: None,
+            alias: None,
+            titles: "",
+            headlines: Vec::new(),
+            bounds: all_parameters,
+            largest_bounds: None,
+        }
+    }
+}
+
+impl Presentation {
+    /// The title of a property or a fairness assumption, or its name if it has no title.
+    pub fn title<'a>(&self, name: &'a str) -> &'a str {
+        let mut lines = self.titles.lines().skip_while(|line| *line != name);
+        let title = lines.nth(1).filter(|line| line.starts_with(' '));
+        title.map_or(name, str::trim)
+    }
+}
+
+fn all_parameters(parameters: &Value) -> String {
+    let parameters = parameters.as_object().into_iter().flatten();
+    let described = parameters.map(|(name, value)| match value {
+        Value::String(text) => format!("{} {text}", name.replace('_', "-")),
+        other => format!("{} {other}", name.replace('_', "-")),
+    });
+    match described.collect::<Vec<_>>().join(", ") {
+        none if none.is_empty() => "no parameters".to_owned(),
+        some => some,
+    }
+}
+
+/// A property in the summary. Its mark comes from the verdicts of the run.
+#[derive(Clone, Copy, Debug)]
+pub struct Headline {
+    pub(crate) property: &'static str,
+    pub(crate) text: &'static str,
+    pub(crate) instance: Option<&'static str>,
+    pub(crate) expected: bool,
+}
+
+impl Headline {
+    /// The property with this name, in all instances that expect it to hold. `text` states it in a
+    /// few words, with its assumptions.
+    pub fn holds(property: &'static str, text: &'static str) -> Self {
+        Self {
+            property,
+            text,
+            instance: None,
+            expected: true,
+        }
+    }
+
+    /// The property with this name, in one instance that expects it to hold.
+    pub fn holds_in(property: &'static str, instance: &'static str, text: &'static str) -> Self {
+        Self {
+            instance: Some(instance),
+            ..Self::holds(property, text)
+        }
+    }
+
+    /// An expected violation of the property in this instance. `text` says what goes wrong.
+    pub fn violated_in(property: &'static str, instance: &'static str, text: &'static str) -> Self {
+        Self {
+            expected: false,
+            ..Self::holds_in(property, instance, text)
+        }
+    }
+}

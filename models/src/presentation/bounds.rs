@@ -1,0 +1,148 @@
+//! The bounds of instances in words. Parameters with the same name mean the same in all models.
+
+use itertools::Itertools;
+use serde_json::Value;
+
+/// A parameter that counts something, with the singular and the plural of that thing.
+type Count = (&'static str, &'static str, &'static str);
+
+const CRASHES: Count = ("crashes", "crash", "crashes");
+
+/// The counts that the summary also shows.
+const MAIN: [Count; 7] = [
+    ("participants", "participant", "participants"),
+    ("transactions", "transaction", "transactions"),
+    ("acceptors", "acceptor", "acceptors"),
+    ("proposers", "proposer", "proposers"),
+    ("ballots", "ballot", "ballots"),
+    ("servers", "server", "servers"),
+    ("terms", "term", "terms"),
+];
+
+const COMMANDS: Count = ("commands", "command", "commands");
+
+const OTHER: [Count; 14] = [
+    ("nodes", "node", "nodes"),
+    ("processes", "process", "processes"),
+    ("replicas", "replica", "replicas"),
+    ("members", "member", "members"),
+    ("learners", "learner", "learners"),
+    ("writers", "writer", "writers"),
+    ("readers", "reader", "readers"),
+    ("rounds", "round", "rounds"),
+    ("values", "value", "values"),
+    ("reads", "read", "reads"),
+    ("snapshots", "snapshot", "snapshots"),
+    ("transfers", "transfer", "transfers"),
+    ("absent", "server always down", "servers always down"),
+    (
+        "terms_left",
+        "more term after faults end",
+        "more terms after faults end",
+    ),
+];
+
+fn counted(number: u64, (_, one, many): Count) -> Option<String> {
+    match number {
+        0 => None,
+        1 => Some(format!("1 {one}")),
+        _ => Some(format!("{number} {many}")),
+    }
+}
+
+fn count(parameters: &Value, count: Count) -> Option<String> {
+    counted(parameters[count.0].as_u64()?, count)
+}
+
+/// The largest value of each main bound. No single instance need have them all.
+pub(super) fn largest(instances: &[&Value]) -> String {
+    let largest = |count: Count| {
+        let values = instances.iter().filter_map(|p| p[count.0].as_u64());
+        counted(values.max()?, count)
+    };
+    let counts = MAIN.into_iter().chain([COMMANDS, CRASHES]);
+    format!("up to {}", counts.filter_map(largest).join(", "))
+}
+
+/// The processes, the workload, the faults, the network, the disks and the timers of an instance.
+pub(super) fn of_instance(parameters: &Value) -> String {
+    let counts = MAIN.into_iter().chain([COMMANDS]).chain(OTHER);
+    let mut sizes = counts.filter_map(|it| count(parameters, it)).collect_vec();
+    if parameters["ballots"] == 0 {
+        sizes.push("any number of ballots".to_owned());
+    }
+    if parameters["terms"] == 0 && parameters["servers"].is_number() {
+        sizes.push("any number of terms".to_owned());
+        let lead = ("ahead_max", "term", "terms");
+        let lead = count(parameters, lead);
+        sizes.extend(lead.map(|lead| format!("a lead of at most {lead}")));
+    }
+    if parameters["replicates"] == false {
+        sizes.push("elections only".to_owned());
+    }
+    if let Some(workloads) = parameters["clients"].as_array() {
+        let noun = ("", "client workload", "client workloads");
+        sizes.extend(counted(workloads.len() as u64, noun));
+    }
+    let disk = match parameters["disk"] == "buffered" {
+        true => "buffered disks",
+        false => "atomic disks",
+    };
+    let (sizes, faults, network) = (sizes.join(", "), faults(parameters), network(parameters));
+    format!(
+        "{sizes}; {faults}; {network}; {disk}; {}",
+        timers(parameters)
+    )
+}
+
+fn faults(parameters: &Value) -> String {
+    let permanent = |text: String, flag: &str| match parameters[flag] == false {
+        true => format!("{text} (permanent)"),
+        false => text,
+    };
+    let crashes = count(parameters, CRASHES).map(|text| permanent(text, "recovery"));
+    let partitions = match parameters["one_way"] == true {
+        true => ("partitions", "one-way partition", "one-way partitions"),
+        false => ("partitions", "partition", "partitions"),
+    };
+    let partitions = count(parameters, partitions).map(|text| permanent(text, "heals"));
+    let drops = count(
+        parameters,
+        (
+            "drops",
+            "permanent message loss",
+            "permanent message losses",
+        ),
+    );
+    let crashes = crashes.unwrap_or_else(|| "no crashes".to_owned());
+    [Some(crashes), partitions, drops]
+        .into_iter()
+        .flatten()
+        .join(", ")
+}
+
+fn network(parameters: &Value) -> String {
+    let kind = match parameters["network"].as_str() {
+        Some("fifo") => "FIFO network",
+        Some("bag") => "network that reorders",
+        _ => "network that loses, duplicates and reorders",
+    };
+    let link = count(parameters, ("link_max", "message", "messages"));
+    let link = link.map(|link| format!(", {link} per link"));
+    let hub = (parameters["hub"] == true).then_some(", star topology");
+    format!(
+        "{kind}{}{}",
+        link.unwrap_or_default(),
+        hub.unwrap_or_default()
+    )
+}
+
+fn timers(parameters: &Value) -> &'static str {
+    match parameters["timers"].as_str() {
+        _ if parameters["stabilises"] == true => "partial synchrony",
+        Some("accurate") => "accurate timeouts",
+        Some("never") => "no timeouts",
+        Some("campaigns-asynchronous") => "asynchronous election timeouts",
+        _ => "asynchronous timeouts",
+    }
+}

@@ -1,0 +1,46 @@
+//! The documentation's commands of `cargo models`.
+
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+use std::process::Stdio;
+
+use crate::examples::{QUORATE, in_directory, pages};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-models");
+
+#[test]
+fn the_documented_commands_of_the_checker_work() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let mut count = 0;
+    for example in pages().iter().flat_map(|(_, examples)| examples) {
+        let Some(arguments) = example.arguments_of(&["cargo models"]) else {
+            continue;
+        };
+        count += 1;
+        if !example.is_server() {
+            example.assert_works(PROGRAM, arguments, directory);
+            continue;
+        }
+        let arguments = format!("{arguments} --address 127.0.0.1:0");
+        let mut command = in_directory(PROGRAM, &arguments, directory);
+        let mut explorer = command.stdout(Stdio::piped()).spawn().unwrap();
+        let mut address = String::new();
+        let mut output = BufReader::new(explorer.stdout.take().unwrap());
+        output.read_line(&mut address).unwrap();
+        explorer.kill().unwrap();
+        explorer.wait().unwrap();
+        assert!(address.starts_with("http://127.0.0.1:"), "{example:?}");
+    }
+    assert!(count > 50, "only {count} commands were found");
+}
+
+#[test]
+fn every_documented_command_that_no_test_runs_says_why() {
+    for (page, examples) in pages() {
+        for example in examples {
+            let is_run = example.arguments_of(&["cargo models"]).is_some()
+                || example.arguments_of(&QUORATE).is_some();
+            assert!(is_run || example.is_skipped(), "{page:?}: {example:?}");
+        }
+    }
+}

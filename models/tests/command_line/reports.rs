@@ -1,0 +1,191 @@
+//! The reports for people, and the flags that select what is checked.
+
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::{assert_refused, code, json_lines, models};
+
+fn words(command: &str) -> Vec<&str> {
+    command.split(' ').collect()
+}
+
+/// The standard output on a terminal of this width.
+fn printed_in(columns: usize, command: &str) -> String {
+    let mut program = Command::new(env!("CARGO_BIN_EXE_quorate-models"));
+    program.args(words(command));
+    let output = program.env("COLUMNS", columns.to_string()).output();
+    String::from_utf8(output.unwrap().stdout).unwrap()
+}
+
+fn printed(command: &str) -> String {
+    printed_in(80, command)
+}
+
+fn report(command: &str) -> Value {
+    json_lines(&models(&words(&format!("{command} --format json")))).remove(0)
+}
+
+fn names(report: &Value) -> Vec<&str> {
+    let properties = report["properties"].as_array().unwrap().iter();
+    properties.map(|p| p["name"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn the_report_of_an_instance_begins_with_its_bounds_and_gives_each_verdict() {
+    let text = printed_in(200, "check raft --instance split-votes");
+    assert_eq!(
+        text.lines().next().unwrap(),
+        "raft split-votes: 3 servers, any number of terms, a lead of at most 3 terms, \
+         elections only; no crashes; FIFO network, 1 message per link; atomic disks; \
+         asynchronous timeouts."
+    );
+    let row = |title: &str| {
+        let row = text.lines().find_map(|line| line.strip_suffix(title));
+        row.unwrap()
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
+    assert_eq!(row("A leader is elected"), "holds reachability");
+    assert_eq!(
+        row("A leader is eventually elected (asynchrony)"),
+        "violated (expected) liveness"
+    );
+}
+
+#[test]
+fn an_unfinished_search_never_shows_holds() {
+    let text = printed("check 2pc --instance large --memory 1");
+    assert!(text.contains("undecided"), "{text}");
+    assert!(
+        !text.contains("holds") && !text.contains("Passed"),
+        "{text}"
+    );
+}
+
+#[test]
+fn reports_fit_the_terminal_and_keep_numbers_whole() {
+    for columns in [40, 60, 80] {
+        for command in [
+            "check raft --instance election",
+            "check ledger -v --memory 1",
+        ] {
+            let text = printed_in(columns, command);
+            let is_copied = |line: &&str| line.contains("cargo models") || line.contains("http");
+            for line in text.lines().filter(|line| !is_copied(line)) {
+                assert!(line.chars().count() <= columns, "{columns}: {line}");
+            }
+            assert_eq!(text.contains("111,877"), command.contains("raft"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn list_takes_one_line_for_each_instance_and_mutant() {
+    let items = json_lines(&models(&["list", "raft", "--format", "json"])).len();
+    let text = printed("list raft");
+    let indented = text.lines().filter(|line| line.starts_with("  "));
+    assert_eq!(indented.count(), items);
+    assert!(text.lines().count() < items + 10);
+    assert!(text.lines().all(|line| line.chars().count() <= 80));
+    assert!(printed("list raft --verbose").contains("flags: --crashes 1"));
+}
+
+#[test]
+fn a_property_is_selected_by_its_name_its_title_or_a_part_of_its_title() {
+    let all = report("check 2pc --instance small");
+    let first = &all["properties"][0];
+    assert_eq!(first["name"], "agreement (AC1)");
+    let title = "All processes that decide reach the same decision (AC1)";
+    assert_eq!(first["title"], title);
+    for text in ["agreement (AC1)", title, "SAME DECISION"] {
+        let mut arguments = words("check 2pc --instance small --format json --property");
+        arguments.push(text);
+        let one = json_lines(&models(&arguments)).remove(0);
+        assert_eq!(names(&one), ["agreement (AC1)"]);
+        assert_eq!(one["states"], all["states"]);
+    }
+    for instance in ["small --engine stateright-dfs", "actor-model"] {
+        let two = format!("check --property (AC1) 2pc --instance {instance} --property (AC3)");
+        assert_eq!(names(&report(&two)), ["agreement (AC1)", "validity (AC3)"]);
+    }
+    let unknown = words("check 2pc --instance small --property happiness");
+    assert_refused(&unknown, &["'happiness'", title]);
+}
+
+#[test]
+fn selecting_a_property_keeps_the_checks_of_reductions_and_skips_instances_without_it() {
+    let all = report("check raft --instance split-votes");
+    let one = report("check raft --instance split-votes --property asynchrony");
+    let (all, one) = (names(&all), names(&one));
+    assert_eq!(one, all[all.len() - 3..]);
+    let reports = json_lines(&models(&words(
+        "check 3pc --property partition --format json",
+    )));
+    let instances: Vec<_> = reports.iter().map(|report| &report["instance"]).collect();
+    assert_eq!(instances, ["partition", "partition-heals"]);
+}
+
+#[test]
+fn a_boolean_flag_needs_no_value_and_a_run_without_liveness_says_so_last() {
+    let (bare, full) = (
+        "--symmetry --cooperative",
+        "--symmetry true --cooperative true",
+    );
+    let [bare, full] = [bare, full].map(|flags| format!("check 2pc --instance small {flags}"));
+    assert_eq!(report(&bare)["parameters"], report(&full)["parameters"]);
+    assert_eq!(report(&bare)["parameters"]["symmetry"], true);
+    let last = |command: &str| printed(command).lines().last().unwrap().to_owned();
+    for skipping in [
+        &bare,
+        "check 2pc --instance small --engine stateright-bfs",
+        "simulate 2pc --seeds 1",
+    ] {
+        assert!(last(skipping).starts_with("Liveness"), "{skipping}");
+    }
+    assert!(last("check 2pc --instance small").starts_with("Passed"));
+}
+
+#[test]
+fn the_printed_seed_repeats_the_walk_that_found_a_violation() {
+    let command = "simulate 2pc --mutant in-doubt-aborts --steps 12";
+    let found = report(&format!("{command} --seed 1000 --seeds 100000"));
+    let seed = found["last_seed"].as_u64().unwrap();
+    assert!(found["found"] == true && seed > 1000, "{found}");
+    let again = format!("{command} --seed {seed} --seeds 1");
+    assert_eq!(report(&again)["counterexample"], found["counterexample"]);
+    assert!(printed(&again).contains(&format!("--seed {seed} --seeds 1")));
+    let before = format!("{command} --seed 1000 --seeds {}", seed - 1000);
+    assert_eq!(report(&before)["found"], false);
+    let last = format!("simulate 2pc --seed {}", u64::MAX);
+    assert_refused(&words(&last), &["largest seed"]);
+    assert_eq!(code(&models(&words(&format!("{last} --seeds 1")))), 0);
+}
+
+#[test]
+fn the_help_of_a_command_lists_the_search_flags_only_if_it_accepts_them() {
+    for (command, accepts) in [
+        ("check raft", true),
+        ("mutants", true),
+        ("simulate 2pc", true),
+        ("list", false),
+        ("explore", false),
+        ("explore raft", false),
+        ("draw raft", false),
+        ("history", false),
+        ("atlas", false),
+    ] {
+        let help = printed(&format!("{command} --help"));
+        for flag in ["--threads", "--memory", "--fail-fast", "--fingerprint"] {
+            assert_eq!(help.contains(flag), accepts, "{command} {flag}");
+        }
+    }
+    for refused in [
+        "explore raft --fail-fast",
+        "--threads 1 lattice",
+        "draw raft --run 0 -v",
+    ] {
+        assert_refused(&words(refused), &["applies only to"]);
+    }
+}
