@@ -1,8 +1,8 @@
 //! A model checker for any [`stateright::Model`], with safety properties and liveness under fairness.
 //!
 //! [`explore`] visits every reachable state breadth first and decides all properties in one pass.
-//! Its results, apart from time and memory, do not depend on the number of threads. The crate knows
-//! no protocol.
+//! Its results, apart from time and memory, do not depend on the number of threads. The crate is
+//! independent of any protocol.
 //!
 //! # Example
 //!
@@ -85,7 +85,7 @@
 //! | [`report`] | the results of a check, as data |
 //! | [`explorer`], [`shown`], [`tours`] | the browser page, its view of states, and guided tours |
 //! | [`quotient`] | merges states that are equal up to renaming |
-//! | [`words`], [`svg`] | text and pictures for people |
+//! | [`words`], [`svg`] | human-readable text and diagrams |
 //! | [`stateright`] | the version of Stateright that this crate uses |
 
 use std::fmt::{self, Debug};

@@ -27,7 +27,7 @@
 //!
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
-//! * [`reduction`] checks that symmetry and the removal of obsolete messages lose no behaviour.
+//! * [`reduction`] checks that symmetry and the removal of spent messages lose no behaviour.
 //! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.
 //! * [`actor`] wraps a protocol as a `stateright::actor::Actor`, and [`framework`] chooses between
 //!   Stateright's `ActorModel` and [`System`].
