@@ -647,7 +647,7 @@ pub const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "confirms-earlier-rounds",
-        summary: "a server answers a stale request as if it were of the current term",
+        summary: "a server answers a request from an earlier term as if it were current",
         breaks: properties::ROUNDS_BEGUN,
         instance: "reads-late",
         bug: Bug::Effects(confirms_earlier_rounds),

@@ -40,13 +40,13 @@ pub struct Parameters {
     /// Number of clients that write one command each
     #[arg(long, value_name = "COUNT")]
     pub commands: u8,
-    /// Maximum attempts per command in a client session; 0 for one without a session
+    /// Maximum attempts per command in a client session; 0 for a single attempt without a session
     #[arg(long, value_name = "COUNT")]
     pub proposals: u8,
     /// Make clients retry at every new leader until they get a response
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub persistent: bool,
-    /// Add a client that guesses the first client's session and proposes in it
+    /// Add a client that guesses the first client's session id and forges a command
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub stranger: bool,
     /// Number of clients that read once each
@@ -58,7 +58,7 @@ pub struct Parameters {
     /// Send reads only to the first COUNT servers; 0 for all
     #[arg(long, value_name = "COUNT")]
     pub reads_at: u16,
-    /// Entries that a server commits before it records that on disk; 0 for no limit
+    /// Persist the commit index after this many newly committed entries; 0 for no limit
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Maximum number of snapshots, over all servers
