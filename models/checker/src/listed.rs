@@ -63,6 +63,6 @@ impl UsageError {
             }
             None => "`list MODEL` prints the names".to_owned(),
         };
-        Self(format!("there is no {what} '{name}'; {hint}"))
+        Self(format!("unknown {what}: '{name}'; {hint}"))
     }
 }

@@ -68,6 +68,13 @@ pub(super) fn largest(instances: &[&Value]) -> String {
 pub(super) fn of_instance(parameters: &Value) -> String {
     let counts = MAIN.into_iter().chain([COMMANDS]).chain(OTHER);
     let mut sizes = counts.filter_map(|it| count(parameters, it)).collect_vec();
+    // The write-once objects count Paxos rounds with the parameter that counts Raft's terms.
+    if parameters["nodes"].is_number() {
+        sizes = sizes
+            .iter()
+            .map(|size| size.replace("term", "round"))
+            .collect();
+    }
     if parameters["ballots"] == 0 {
         sizes.push("any number of ballots".to_owned());
     }
@@ -142,7 +149,7 @@ fn timers(parameters: &Value) -> &'static str {
         _ if parameters["stabilises"] == true => "partial synchrony",
         Some("accurate") => "accurate timeouts",
         Some("never") => "no timeouts",
-        Some("campaigns-asynchronous") => "asynchronous election timeouts",
+        Some("campaigns-asynchronous") => "asynchronous campaign timeouts",
         _ => "asynchronous timeouts",
     }
 }

@@ -66,11 +66,11 @@ pub(crate) fn three_phase_commit() -> Presentation {
         Headline::holds(atomic_commit::VALIDITY, "validity"),
         Headline::holds(
             atomic_commit::AGREEMENT,
-            "agreement with accurate timeouts and no partition",
+            "agreement (accurate timeouts, no partition)",
         ),
         Headline::holds(
             NON_BLOCKING,
-            "non-blocking with accurate timeouts and no partition",
+            "non-blocking (accurate timeouts, no partition)",
         ),
         Headline::violated_in(
             AGREEMENT_PARTED,

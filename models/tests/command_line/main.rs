@@ -94,7 +94,7 @@ fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
     let text = String::from_utf8_lossy(&output.stdout);
     for part in [
         "participant 2 crashes",
-        "loses Aborted(t1.1): it was not durable",
+        "loses Aborted(t1.1), which was not yet durable",
         "Final state:",
         "coordinator    epoch 1",
         "cargo models explore two-phase-commit --mutant own-abort-not-forced",
@@ -299,9 +299,15 @@ fn unknown_names_are_refused_with_the_known_ones_or_where_to_find_them() {
 #[test]
 fn parameters_that_make_no_sense_are_refused_with_the_reason() {
     let cases: &[(&[&str], &str)] = &[
-        (&["--participants", "0"], "nobody to commit"),
-        (&["--participants", "16"], "at most 15"),
-        (&["--transactions", "0"], "nothing to do"),
+        (
+            &["--participants", "0"],
+            "--participants must be at least 1",
+        ),
+        (&["--participants", "16"], "the maximum is 15"),
+        (
+            &["--transactions", "0"],
+            "--transactions must be at least 1",
+        ),
         (
             &["--crashes", "9", "--down-max", "9"],
             "more than the 3 processes",
@@ -374,7 +380,7 @@ fn parameters_of_registers_and_the_ledger_that_make_no_sense_are_refused_with_th
             &["registers", "--writers", "3", "--readers", "1"],
             "need 4 different nodes, but --nodes is 3",
         ),
-        (&["ledger", "--transfers", "3"], "give 1 to 2"),
+        (&["ledger", "--transfers", "3"], "use 1 to 2"),
         (
             &["ledger", "--crashes", "9", "--down-max", "9"],
             "3 processes",
@@ -385,7 +391,7 @@ fn parameters_of_registers_and_the_ledger_that_make_no_sense_are_refused_with_th
     }
     let mutant = ["explore", "ledger", "--mutant", "work-not-written"];
     let above_another = [&mutant[..], &["--instance", "synchronous"]].concat();
-    assert_refused(&above_another, &["above two-phase commit"]);
+    assert_refused(&above_another, &["--commitment two-phase-commit"]);
 }
 
 #[test]

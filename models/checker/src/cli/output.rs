@@ -211,10 +211,10 @@ impl<'a> Printer<'a> {
         let steps = report.states.generated;
         self.bounds(report);
         paragraph(&format!(
-            "Random walks: {} steps ({} per second), about {} distinct states, longest run {}.",
+            "Random walks: {} steps ({} per second), about {}, longest run {}.",
             count(steps),
             count((steps as f64 / report.seconds.max(1e-3)) as usize),
-            count(report.states.unique),
+            counted(report.states.unique, "distinct state"),
             counted(report.states.depth - 1, "step"),
         ));
         if let Some(why) = &report.stopped {

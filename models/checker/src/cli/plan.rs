@@ -141,6 +141,6 @@ fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, Usa
             }
             _ => "name a model and an instance to see their properties".to_owned(),
         };
-        UsageError(format!("there is no property '{text}'; {hint}"))
+        UsageError(format!("unknown property: '{text}'; {hint}"))
     })
 }

@@ -7,7 +7,7 @@ use itertools::Itertools;
 use serde_json::Value;
 
 use super::CommandLine;
-use super::layout::{self, count, counted, paragraph, print};
+use super::layout::{self, counted, paragraph, print};
 use super::verdict::{Shown, kind};
 use crate::entry::Entry;
 use crate::presentation::{Headline, Presentation};
@@ -100,8 +100,10 @@ pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
     if !brief.is_empty() {
         print("");
     }
-    if !full.is_empty() {
-        paragraph("✓ holds, ✗ violated. The largest bounds may come from different instances.");
+    let has_bounds = |(entry, _): &(&dyn Entry, _)| entry.presentation().largest_bounds.is_some();
+    match full.iter().any(has_bounds) {
+        true => paragraph("✓ holds, ✗ violated. The largest bounds were not all checked together."),
+        false => print("✓ holds, ✗ violated."),
     }
 }
 
@@ -178,10 +180,10 @@ pub fn totals(reports: &[CheckReport], elapsed: Duration) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
     paragraph(&format!(
-        "{}, {}, {} states, {:.1} s, collision risk {chance:.0e}.",
+        "{}, {}, {}, {:.1} s, collision risk {chance:.0e}.",
         counted(reports.len(), "instance"),
         counted(verdicts, "verdict"),
-        count(states(reports)),
+        counted(states(reports), "state"),
         elapsed.as_secs_f64(),
     ));
     let passed = || {

@@ -29,13 +29,13 @@ pub(crate) struct Cluster {
     /// The incarnation of each node's data, as `quorate cluster` has made it. A node is not started on other data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) disks: Vec<Incarnation>,
-    /// Where each tells Prometheus how it is; nobody does if there are none.
+    /// Each node's metrics address. An empty list disables metrics.
     #[serde(default)]
     pub(crate) metrics: Vec<Address>,
-    /// Whether addresses may be such as can be reached from other machines. Nothing is encrypted or authenticated yet.
+    /// Whether other addresses than loopback are allowed. Nothing is encrypted or authenticated.
     #[serde(default)]
     pub(crate) allow_remote: bool,
-    /// How many bytes each new node sets aside on its disk. Its log may need more, and has it, at the pace of the file system.
+    /// The bytes that each new node preallocates. Its log can grow beyond them, but more slowly.
     #[serde(default = "room_bytes")]
     pub(crate) room_bytes: u64,
     /// A node accepts no writes of clients, except deletes of keys, while its disk has fewer free bytes than this.
@@ -151,7 +151,7 @@ impl ClientSettings {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RaftSettings {
-    /// How often a leader says that it leads, in milliseconds.
+    /// The heartbeat interval, in milliseconds.
     pub(crate) heartbeat_milliseconds: u64,
     /// How long a follower waits at least, and at most half as long again, until it campaigns, in milliseconds.
     pub(crate) election_milliseconds: u64,
