@@ -12,7 +12,7 @@ type TheModel = Model<quorate::three_phase_commit::ThreePhaseCommit>;
 
 /// The shortest run in which the processes on the two sides of a cut decide differently, told line by line.
 const TOLD: &str = include_str!("golden/three_phase_commit_partition.txt");
-/// Its picture, which README shows.
+/// Its picture, which docs/results.md shows.
 const PICTURE: &str = include_str!("../../docs/partition.svg");
 
 #[test]

@@ -3,6 +3,8 @@
 use itertools::Itertools;
 use serde_json::Value;
 
+use crate::ledger::parameters::SHARDS;
+
 /// A parameter that counts something, with the singular and the plural of that thing.
 type Count = (&'static str, &'static str, &'static str);
 
@@ -68,12 +70,14 @@ pub(super) fn largest(instances: &[&Value]) -> String {
 pub(super) fn of_instance(parameters: &Value) -> String {
     let counts = MAIN.into_iter().chain([COMMANDS]).chain(OTHER);
     let mut sizes = counts.filter_map(|it| count(parameters, it)).collect_vec();
-    // The write-once objects count Paxos rounds with the parameter that counts Raft's terms.
-    if parameters["nodes"].is_number() {
+    for (generic, specific) in nouns(parameters) {
         sizes = sizes
             .iter()
-            .map(|size| size.replace("term", "round"))
+            .map(|size| size.replace(generic, specific))
             .collect();
+    }
+    if let Some(protocol) = parameters["commitment"].as_str() {
+        sizes.push(format!("{SHARDS} shards on {protocol}"));
     }
     if parameters["ballots"] == 0 {
         sizes.push("any number of ballots".to_owned());
@@ -100,6 +104,24 @@ pub(super) fn of_instance(parameters: &Value) -> String {
         "{sizes}; {faults}; {network}; {disk}; {}",
         timers(parameters)
     )
+}
+
+/// Some models use one parameter for several protocols. These are the protocols' own words for it.
+fn nouns(parameters: &Value) -> &'static [(&'static str, &'static str)] {
+    let is_sketch_of = |protocol: &str| !parameters["sketch"][protocol].is_null();
+    match () {
+        () if is_sketch_of("two-phase-commit") => {
+            &[("member", "participant"), ("round", "attempt")]
+        }
+        () if is_sketch_of("raft") => &[
+            ("member", "server"),
+            ("round", "term"),
+            ("value", "command"),
+        ],
+        () if is_sketch_of("paxos") => &[("member", "acceptor"), ("value", "proposer")],
+        () if parameters["nodes"].is_number() => &[("term", "round")],
+        () => &[],
+    }
 }
 
 fn faults(parameters: &Value) -> String {
@@ -131,8 +153,8 @@ fn faults(parameters: &Value) -> String {
 fn network(parameters: &Value) -> String {
     let kind = match parameters["network"].as_str() {
         Some("fifo") => "FIFO network",
-        Some("bag") => "network that reorders",
-        _ => "network that loses, duplicates and reorders",
+        Some("bag") => "network that delays and reorders",
+        _ => "network that delays, duplicates and reorders",
     };
     let link = count(parameters, ("link_max", "message", "messages"));
     let link = link.map(|link| format!(", {link} per link"));

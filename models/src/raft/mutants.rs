@@ -584,7 +584,7 @@ pub const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "commits-what-is-there",
-        summary: "a follower commits unchecked entries, up to leaderCommit",
+        summary: "a follower commits unchecked entries",
         breaks: properties::STATE_MACHINE_SAFETY,
         instance: "heartbeats",
         bug: CommitsWhatIsThere::BUG,
@@ -605,14 +605,14 @@ pub const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "figure-8",
-        summary: "a leader commits an earlier term's entry by counting replicas",
+        summary: "a leader commits an old term's entry by counting replicas",
         breaks: properties::LEADER_COMPLETENESS,
         instance: "figure-8",
         bug: CommitsAnyTerm::BUG,
     },
     Mutant {
         name: "conflict-stays-behind-snapshot",
-        summary: "a follower keeps a conflicting log after installing a snapshot",
+        summary: "a conflicting log survives a snapshot",
         breaks: properties::LOG_TERMS_GROW,
         instance: "snapshot",
         bug: KeepsAnySuffix::BUG,
@@ -647,7 +647,7 @@ pub const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "confirms-earlier-rounds",
-        summary: "a server answers a request from an earlier term as if it were current",
+        summary: "a server treats an old term's request as current",
         breaks: properties::ROUNDS_BEGUN,
         instance: "reads-late",
         bug: Bug::Effects(confirms_earlier_rounds),
@@ -661,7 +661,7 @@ pub const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "reads-before-own-entry",
-        summary: "a new leader serves reads before committing an entry of its term",
+        summary: "a new leader serves reads before its first commit",
         breaks: properties::LINEARIZABLE,
         instance: "reads",
         bug: ReadsWhatItKnows::BUG,
@@ -759,14 +759,14 @@ pub const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "no-vote-in-transfer",
-        summary: "followers deny votes to the target of a leadership transfer",
+        summary: "followers deny votes to the target of a transfer",
         breaks: transfers::SUCCEEDS,
         instance: "transfer",
         bug: Bug::Effects(asks_as_others_do),
     },
     Mutant {
         name: "never-gives-up",
-        summary: "a leader never aborts a failed transfer, and refuses proposals forever",
+        summary: "a leader never aborts a failed leadership transfer",
         breaks: transfers::ENDS,
         instance: "transfer-crash",
         bug: NeverGivesUp::BUG,

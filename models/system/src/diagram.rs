@@ -590,7 +590,7 @@ impl TurningPoint {
             Self::Healing => "the partition heals".to_owned(),
             Self::Stabilisation => "stable: no faults, accurate timeouts".to_owned(),
             Self::Cycle => "the steps below repeat forever".to_owned(),
-            Self::DeadEnd => "stutters forever: no fair action is enabled".to_owned(),
+            Self::DeadEnd => "the run stutters forever".to_owned(),
         }
     }
 }

@@ -55,6 +55,18 @@ fn the_report_of_an_instance_begins_with_its_bounds_and_gives_each_verdict() {
 }
 
 #[test]
+fn bounds_use_the_words_of_each_protocol() {
+    for (model, bounds) in [
+        ("sketches", "2 servers, 2 terms, 2 commands;"),
+        ("ledger", "1 transfer, 2 shards on two-phase-commit;"),
+        ("write-once", "2 rounds, 3 nodes,"),
+    ] {
+        let text = printed_in(200, &format!("list {model} --verbose"));
+        assert!(text.contains(bounds), "{text}");
+    }
+}
+
+#[test]
 fn an_unfinished_search_never_shows_holds() {
     let text = printed("check 2pc --instance large --memory 1");
     assert!(text.contains("undecided"), "{text}");
@@ -99,7 +111,7 @@ fn a_property_is_selected_by_its_name_its_title_or_a_part_of_its_title() {
     assert_eq!(first["name"], "agreement (AC1)");
     let title = "All processes that decide reach the same decision (AC1)";
     assert_eq!(first["title"], title);
-    for text in ["agreement (AC1)", title, "SAME DECISION"] {
+    for text in ["agreement (AC1)", "agreement", title, "SAME DECISION"] {
         let mut arguments = words("check 2pc --instance small --format json --property");
         arguments.push(text);
         let one = json_lines(&models(&arguments)).remove(0);
@@ -112,6 +124,10 @@ fn a_property_is_selected_by_its_name_its_title_or_a_part_of_its_title() {
     }
     let unknown = words("check 2pc --instance small --property happiness");
     assert_refused(&unknown, &["'happiness'", title]);
+    for skipping in ["--symmetry", "--engine stateright-bfs"] {
+        let nothing = format!("check 2pc --instance small {skipping} --property eventually");
+        assert_refused(&words(&nothing), &["'eventually'", "skips liveness"]);
+    }
 }
 
 #[test]

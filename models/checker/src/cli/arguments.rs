@@ -337,7 +337,7 @@ fn property_argument() -> Arg {
     Arg::new("only-property")
         .long("property")
         .value_name("NAME")
-        .help("Check only this property: its name, or part of its title; may be repeated")
+        .help("Check only this property: all or part of its name or title; may be repeated")
         .action(ArgAction::Append)
 }
 

@@ -7,16 +7,17 @@ use super::json::{json, listed_mutant};
 use super::layout::{self, paragraph, print, shortened};
 use crate::entry::Entry;
 
+/// A longer name pushes its own summary to the right, and not those of all items.
+const NAME_WIDTH_MAX: usize = 18;
+
 /// Prints one line for each item: its name, and as much of its summary as fits.
 fn items(items: &[(String, &str)]) {
     let names = items.iter().map(|(name, _)| measure_text_width(name));
-    let name_width = names.max().unwrap_or(0);
-    let rest = layout::width().saturating_sub(name_width + 4);
+    let name_width = names.max().unwrap_or(0).min(NAME_WIDTH_MAX);
     for (name, summary) in items {
-        print(&format!(
-            "  {name:name_width$}  {}",
-            shortened(summary, rest)
-        ));
+        let name = format!("  {name:name_width$}  ");
+        let rest = layout::width().saturating_sub(measure_text_width(&name));
+        print(&format!("{name}{}", shortened(summary, rest)));
     }
 }
 

@@ -100,8 +100,10 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
     match matches.subcommand() {
         None => session.check(&Plan::of_models(line.models, None)?, Engine::default()),
         Some(("check", check)) => {
-            let engine = arguments::last_given(check, "engine").copied();
-            session.check(&Plan::of_command(line, check)?, engine.unwrap_or_default())
+            let engine: Engine = arguments::last_given(check, "engine")
+                .copied()
+                .unwrap_or_default();
+            session.check(&Plan::of_command(line, check, engine)?, engine)
         }
         Some(("list", list)) => {
             let model = list.get_one::<String>("model");

@@ -272,7 +272,10 @@ pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
     else {
         return;
     };
-    print(&format!("Seeds: {first_seed} to {last_seed}."));
+    match first_seed == last_seed {
+        true => print(&format!("Seed: {first_seed}.")),
+        false => print(&format!("Seeds: {first_seed} to {last_seed}.")),
+    }
     if is_found {
         print(&format!(
             "To repeat the last walk alone, add: --seed {last_seed} --seeds 1"

@@ -6,6 +6,7 @@ use itertools::Itertools;
 use super::{CommandLine, arguments};
 use crate::entry::{Entry, Subject, UsageError, find, no_flags};
 use crate::instances::DEFAULT;
+use crate::report::Engine;
 
 /// An instance to check.
 pub struct Planned<'a> {
@@ -54,7 +55,11 @@ impl<'a> Plan<'a> {
     }
 
     /// The plan of a `check` command. Its flags may come before or after the model's name.
-    pub fn of_command(line: &CommandLine, check: &'a ArgMatches) -> Result<Self, UsageError> {
+    pub fn of_command(
+        line: &CommandLine,
+        check: &'a ArgMatches,
+        engine: Engine,
+    ) -> Result<Self, UsageError> {
         let name = arguments::last_given::<String>(check, "instance").map(String::as_str);
         let plan = match check.subcommand() {
             None => {
@@ -82,15 +87,18 @@ impl<'a> Plan<'a> {
                 }
             }
         };
-        plan.with_properties(&arguments::properties(check))
+        plan.with_properties(&arguments::properties(check), engine)
     }
 
     /// Keeps only the wanted properties, and the instances that have one of them.
-    fn with_properties(mut self, wanted: &[&str]) -> Result<Self, UsageError> {
+    fn with_properties(mut self, wanted: &[&str], engine: Engine) -> Result<Self, UsageError> {
         if wanted.is_empty() {
             return Ok(self);
         }
-        let known = self.instances.iter().map(Planned::names_and_titles);
+        let known = self
+            .instances
+            .iter()
+            .map(|planned| planned.checkable(engine));
         let known: Vec<Vec<NameAndTitle>> = known.try_collect()?;
         let all: Vec<NameAndTitle> = known.iter().flatten().copied().unique().collect();
         let mut selected = Vec::new();
@@ -110,10 +118,15 @@ impl<'a> Plan<'a> {
 type NameAndTitle = (&'static str, &'static str);
 
 impl Planned<'_> {
-    fn names_and_titles(&self) -> Result<Vec<NameAndTitle>, UsageError> {
+    /// The properties that this engine can check.
+    fn checkable(&self, engine: Engine) -> Result<Vec<NameAndTitle>, UsageError> {
         let opened = (self.entry).open(Subject::Instance(self.instance), &self.flags)?;
         let presentation = self.entry.presentation();
-        let names = opened.exhibit.claims().into_iter().map(|shown| shown.name);
+        let known = opened.exhibit.claims().into_iter();
+        let known = known.filter(|shown| {
+            engine == Engine::Quorate || ["always", "sometimes"].contains(&shown.kind)
+        });
+        let names = known.map(|shown| shown.name);
         Ok(names.map(|name| (name, presentation.title(name))).collect())
     }
 }
@@ -121,7 +134,7 @@ impl Planned<'_> {
 /// An error lists at most this many properties.
 const LISTED_MAX: usize = 40;
 
-/// The names of the properties whose name or title is `text`, or else whose title contains it.
+/// The names of the properties whose name or title is `text`, or else contains it.
 /// Case is ignored.
 fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, UsageError> {
     let wanted = text.trim().to_lowercase();
@@ -132,15 +145,23 @@ fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, Usa
         Some(found.map(|(name, _)| *name).collect_vec()).filter(|names| !names.is_empty())
     };
     let exact = names(&|name, title| name == wanted || title == wanted);
-    let partial = || names(&|_, title| !wanted.is_empty() && title.contains(&wanted));
+    let partial = || {
+        names(&|name, title| {
+            !wanted.is_empty() && (name.contains(&wanted) || title.contains(&wanted))
+        })
+    };
     exact.or_else(partial).ok_or_else(|| {
         let hint = match known.len() {
             ..=LISTED_MAX => {
                 let titles = known.iter().map(|(_, title)| title).join("\n  ");
-                format!("the selected instances check these:\n  {titles}")
+                format!("choose among these:\n  {titles}")
             }
             _ => "name a model and an instance to see their properties".to_owned(),
         };
-        UsageError(format!("unknown property: '{text}'; {hint}"))
+        UsageError(format!(
+            "this run has no property '{text}' to select; {hint}\n\
+             --symmetry skips liveness, and Stateright's engines check only state properties.\n\
+             The checks of reductions cannot be selected."
+        ))
     })
 }
