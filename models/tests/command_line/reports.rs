@@ -68,7 +68,12 @@ fn bounds_use_the_words_of_each_protocol() {
 
 #[test]
 fn an_unfinished_search_never_shows_holds() {
-    let text = printed("check 2pc --instance large --memory 1");
+    let command = "check 2pc --instance large --memory 8";
+    // It has come far enough to satisfy a reachability property.
+    let json = report(command);
+    let mut properties = json["properties"].as_array().unwrap().iter();
+    assert!(properties.any(|p| p["holds"] == true), "{json}");
+    let text = printed(command);
     assert!(text.contains("undecided"), "{text}");
     assert!(
         !text.contains("holds") && !text.contains("Passed"),
