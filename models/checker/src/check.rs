@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::Arc;
 
 use stateright::Model;
 
@@ -10,13 +11,13 @@ use crate::erased::check_erased;
 use crate::explorer::exhibit::Exhibit;
 use crate::instances::Named;
 use crate::listed::MutantSummary;
-use crate::report::{CheckReport, Engine, MutantReport, PanicReport, RunReport, check_report};
+use crate::report::{CheckReport, Engine, MutantReport, PanicReport, RunReport, report_of_parts};
 use crate::shown::{AsTree, Shows};
 use crate::simulate::simulate_with;
 use crate::stepper::ModelStepper;
 use crate::{
-    Answer, Claimed, End, Exploration, Options, Property, Run, Settings, StaterightSearch,
-    explore_with,
+    Answer, Checkable, Claimed, End, Exploration, Fairness, Options, Property, Run, Settings,
+    StaterightSearch, explore_with,
 };
 
 /// A model with its claims, of whatever type: all that a command line does with it.
@@ -90,22 +91,7 @@ where
     }
 
     fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
-        let claimed = (self.0)();
-        check_mutant_by(
-            mutant,
-            &claimed,
-            &settings.options,
-            RunReport::of,
-            |options| {
-                explore_or_walk(
-                    &claimed,
-                    &Settings {
-                        options,
-                        ..settings.clone()
-                    },
-                )
-            },
-        )
+        check_mutant_by_settings(mutant, &(self.0)(), settings, RunReport::of)
     }
 
     fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
@@ -132,54 +118,53 @@ where
     check_by_settings(named, build, engine, &settings, describe, finally)
 }
 
-fn check_by_settings<M, T>(
+/// [`check_and`] with all settings.
+#[doc(hidden)]
+pub fn check_by_settings<M: Checkable, T>(
     named: Named,
     build: impl Fn() -> Claimed<M>,
     engine: Engine,
     settings: &Settings<'_>,
     describe: impl Fn(&M, &Run<M>) -> RunReport,
     finally: impl Fn(&M, &Exploration<M>) -> T,
-) -> (CheckReport, Option<T>)
-where
-    M: Model + Send + Sync + 'static,
-    M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
-    M::Action: Clone + Debug + PartialEq + Send + Sync,
-{
-    let build = || {
-        let mut claimed = build();
-        claimed.select(settings.properties);
-        claimed
-    };
-    let (claimed, options) = (build(), &settings.options);
-    let mut found = None;
-    let exploration: Exploration<M> = match engine {
-        Engine::Quorate => {
-            let exploration = explore_or_walk(&claimed, settings);
-            found = Some(finally(&claimed.model, &exploration));
-            exploration
-        }
-        Engine::StaterightBfs => {
-            let search = StaterightSearch::BreadthFirst;
-            check_erased(claimed.model, &claimed.properties, search, options)
-        }
-        Engine::StaterightDfs => {
-            let search = StaterightSearch::DepthFirst;
-            check_erased(claimed.model, &claimed.properties, search, options)
-        }
-    };
-    // Stateright's searches have kept the model.
-    let report = check_report(named, engine, &build(), &exploration, describe);
+) -> (CheckReport, Option<T>) {
+    let mut claimed = build();
+    claimed.select(settings.properties);
+    let model = Arc::new(claimed.model);
+    let (properties, fairness) = (&claimed.properties[..], &claimed.fairness[..]);
+    let exploration = search(engine, &model, properties, fairness, settings);
+    let found = (engine == Engine::Quorate).then(|| finally(&model, &exploration));
+    let parts = (&*model, properties, fairness);
+    let report = report_of_parts(named, engine, parts, &exploration, describe);
     (report, found)
 }
 
+/// Searches a model with the given engine.
+pub(crate) fn search<M: Checkable>(
+    engine: Engine,
+    model: &Arc<M>,
+    properties: &[Property<M>],
+    fairness: &[Fairness<M>],
+    settings: &Settings<'_>,
+) -> Exploration<M> {
+    let search = match engine {
+        Engine::Quorate => return explore_or_walk((&**model, properties, fairness), settings),
+        Engine::StaterightBfs => StaterightSearch::BreadthFirst,
+        Engine::StaterightDfs => StaterightSearch::DepthFirst,
+    };
+    check_erased(Arc::clone(model), properties, search, &settings.options)
+}
+
 /// Searches the model, or takes random walks if the options say so.
-fn explore_or_walk<M>(claimed: &Claimed<M>, settings: &Settings<'_>) -> Exploration<M>
+pub(crate) fn explore_or_walk<M>(
+    (model, properties, fairness): (&M, &[Property<M>], &[Fairness<M>]),
+    settings: &Settings<'_>,
+) -> Exploration<M>
 where
     M: Model + Sync,
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
-    let (model, properties, fairness) = (&claimed.model, &claimed.properties, &claimed.fairness);
     let stepper = || ModelStepper::new(model, properties, fairness);
     match settings.options.walks {
         None => explore_with(model, properties, fairness, settings, &stepper),
@@ -199,8 +184,33 @@ where
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Debug + PartialEq + Send,
 {
-    check_mutant_by(mutant, claimed, options, describe, |options| {
-        explore_or_walk(claimed, &options.into())
+    check_mutant_by_settings(mutant, claimed, &options.clone().into(), describe)
+}
+
+/// [`check_mutant`] with all settings.
+#[doc(hidden)]
+pub fn check_mutant_by_settings<M>(
+    mutant: &MutantSummary,
+    claimed: &Claimed<M>,
+    settings: &Settings<'_>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+) -> MutantReport
+where
+    M: Model + Sync,
+    M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + Debug + PartialEq + Send,
+{
+    check_mutant_by(mutant, claimed, &settings.options, describe, |options| {
+        let settings = Settings {
+            options,
+            ..settings.clone()
+        };
+        let parts = (
+            &claimed.model,
+            &claimed.properties[..],
+            &claimed.fairness[..],
+        );
+        explore_or_walk(parts, &settings)
     })
 }
 

@@ -59,6 +59,11 @@ pub trait Family: Sync {
         unreachable!("{} lists no mutant {mutant}", Self::NAME)
     }
 
+    /// How Stateright's `ActorModel` exposes each mutant, for `mutants --framework actor-model`.
+    fn actor_mutants() -> Vec<ActorMutant> {
+        Vec::new()
+    }
+
     /// Guided tours through runs of the model, as [`read_tours`] reads them.
     const TOURS: &'static str = "";
 
@@ -75,6 +80,26 @@ pub trait Family: Sync {
     /// Titles, bounds and headline properties. By default, people see names and parameters.
     fn presentation() -> Presentation {
         Presentation::default()
+    }
+}
+
+/// A mutant in Stateright's `ActorModel`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum ActorMutant {
+    /// The mutant violates its property in its instance, with these flags added.
+    Exposed(MutantSummary, String),
+    /// The mutant with this name needs a feature that `ActorModel` lacks, such as "a buffered disk".
+    Needs(&'static str, &'static str),
+}
+
+impl ActorMutant {
+    /// The mutant's name.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Exposed(summary, _) => summary.mutant,
+            Self::Needs(name, _) => name,
+        }
     }
 }
 
@@ -159,6 +184,28 @@ pub trait Entry: Sync {
         self.check_mutant(mutant, &settings.options)
     }
 
+    /// See [`Family::actor_mutants`].
+    fn actor_mutants(&self) -> Vec<ActorMutant> {
+        Vec::new()
+    }
+
+    /// Looks for a violation of `mutant.breaks` in `mutant.instance`, whose parameters `flags`
+    /// override. The flags are written as on the command line.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such mutant or instance, or the flags are invalid. By default, always.
+    fn check_mutant_in(
+        &self,
+        mutant: &MutantSummary,
+        flags: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        let _ = (flags, settings);
+        let why = format!("mutant {} runs only in its own instance", mutant.mutant);
+        Err(UsageError(why))
+    }
+
     /// Opens an instance, or a mutant's, in the Explorer.
     ///
     /// # Errors
@@ -172,6 +219,17 @@ pub fn no_flags(entry: &dyn Entry) -> ArgMatches {
     entry
         .flags(Command::new(entry.name()))
         .get_matches_from([entry.name()])
+}
+
+/// A model's flags, parsed from text such as `--crashes 1 --disk buffered`.
+///
+/// # Errors
+///
+/// If a flag or a value is invalid.
+pub fn parsed_flags(entry: &dyn Entry, flags: &str) -> Result<ArgMatches, UsageError> {
+    let parser = entry.flags(Command::new(entry.name()).no_binary_name(true));
+    let parsed = parser.try_get_matches_from(flags.split_whitespace());
+    parsed.map_err(|error| UsageError(error.to_string()))
 }
 
 /// The instance of this name, and its parameters with the given flags in place of its own.
@@ -266,6 +324,21 @@ impl<F: Family> Entry for F {
         let instance = instance(F::NAME, mutant.instance, F::instances())?;
         let model = F::mutant(&instance.parameters, name)?;
         Ok(model.check_mutant_with(&mutant, settings))
+    }
+
+    fn actor_mutants(&self) -> Vec<ActorMutant> {
+        F::actor_mutants()
+    }
+
+    fn check_mutant_in(
+        &self,
+        moved: &MutantSummary,
+        flags: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        let name = mutant::<F>(moved.mutant)?.mutant;
+        let (_, parameters) = parameters::<F>(moved.instance, &parsed_flags(self, flags)?)?;
+        Ok(F::mutant(&parameters, name)?.check_mutant_with(moved, settings))
     }
 
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use stateright::{Model, Path};
 
 use crate::{
-    Condition, Exploration, Fairness, OnCase, OnState, OnStep, Options, Panic, Property, Run,
-    StaterightSearch, Verdict, check_with_stateright,
+    Checkable, Condition, Exploration, Fairness, OnCase, OnState, OnStep, Options, Panic, Property,
+    Run, StaterightSearch, Verdict, check_with_stateright,
 };
 
 /// A model whose states and actions are of types that only it knows.
@@ -100,26 +100,7 @@ trait Steps: Any + Send + Sync {
     fn as_svg(&self, initial: &ErasedState, actions: &[ErasedAction]) -> Option<String>;
 }
 
-/// The bounds on a model whose types can be erased.
-pub(crate) trait Erasable:
-    Model<
-        State: Clone + Debug + Hash + PartialEq + Send + Sync,
-        Action: Clone + Debug + PartialEq + Send + Sync,
-    > + Send
-    + Sync
-    + 'static
-{
-}
-
-impl<M> Erasable for M
-where
-    M: Model + Send + Sync + 'static,
-    M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
-    M::Action: Clone + Debug + PartialEq + Send + Sync,
-{
-}
-
-impl<M: Erasable> Steps for M {
+impl<M: Checkable> Steps for M {
     fn init_states(&self) -> Vec<ErasedState> {
         let states = Model::init_states(self).into_iter();
         states.map(|state| Erased(Arc::new(state) as _)).collect()
@@ -197,19 +178,19 @@ impl Model for ErasedModel {
 
 impl ErasedModel {
     /// A model without its types.
-    pub(crate) fn new<M: Erasable>(model: Arc<M>) -> Self {
+    pub(crate) fn new<M: Checkable>(model: Arc<M>) -> Self {
         Self(model)
     }
 
     /// The model.
-    fn revealed<M: Erasable>(&self) -> &M {
+    fn revealed<M: Checkable>(&self) -> &M {
         let model: &dyn Any = &*self.0;
         model.downcast_ref().expect("claims stay with their model")
     }
 }
 
 /// A claim about a model without its types.
-pub(crate) fn erased_claim<M: Erasable>(property: &Property<M>) -> Property<ErasedModel> {
+pub(crate) fn erased_claim<M: Checkable>(property: &Property<M>) -> Property<ErasedModel> {
     let condition = match &property.condition {
         Condition::Always(holds) => Condition::Always(on_state(holds)),
         Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
@@ -237,7 +218,7 @@ pub(crate) fn erased_claim<M: Erasable>(property: &Property<M>) -> Property<Eras
 }
 
 /// A fairness assumption about a model without its types.
-pub(crate) fn erased_fairness<M: Erasable>(fairness: &Fairness<M>) -> Fairness<ErasedModel> {
+pub(crate) fn erased_fairness<M: Checkable>(fairness: &Fairness<M>) -> Fairness<ErasedModel> {
     let class = Arc::clone(&fairness.class);
     Fairness {
         name: fairness.name,
@@ -246,12 +227,12 @@ pub(crate) fn erased_fairness<M: Erasable>(fairness: &Fairness<M>) -> Fairness<E
     }
 }
 
-fn on_state<M: Erasable>(holds: &OnState<M>) -> OnState<ErasedModel> {
+fn on_state<M: Checkable>(holds: &OnState<M>) -> OnState<ErasedModel> {
     let holds = Arc::clone(holds);
     Arc::new(move |model, state| holds(model.revealed::<M>(), state.revealed()))
 }
 
-fn on_step<M: Erasable>(holds: &OnStep<M>) -> OnStep<ErasedModel> {
+fn on_step<M: Checkable>(holds: &OnStep<M>) -> OnStep<ErasedModel> {
     let holds = Arc::clone(holds);
     Arc::new(move |model, from, action, to| {
         let model = model.revealed::<M>();
@@ -259,19 +240,19 @@ fn on_step<M: Erasable>(holds: &OnStep<M>) -> OnStep<ErasedModel> {
     })
 }
 
-fn on_case<M: Erasable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
+fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
     let holds = Arc::clone(holds);
     Arc::new(move |model, state, case| holds(model.revealed::<M>(), state.revealed(), case))
 }
 
 /// [`check_with_stateright`], on the model without its types: a little slower, and compiled once.
-pub(crate) fn check_erased<M: Erasable>(
-    model: M,
+pub(crate) fn check_erased<M: Checkable>(
+    model: Arc<M>,
     properties: &[Property<M>],
     search: StaterightSearch,
     options: &Options<'_>,
 ) -> Exploration<M> {
-    let model = ErasedModel::new(Arc::new(model));
+    let model = ErasedModel::new(model);
     // Stateright has no others.
     let of_states = properties.iter().filter(|property| {
         let condition = &property.condition;
@@ -308,7 +289,7 @@ pub(crate) fn check_erased<M: Erasable>(
 }
 
 /// The run with the model's types.
-pub(crate) fn revealed_run<M: Erasable>(run: &Run<ErasedModel>) -> Run<M> {
+pub(crate) fn revealed_run<M: Checkable>(run: &Run<ErasedModel>) -> Run<M> {
     let steps = run.steps.iter().map(|(action, state)| {
         let action = action.revealed::<M::Action>().clone();
         (action, state.revealed::<M::State>().clone())

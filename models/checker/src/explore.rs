@@ -89,6 +89,7 @@ where
         model,
         properties,
         fairness,
+        decides_within_boundary: settings.decides_within_boundary,
     };
     replay.exploration(searched)
 }

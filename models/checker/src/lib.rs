@@ -1,5 +1,8 @@
 //! A model checker for any [`stateright::Model`], with safety properties and liveness under fairness.
 //!
+//! [`main`] gives an existing model a command line and the Explorer, and [`assert_properties`] checks
+//! it in a test. [`ModelCheck`] adds properties and fairness assumptions to both.
+//!
 //! [`explore`] visits every reachable state breadth first and decides all properties in one pass.
 //! Its results, apart from time and memory, do not depend on the number of threads. The crate is
 //! independent of any protocol.
@@ -72,11 +75,10 @@
 //! * If the model **panics**, the search ends and [`Exploration::panic`] has the run. Earlier findings
 //!   count, and all other properties are undecided.
 //!
-//! # A command line for your model
+//! # Parameters, instances and mutants
 //!
-//! Implement [`entry::Family`] and pass it to [`cli::CommandLine`]. This gives the model named
-//! instances, flags, mutants, JSON output and the Explorer. `examples/lock_server.rs` is a complete
-//! program.
+//! For a model with flags, named instances or mutants, implement [`entry::Family`] and pass it to
+//! [`cli::CommandLine`]. `examples/lock_server.rs` is a complete program.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -89,12 +91,14 @@
 //! | [`stateright`] | the version of Stateright that this crate uses |
 
 use std::fmt::{self, Debug};
+use std::hash::Hash;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use serde::Serialize;
 use stateright::Model;
 
+mod actors;
 mod address;
 mod as_stateright;
 pub mod check;
@@ -110,11 +114,16 @@ pub mod instances;
 mod listed;
 mod liveness;
 mod memory_limit;
+mod model_check;
 pub mod presentation;
+#[doc(hidden)]
+pub mod program;
 mod property;
 pub mod quotient;
 pub mod report;
 mod segmented;
+#[doc(hidden)]
+pub mod sequence;
 mod settings;
 pub mod shown;
 mod simulate;
@@ -131,6 +140,7 @@ pub use stateright;
 
 pub use as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use explore::{explore, explore_with, panic_message};
+pub use model_check::{ModelCheck, assert_properties, main};
 pub use property::{
     Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Property, Strength,
 };
@@ -143,6 +153,26 @@ pub use validate::validate;
 #[cfg(doctest)]
 #[doc = include_str!("../../../README.md")]
 struct Readme;
+
+/// A model that the command line and the Explorer accept. The bounds are those of Stateright's own
+/// Explorer, and every model that meets them implements this trait.
+pub trait Checkable:
+    Model<
+        State: Clone + Debug + Hash + PartialEq + Send + Sync,
+        Action: Clone + Debug + PartialEq + Send + Sync,
+    > + Send
+    + Sync
+    + 'static
+{
+}
+
+impl<M> Checkable for M
+where
+    M: Model + Send + Sync + 'static,
+    M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + Debug + PartialEq + Send + Sync,
+{
+}
 
 /// How to explore.
 #[derive(Clone)]

@@ -32,6 +32,8 @@ pub struct Space<'a> {
     pub parents: &'a Segmented<Number>,
     /// The strength of each class, and a rank that does not depend on threads.
     pub classes: &'a [(Strength, usize)],
+    /// Whether some step leaves the model's boundary.
+    pub has_boundary: bool,
 }
 
 /// A claim about fair runs, as sets of expanded states.
@@ -78,7 +80,12 @@ impl Space<'_> {
         let strengths: Vec<Strength> = self.classes.iter().map(|(strength, _)| *strength).collect();
         let mut region = self.region(claim);
         let is_vacuous = region.iter().next().is_none();
-        let mut is_bounded = false;
+        let leaves = |state| {
+            self.graph
+                .steps_of(state)
+                .any(|step| step.target == OUTSIDE)
+        };
+        let mut is_bounded = self.has_boundary && region.iter().any(leaves);
         if let Some(bound) = claim.bound {
             for state in bound.iter() {
                 is_bounded |= region.contains(state);

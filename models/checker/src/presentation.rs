@@ -31,6 +31,8 @@ pub struct Presentation {
     pub bounds: fn(&Value) -> String,
     /// Describes the largest bounds among instances, given their parameters.
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
+    /// The instance that `explore --stateright` opens if none is named.
+    pub actor_instance: Option<&'static str>,
 }
 
 impl Default for Presentation {
@@ -42,6 +44,7 @@ impl Default for Presentation {
             headlines: Vec::new(),
             bounds: all_parameters,
             largest_bounds: None,
+            actor_instance: None,
         }
     }
 }

@@ -10,7 +10,7 @@ use stateright::Model;
 use crate::address::{DEFAULT_ADDRESS, address_of_run};
 use crate::instances::Named;
 use crate::words::words;
-use crate::{Answer, Claimed, Exploration, Panic, Run, Strength, Verdict};
+use crate::{Answer, Claimed, Exploration, Fairness, Panic, Property, Run, Strength, Verdict};
 
 /// The result of checking one instance of one model.
 #[derive(Clone, Debug, Serialize)]
@@ -382,7 +382,7 @@ impl MutantReport {
 
 /// Turns a search's result into a report. `describe` makes one of a run of the model.
 pub fn check_report<M>(
-    (name, instance, parameters): Named,
+    named: Named,
     engine: Engine,
     claimed: &Claimed<M>,
     exploration: &Exploration<M>,
@@ -391,11 +391,25 @@ pub fn check_report<M>(
 where
     M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
 {
-    let Claimed {
-        model,
-        properties,
-        fairness,
-    } = claimed;
+    let parts = (
+        &claimed.model,
+        &claimed.properties[..],
+        &claimed.fairness[..],
+    );
+    report_of_parts(named, engine, parts, exploration, describe)
+}
+
+/// [`check_report`] for the parts of a [`Claimed`].
+pub(crate) fn report_of_parts<M>(
+    (name, instance, parameters): Named,
+    engine: Engine,
+    (model, properties, fairness): (&M, &[Property<M>], &[Fairness<M>]),
+    exploration: &Exploration<M>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+) -> CheckReport
+where
+    M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
+{
     let panic = exploration.panic.as_ref();
     let panic = panic.map(|panic| PanicReport::new(panic, model, &describe));
     let property = |verdict: &Verdict<M>| {

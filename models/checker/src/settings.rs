@@ -34,6 +34,10 @@ pub struct Settings<'a> {
     /// Receives the number of random walks that were taken. If a walk ends the simulation by finding
     /// a violation, it is the last of these.
     pub walks_taken: Option<&'a AtomicU64>,
+    /// If true, properties are decided on the states within the model's boundary, as Stateright
+    /// does. A liveness property stays undecided if a run can leave the boundary before it reaches
+    /// the goal. If false (the default), no property holds once the boundary excludes a state.
+    pub decides_within_boundary: bool,
 }
 
 impl<'a> From<Options<'a>> for Settings<'a> {
@@ -46,6 +50,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             fails_fast: false,
             first_seed: 0,
             walks_taken: None,
+            decides_within_boundary: false,
         }
     }
 }

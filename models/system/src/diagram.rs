@@ -1,4 +1,4 @@
-//! Sequence diagrams: the events of a run, before they are [drawn](drawing).
+//! Sequence diagrams: the events of a run, before they are [drawn](quorate_checker::sequence).
 //!
 //! Time goes down. Everything that one process does at one moment is a *beat*, and beats follow each other, also within a step: a
 //! message arrives in a later beat than the one in which it was sent. An arrow leaves where the network got the message, which for
@@ -8,6 +8,9 @@ use derive_where::derive_where;
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::Run;
+use quorate_checker::sequence::{
+    Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
+};
 use quorate_checker::shown::Colours;
 use stateright::Path;
 
@@ -16,9 +19,6 @@ use super::ids::state::{VIEW, parts};
 use super::ids::{self, Id, IdSystem, Note, Scratch};
 use super::text::{ActionText, EventText, Narrator, PendingText, Text, sides};
 use super::{Action, Application, Envelope, Environment, Event, NetworkKind, System, SystemState};
-
-mod drawing;
-mod style;
 
 /// The width of a diagram for which none is asked, in pixels.
 const WIDTH: u16 = 900;
@@ -47,115 +47,6 @@ pub struct RecordedStep<P: Protocol + 'static> {
     pub in_flight: Vec<Envelope<P::Message>>,
     /// The messages that were lost at once, by a bound of the model.
     pub lost: Vec<Envelope<P::Message>>,
-}
-
-/// The contents of a diagram. Lanes and beats are numbered from 0.
-struct Sequence {
-    /// The processes' names.
-    lanes: Vec<String>,
-    beats: Vec<Beat>,
-    flights: Vec<Flight>,
-    outages: Vec<Outage>,
-}
-
-/// The events of one process at one moment.
-#[derive(Default)]
-struct Beat {
-    /// The number of the step that it belongs to. The start is 0.
-    step: usize,
-    /// Whether it is the step's first.
-    is_first: bool,
-    /// The process's lane; `None` if no process acts.
-    lane: Option<usize>,
-    /// The cause of its acting.
-    mark: Option<Mark>,
-    lines: Vec<Line>,
-    /// The turning point, if it is one.
-    turning_point: Option<TurningPoint>,
-}
-
-/// An event that concerns all processes at once: from here on the environment treats them differently.
-#[derive(Clone, Eq, PartialEq)]
-enum TurningPoint {
-    /// The network has parted, into these sides.
-    Partition(String),
-    /// The cut is no more.
-    Healing,
-    /// Nothing fails any more.
-    Stabilisation,
-    /// The steps from here on are repeated for ever.
-    Cycle,
-    /// No action is left that a fair run has to take.
-    DeadEnd,
-}
-
-/// The cause of a process's acting.
-#[derive(Clone, Copy, Eq, PartialEq)]
-enum Mark {
-    Delivery,
-    Request,
-    Timeout,
-    Flush,
-    Crash,
-    Recovery,
-}
-
-/// A line of text beside a lane.
-struct Line {
-    kind: LineKind,
-    text: String,
-}
-
-/// The kind of a line of text.
-#[derive(Clone, Copy, Eq, PartialEq)]
-enum LineKind {
-    /// The heading of a step.
-    Heading(Mark),
-    /// A record is durable.
-    Durable,
-    /// A record is being written.
-    Written,
-    /// A record, or a message, is gone.
-    Lost,
-    /// The application is told.
-    Told,
-    /// A message is still on its way.
-    InFlight,
-    /// A message was never received, and can change nothing any more.
-    Spent,
-    /// An effect waits for a disk.
-    HeldBack,
-}
-
-/// A message's way.
-struct Flight {
-    from: usize,
-    to: usize,
-    /// The beat in which it was sent.
-    sent: usize,
-    end: End,
-    text: String,
-}
-
-/// The end of a message's way.
-#[derive(Clone, Copy, Eq, PartialEq)]
-enum End {
-    /// It was received in this beat.
-    Delivered(usize),
-    /// The network lost it in this beat, or its sender's crash took it along.
-    Lost(usize),
-    /// It was lost when it was sent.
-    LostAtOnce,
-    /// It can change nothing any more, and was forgotten.
-    Spent,
-}
-
-/// A time for which a process was down.
-struct Outage {
-    lane: usize,
-    from: usize,
-    /// The beat in which it recovered, if it did.
-    to: Option<usize>,
 }
 
 /// The sequence diagram of a run, as SVG, about as wide as given, in pixels.
@@ -574,38 +465,11 @@ impl<'a> Story<'a> {
             }
         }
         Sequence {
+            has_application: true,
             lanes,
             beats: self.beats,
             flights,
             outages: self.outages,
-        }
-    }
-}
-
-impl TurningPoint {
-    /// The label beside its line.
-    fn text(&self) -> String {
-        match self {
-            Self::Partition(sides) => format!("partition: {sides}"),
-            Self::Healing => "the partition heals".to_owned(),
-            Self::Stabilisation => "stable: no faults, accurate timeouts".to_owned(),
-            Self::Cycle => "the steps below repeat forever".to_owned(),
-            Self::DeadEnd => "the run stutters forever".to_owned(),
-        }
-    }
-}
-
-impl Beat {
-    /// Adds a line, or a destination to the line of the same message to somebody else.
-    fn not_received(&mut self, kind: LineKind, message: &str, to: &str) {
-        let start = format!("{message} ⇢ ");
-        let mut lines = self.lines.iter_mut();
-        match lines.find(|line| line.kind == kind && line.text.starts_with(&start)) {
-            Some(line) => line.text += &format!(", {to}"),
-            None => self.lines.push(Line {
-                kind,
-                text: start + to,
-            }),
         }
     }
 }

@@ -15,6 +15,7 @@ use crate::report::Engine;
 use crate::{FingerprintBits, Walks};
 
 const FAIL_FAST: &str = "fail-fast";
+const STATERIGHT: &str = "stateright-page";
 
 /// The output format.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -58,7 +59,7 @@ pub fn command(line: &CommandLine) -> Command {
         )
         .subcommand(without_search_flags(list()))
         .subcommand(check(line))
-        .subcommand(mutants())
+        .subcommand(mutants(line))
         .subcommand(simulate(line))
         .subcommand(without_search_flags(explore(line)))
         .subcommand(without_search_flags(draw(line)))
@@ -153,7 +154,8 @@ fn list() -> Command {
         )
 }
 
-fn mutants() -> Command {
+fn mutants(line: &CommandLine) -> Command {
+    let has_actors = |model: &&dyn Entry| model.presentation().actor_instance.is_some();
     Command::new("mutants")
         .about("Check that the model checker finds each planted bug")
         .arg(
@@ -166,6 +168,15 @@ fn mutants() -> Command {
                 .long("mutant")
                 .value_name("NAME")
                 .help("Check only this mutant"),
+        )
+        .arg(
+            Arg::new("framework")
+                .long("framework")
+                .value_name("FRAMEWORK")
+                .help("Framework that models the environment")
+                .value_parser(["system", "actor-model"])
+                .default_value("system")
+                .hide(!line.models.iter().any(has_actors)),
         )
 }
 
@@ -261,7 +272,18 @@ fn explore(line: &CommandLine) -> Command {
         .help("Address to listen on; port 0 picks a free port")
         .default_value(DEFAULT_ADDRESS)
         .global(true);
-    with_models(line, explore.arg(address), &[])
+    let stateright = Arg::new(STATERIGHT)
+        .long("stateright")
+        .help("Serve Stateright's own Explorer; by default it shows the actor model")
+        .action(ArgAction::SetTrue)
+        .global(true);
+    let stateright = Some(stateright).filter(|flag| !is_taken(line, flag));
+    with_models(line, explore.arg(address).args(stateright), &[])
+}
+
+/// Whether `explore --stateright` is given.
+pub fn wants_stateright(explore: &ArgMatches) -> bool {
+    given(explore, STATERIGHT) == Some(&true)
 }
 
 fn draw(line: &CommandLine) -> Command {

@@ -32,6 +32,7 @@ mod verdict;
 pub use arguments::Format;
 pub use json::json;
 pub use layout::{Table, paragraph, print};
+pub(crate) use output::failure;
 pub use output::tables;
 use plan::Plan;
 use session::Session;
@@ -135,7 +136,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
 /// Serves the Explorer until the program is ended.
 fn explore(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageError> {
     let alone;
-    let (entry, subject, flags) = match (matches.subcommand(), line.models) {
+    let (entry, mut subject, flags) = match (matches.subcommand(), line.models) {
         // The page has all models.
         (None, [first, ..]) => {
             alone = no_flags(*first);
@@ -143,13 +144,21 @@ fn explore(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageErr
         }
         _ => opened(line, matches)?,
     };
+    let wants_stateright = arguments::wants_stateright(matches);
+    let is_named = matches!(flags.try_get_one::<String>("instance"), Ok(Some(_)));
+    if let (Subject::Instance(_), true, false) = (subject, wants_stateright, is_named) {
+        subject = Subject::Instance(entry.presentation().actor_instance.unwrap_or(DEFAULT));
+    }
     let address: &String = matches.get_one("address").expect("it has a default");
     let opened = entry.open(subject, flags)?;
     let cannot_serve = |error: ServeError| UsageError(error.to_string());
     let site = Site::claim(address).map_err(cannot_serve)?;
     eprintln!("{}, {subject}; Ctrl-C stops the Explorer", entry.name());
     site.announce().map_err(cannot_serve)?;
-    site.serve(opened, line.models)
+    match wants_stateright {
+        true => site.serve_stateright(opened, line.models),
+        false => site.serve(opened, line.models),
+    }
 }
 
 /// Writes a sequence diagram of a run to a file or to standard output.

@@ -184,14 +184,7 @@ impl<'a> Printer<'a> {
         let title = self.presentation.title(property.name);
         let verdict = Shown::of(report, property).words();
         paragraph(&format!("{title}: {verdict}"));
-        let lines = match &property.counterexample {
-            Some(run) if property.expected => run.narrated(),
-            Some(run) => run.actions(),
-            None if property.reason.is_empty() => vec![explanation(property).to_owned()],
-            None => Vec::new(),
-        };
-        indented(&lines);
-        indented(&property.reason);
+        indented(&evidence(property));
         if let Some(address) = &property.address {
             self.link(&report.arguments().join(" "), address);
         }
@@ -234,8 +227,8 @@ impl<'a> Printer<'a> {
         print("Liveness was not checked, because random walks cannot decide it.");
     }
 
-    /// One mutant, with its shortest counterexample.
-    pub fn mutant(&self, report: &MutantReport) {
+    /// One mutant, with its shortest counterexample. `flags` are those that changed its instance.
+    pub fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
         paragraph(&format!("{}: {}", report.mutant, report.summary));
         let (title, instance) = (self.presentation.title(report.breaks), report.instance);
         let result = match (report.steps, &report.panic) {
@@ -256,7 +249,9 @@ impl<'a> Printer<'a> {
             (None, None) => {}
         }
         if let Some(address) = &report.address {
-            let arguments = format!("{} --mutant {}", report.model, report.mutant);
+            let changed = flags.map(|flags| format!(" --instance {instance} {flags}"));
+            let changed = changed.unwrap_or_default();
+            let arguments = format!("{} --mutant {}{changed}", report.model, report.mutant);
             self.link(&arguments, address);
         }
         print("");
@@ -281,6 +276,43 @@ pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
             "To repeat the last walk alone, add: --seed {last_seed} --seeds 1"
         ));
     }
+}
+
+/// The counterexample of a property, and the reason for its verdict.
+fn evidence(property: &PropertyReport) -> Vec<String> {
+    let mut lines = match &property.counterexample {
+        Some(run) if property.expected => run.narrated(),
+        Some(run) => run.actions(),
+        None if property.reason.is_empty() => vec![explanation(property).to_owned()],
+        None => Vec::new(),
+    };
+    lines.extend_from_slice(&property.reason);
+    lines
+}
+
+/// Why a check did not pass, with its counterexamples. `None` if it passed.
+pub fn failure(report: &CheckReport) -> Option<String> {
+    if report.outcome() == Outcome::AsExpected {
+        return None;
+    }
+    let mut parts: Vec<(String, Vec<String>)> = Vec::new();
+    if let Some(panic) = &report.panic {
+        parts.push((
+            format!("The model panicked: {}", panic.message),
+            panic.lines(),
+        ));
+    }
+    for property in &report.properties {
+        if report.outcome_of(property) != Outcome::AsExpected {
+            let verdict = Shown::of(report, property).words().force_styling(false);
+            let is_explained = property.holds.is_some() || has_evidence(property);
+            let lines = is_explained.then(|| evidence(property)).unwrap_or_default();
+            parts.push((format!("{}: {verdict}", property.name), lines));
+        }
+    }
+    parts.push((format!("Search: {}.", search_line(report)), Vec::new()));
+    let text = |(heading, lines)| std::iter::once(heading).chain(lines).join("\n  ");
+    Some(parts.into_iter().map(text).join("\n"))
 }
 
 fn has_evidence(property: &PropertyReport) -> bool {

@@ -12,7 +12,7 @@ use super::output::{self, Printer};
 use super::plan::{Plan, Planned};
 use super::progress::Watch;
 use super::{CommandLine, Format, arguments, summary};
-use crate::entry::{Entry, Subject, UsageError, find};
+use crate::entry::{ActorMutant, Entry, Subject, UsageError, find};
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
 use crate::{FingerprintBits, Options, Progress, Settings};
 
@@ -94,7 +94,10 @@ impl<'a> Session<'a> {
                 self.print_model(entry, reports, is_whole, checked.len() == 1);
             }
             output::tables(&tables);
-            if is_whole {
+            // The report of a single instance has already listed every verdict.
+            let has_headlines =
+                |(entry, _): &(&dyn Entry, _)| !entry.presentation().headlines.is_empty();
+            if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
                 summary::models(self.line, &checked);
             }
             if skipped > 0 {
@@ -171,28 +174,54 @@ impl<'a> Session<'a> {
             Some(name) => vec![find(self.line.models, name)?],
             None => self.line.models.to_vec(),
         };
-        let all = models
-            .iter()
-            .flat_map(|&entry| entry.mutants().into_iter().map(move |m| (entry, m.mutant)));
+        let in_actors = matches
+            .get_one::<String>("framework")
+            .is_some_and(|f| f == "actor-model");
+        let listed = |entry: &dyn Entry| -> Vec<(&'static str, Option<ActorMutant>)> {
+            match in_actors {
+                true => (entry.actor_mutants().into_iter())
+                    .map(|m| (m.name(), Some(m)))
+                    .collect(),
+                false => entry.mutants().iter().map(|m| (m.mutant, None)).collect(),
+            }
+        };
+        let all =
+            (models.iter()).flat_map(|&entry| listed(entry).into_iter().map(move |m| (entry, m)));
         let (chosen, others): (Vec<_>, Vec<_>) =
-            all.partition(|(_, name)| mutant.is_none_or(|wanted| wanted == *name));
+            all.partition(|(_, (name, _))| mutant.is_none_or(|wanted| wanted == *name));
         if let (true, Some(name)) = (chosen.is_empty(), mutant) {
-            let known = others.iter().map(|(_, known)| *known);
+            let known = others.iter().map(|(_, (known, _))| *known);
             return Err(UsageError::unknown("mutant", name, known));
         }
-        let mut reports = Vec::new();
-        for (entry, name) in chosen {
+        if in_actors && chosen.is_empty() {
+            let why = "this model has no mutants in Stateright's ActorModel: omit --framework";
+            return Err(UsageError(why.to_owned()));
+        }
+        let (mut reports, mut skipped) = (Vec::new(), Vec::new());
+        for (entry, (name, in_actors)) in chosen {
+            let moved = match in_actors {
+                None => None,
+                Some(ActorMutant::Exposed(moved, flags)) => Some((moved, flags)),
+                Some(ActorMutant::Needs(_, feature)) => {
+                    skipped.push(format!("{} {name} needs {feature}", entry.name()));
+                    continue;
+                }
+            };
             let watch = Watch::start(format!("{} mutant {name}", entry.name()));
             let progress = |progress: &Progress| watch.report(progress);
             let mut settings = self.settings(&progress);
             // A mutant may violate other properties before the one that must find it.
             settings.fails_fast = false;
-            let report = entry.check_mutant_with(name, &settings);
+            let report = match &moved {
+                None => entry.check_mutant_with(name, &settings),
+                Some((moved, flags)) => entry.check_mutant_in(moved, flags, &settings),
+            };
             watch.finish(None);
             let report = report?;
+            let flags = moved.as_ref().map(|(_, flags)| flags.as_str());
             match self.format {
                 Format::Json => json::mutant(&entry.presentation(), &report, None),
-                Format::Table => Printer::new(self.line, entry).mutant(&report),
+                Format::Table => Printer::new(self.line, entry).mutant(&report, flags),
             }
             let stops = self.fails_fast && report.outcome() == Outcome::NotAsExpected;
             reports.push(report);
@@ -200,8 +229,15 @@ impl<'a> Session<'a> {
                 break;
             }
         }
+        if mutant.is_some() && reports.is_empty() {
+            let why = format!("{}, which ActorModel lacks", skipped.join("; "));
+            return Err(UsageError(why));
+        }
         if self.format == Format::Table && mutant.is_none() {
             output::mutants(&reports);
+        }
+        if !skipped.is_empty() {
+            eprintln!("Skipped in ActorModel:\n  {}", skipped.join("\n  "));
         }
         Ok(worst(reports.iter().map(MutantReport::outcome)))
     }
@@ -255,7 +291,7 @@ impl<'a> Session<'a> {
                 match self.format {
                     Format::Json => json::mutant(&entry.presentation(), &report, seeds()),
                     Format::Table => {
-                        printer.mutant(&report);
+                        printer.mutant(&report, None);
                         output::print_seeds(seeds(), report.found);
                     }
                 }

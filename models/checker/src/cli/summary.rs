@@ -191,6 +191,9 @@ pub fn totals(reports: &[CheckReport], elapsed: Duration) {
         style(text).green().to_string()
     };
     paragraph(&format!("{}.", trouble(reports).unwrap_or_else(passed)));
+    if (reports.iter()).any(|report| report.exhausted && report.stopped.is_some()) {
+        paragraph("The verdicts cover only the states within the model's boundary.");
+    }
     let skipping = reports.iter().filter(|report| !report.unchecked.is_empty());
     let notes = skipping.map(|report| match report.engine {
         Engine::Quorate => "Liveness was not checked, because symmetry reduction skips it.",

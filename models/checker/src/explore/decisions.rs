@@ -77,7 +77,7 @@ impl Search<'_> {
             true => table,
             false => self.visited.pack(),
         };
-        let (mut findings, analysis_peak) = self.decide_all(&explored);
+        let (mut findings, analysis_peak) = self.decide_all(&explored, end);
         let decisions = self.claims.iter().enumerate().map(|(index, claim)| {
             let cases = (0..claim.cases).map(|case| findings.remove(&(index, case)));
             claim.temporal.map(|_| Decision::of(cases))
@@ -95,13 +95,14 @@ impl Search<'_> {
 
     /// Decides all claims about fair runs, on all threads: each takes one case of one claim after another. Also returns how many bytes that
     /// took at most.
-    fn decide_all(&self, explored: &Explored) -> (HashMap<Case, Finding>, usize) {
+    fn decide_all(&self, explored: &Explored, end: End) -> (HashMap<Case, Finding>, usize) {
         let classes = self.classes.settled(&self.strengths);
         let space = Space {
             graph: &explored.graph,
             levels: &explored.levels,
             parents: &explored.parents,
             classes: &classes,
+            has_boundary: matches!(end, End::Boundary(_)),
         };
         let claims = self.claims.iter().enumerate();
         let claims = claims.filter(|(_, claim)| claim.temporal.is_some());

@@ -20,6 +20,8 @@ pub(super) struct Replay<'a, M: Model> {
     pub model: &'a M,
     pub properties: &'a [Property<M>],
     pub fairness: &'a [Fairness<M>],
+    /// See [`crate::Settings::decides_within_boundary`].
+    pub decides_within_boundary: bool,
 }
 
 impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
@@ -31,7 +33,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             decisions,
             memory,
         } = searched;
-        let is_exhausted = end == End::Exhausted;
+        let is_exhausted = end == End::Exhausted
+            || self.decides_within_boundary && matches!(end, End::Boundary(_));
         let caught = self.search.caught().take();
         let verdicts = (0..self.properties.len()).map(|index| {
             let property = self.properties[index].clone();

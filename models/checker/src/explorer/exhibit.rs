@@ -12,12 +12,14 @@ use super::error::ServeError;
 use super::stateright_page::{StaterightPage, serve_stateright};
 use crate::address::{Leads, NoSuchRun, RunNumbers, numbered};
 use crate::erased::{
-    Erasable, ErasedAction, ErasedModel, ErasedState, erased_claim, erased_fairness, revealed_run,
+    ErasedAction, ErasedModel, ErasedState, erased_claim, erased_fairness, revealed_run,
 };
 use crate::property::class_of;
 use crate::shown::{Colours, Panel, ShownAction, Shows};
 use crate::validate::steps;
-use crate::{Answer, Claimed, End, Exploration, Fairness, Options, Property, Run, explore};
+use crate::{
+    Answer, Checkable, Claimed, End, Exploration, Fairness, Options, Property, Run, explore,
+};
 
 /// A claim, for people.
 #[derive(Clone, Debug, Serialize)]
@@ -137,7 +139,7 @@ struct TypedModel<M: Model, S> {
 /// Searches a model for its properties.
 type Search<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found;
 
-impl<M: Erasable, S: Shows<M>> Typed for TypedModel<M, S> {
+impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
     fn panels(&self, state: &ErasedState) -> Vec<Panel> {
         self.shows.state(&self.model, state.revealed())
     }
@@ -219,12 +221,18 @@ impl Exhibit {
         M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
         M::Action: Clone + Debug + PartialEq + Send + Sync,
     {
-        let Claimed {
-            model,
-            properties,
-            fairness,
-        } = claimed;
-        let model = Arc::new(model);
+        let model = Arc::new(claimed.model);
+        Self::of_shared(model, claimed.properties, claimed.fairness, shows, search)
+    }
+
+    /// [`Exhibit::with_search`] for a model that has other owners.
+    pub(crate) fn of_shared<M: Checkable>(
+        model: Arc<M>,
+        properties: Vec<Property<M>>,
+        fairness: Vec<Fairness<M>>,
+        shows: impl Shows<M>,
+        search: Search<M>,
+    ) -> Self {
         Self {
             claimed: Claimed {
                 model: ErasedModel::new(Arc::clone(&model)),

@@ -55,6 +55,8 @@ pub struct Server {
     others: Mutex<HashMap<String, Arc<Exhibition>>>,
     /// The latest search. One runs at a time.
     search: Mutex<Option<Arc<Search>>>,
+    /// Whether Stateright's Explorer replaces our page.
+    is_stateright_in_front: bool,
 }
 
 /// A model that is open.
@@ -166,7 +168,14 @@ impl Server {
             first: Exhibition::new(first),
             others: Mutex::default(),
             search: Mutex::default(),
+            is_stateright_in_front: false,
         }
+    }
+
+    /// Serves Stateright's Explorer in place of our page.
+    pub fn with_stateright_in_front(mut self) -> Self {
+        self.is_stateright_in_front = true;
+        self
     }
 
     /// Answers requests for ever.
@@ -208,6 +217,9 @@ impl Server {
     fn answer(self: &Arc<Self>, request: &Request) -> Result<ResponseBox, Refused> {
         let url = request.url();
         let (path, query) = url.split_once('?').unwrap_or((url, ""));
+        if self.is_stateright_in_front && !path.starts_with("/api/") {
+            return self.stateright(request, stateright_path(path).unwrap_or(path), query);
+        }
         let text = |text: &str, of_type| Ok(typed(text, of_type).boxed());
         match (request.method(), path) {
             (Method::Get, "/") => return text(INDEX, "text/html"),
@@ -362,11 +374,25 @@ impl Server {
             ("", Some((_, query))) => query,
             _ => query,
         };
-        let page = self.exhibition(query)?.stateright()?;
-        let answered = match request.method() {
+        let exhibition = self.exhibition(query)?;
+        let page = exhibition.stateright()?;
+        let mut answered = match request.method() {
             Method::Post => page.post(path),
             _ => page.get(path),
         }?;
+        if path.starts_with("/.") {
+            let about = &exhibition.opened.about;
+            let mutant = about
+                .mutant
+                .as_ref()
+                .map(|m| format!(", mutant {}", m.mutant));
+            let mutant = mutant.unwrap_or_default();
+            // Under `/stateright/`, programs may match on the names of properties.
+            let entry = find(self.models, about.model).ok();
+            let titles = Titles::of(entry.filter(|_| self.is_stateright_in_front));
+            let model = format!("{} ({}{mutant})", about.model, about.instance);
+            answered.rename(&model, &|name| titles.title(name).to_owned());
+        }
         let of_type = match path.rsplit('.').next() {
             Some("css") => "text/css",
             Some("js") => "text/javascript",

@@ -67,6 +67,17 @@ impl Site {
     pub fn serve(self, first: Opened, models: &'static [&'static dyn Entry]) -> ! {
         Server::new(models, first).run(self.http)
     }
+
+    /// Like [`Site::serve`], with Stateright's own Explorer as the front page.
+    pub(crate) fn serve_stateright(
+        self,
+        first: Opened,
+        models: &'static [&'static dyn Entry],
+    ) -> ! {
+        Server::new(models, first)
+            .with_stateright_in_front()
+            .run(self.http)
+    }
 }
 
 pub(super) fn host_and_port(address: SocketAddr) -> String {

@@ -3,6 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
+use serde_json::Value;
 use stateright::Model;
 
 use super::error::ServeError;
@@ -44,13 +45,40 @@ pub fn serve_stateright(claimed: &Claimed<ErasedModel>) -> Result<StaterightPage
         while !server.is_finished() {
             if TcpStream::connect(address).is_ok() {
                 let client = ureq::Agent::config_builder().http_status_as_error(false);
-                let client = client.build().into();
+                // The address is on this machine, so a proxy from the environment must not apply.
+                let client = client.proxy(None).build().into();
                 return Ok(StaterightPage { address, client });
             }
             std::thread::sleep(PAUSE);
         }
     }
     Err(ServeError::Stateright(std::io::ErrorKind::AddrInUse.into()))
+}
+
+impl Answered {
+    /// Replaces the model's type name in Stateright's JSON by `model`, and the name of each property
+    /// by its `title`. Any other answer stays as it is.
+    pub(super) fn rename(&mut self, model: &str, title: &dyn Fn(&str) -> String) {
+        let Ok(mut json) = serde_json::from_slice::<Value>(&self.body) else {
+            return;
+        };
+        let views = match &mut json {
+            Value::Array(states) => &mut states[..],
+            status => std::slice::from_mut(status),
+        };
+        for view in views {
+            if let Some(name) = view.get_mut("model") {
+                *name = model.into();
+            }
+            let properties = view.get_mut("properties").and_then(Value::as_array_mut);
+            for property in properties.into_iter().flatten() {
+                if let Some(Value::String(name)) = property.get_mut(1) {
+                    *name = title(name);
+                }
+            }
+        }
+        self.body = json.to_string().into_bytes();
+    }
 }
 
 impl StaterightPage {

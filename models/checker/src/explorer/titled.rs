@@ -54,7 +54,7 @@ impl Titles {
         Self(entry.map(Entry::presentation))
     }
 
-    fn title(&self, name: &'static str) -> &'static str {
+    pub fn title<'a>(&self, name: &'a str) -> &'a str {
         self.0.as_ref().map_or(name, |titles| titles.title(name))
     }
 

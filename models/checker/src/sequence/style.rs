@@ -1,6 +1,6 @@
 //! How the shapes of a diagram look, on a dark ground and on a light one.
 
-use quorate_checker::shown::Colours;
+use crate::shown::Colours;
 
 /// The names of colours, with their values on a dark ground and on a light one.
 const COLOURS: [(&str, &str, &str); 14] = [

@@ -3,8 +3,8 @@
 //! Lanes share the width, and each beat has lines of its own: so texts never meet, however many lanes there are. Text stands on that
 //! side of its lane where there is more room, and goes on in the next line where that is not enough. Arrows pass behind it.
 
-use quorate_checker::shown::Colours;
-use quorate_checker::svg::Svg;
+use crate::shown::Colours;
+use crate::svg::Svg;
 
 use super::style::style;
 use super::{Beat, End, Flight, Line, LineKind, Mark, Sequence, TurningPoint};
@@ -192,9 +192,9 @@ fn indent(kind: LineKind) -> i32 {
 
 impl Sequence {
     /// The diagram as an SVG element, about so wide.
-    pub(super) fn draw(&self, width: u16, colours: Colours) -> String {
+    pub fn draw(&self, width: u16, colours: Colours) -> String {
         let layout = Layout::new(self, width);
-        let (legend, height) = legend(&layout);
+        let (legend, height) = legend(&layout, self.has_application);
         let mut svg = Svg::default();
         svg.open(
             "svg",
@@ -226,13 +226,15 @@ impl Sequence {
 
     fn draw_lanes(&self, svg: &mut Svg, layout: &Layout<'_>) {
         let (top, foot) = (layout.top, layout.bottom);
-        let application = "quorate-name quorate-request-text";
-        svg.words(application, (APPLICATION - 14, 12), "application");
-        svg.line(
-            "quorate-application",
-            (APPLICATION, top),
-            (APPLICATION, foot),
-        );
+        if self.has_application {
+            let application = "quorate-name quorate-request-text";
+            svg.words(application, (APPLICATION - 14, 12), "application");
+            svg.line(
+                "quorate-application",
+                (APPLICATION, top),
+                (APPLICATION, foot),
+            );
+        }
         let levels = usize::try_from((top - 26) / LINE).expect("at least one");
         for (number, (lane, &x)) in self.lanes.iter().zip(&layout.lanes).enumerate() {
             let level = i32::try_from(number % levels).expect("few levels");
@@ -459,7 +461,7 @@ type Shape = fn(&mut Svg, Point);
 type Entry = (Point, &'static str, Shape);
 
 /// Places the legend, as wide as the diagram. Returns the diagram's height with it, too.
-fn legend(layout: &Layout<'_>) -> (Vec<Entry>, i32) {
+fn legend(layout: &Layout<'_>, has_application: bool) -> (Vec<Entry>, i32) {
     let entries: [(&str, Shape); 11] = [
         ("message", |svg, (x, y)| {
             svg.line("quorate-message", (x - 9, y), (x + 7, y));
@@ -485,7 +487,19 @@ fn legend(layout: &Layout<'_>) -> (Vec<Entry>, i32) {
     ];
     let (mut x, mut y) = (SIDE + 12, layout.bottom + 22);
     let mut placed = Vec::new();
+    let of_actors = [
+        "message",
+        "in flight",
+        "lost",
+        "crash",
+        "recovery",
+        "timer",
+        "on disk",
+    ];
     for (text, shape) in entries {
+        if !has_application && !of_actors.contains(&text) {
+            continue;
+        }
         let space = 16 + width(text);
         if x + space > layout.width - SIDE && x > SIDE + 12 {
             (x, y) = (SIDE + 12, y + 20);

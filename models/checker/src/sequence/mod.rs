@@ -1,0 +1,151 @@
+//! The contents of a sequence diagram, which [`Sequence::draw`] turns into SVG.
+//!
+//! This module is public for `quorate-system`, and may change in any release.
+
+#![allow(missing_docs)]
+
+mod drawing;
+mod style;
+
+/// The contents of a diagram. Lanes and beats are numbered from 0.
+#[derive(Debug)]
+pub struct Sequence {
+    /// Whether there is a lane for the application, and the legend explains buffered disks.
+    pub has_application: bool,
+    /// The processes' names.
+    pub lanes: Vec<String>,
+    pub beats: Vec<Beat>,
+    pub flights: Vec<Flight>,
+    pub outages: Vec<Outage>,
+}
+
+/// The events of one process at one moment.
+#[derive(Debug, Default)]
+pub struct Beat {
+    /// The number of the step that it belongs to. The start is 0.
+    pub step: usize,
+    /// Whether it is the step's first.
+    pub is_first: bool,
+    /// The process's lane; `None` if no process acts.
+    pub lane: Option<usize>,
+    /// The cause of its acting.
+    pub mark: Option<Mark>,
+    pub lines: Vec<Line>,
+    /// The turning point, if it is one.
+    pub turning_point: Option<TurningPoint>,
+}
+
+/// An event that concerns all processes at once: from here on the environment treats them differently.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum TurningPoint {
+    /// The network has parted, into these sides.
+    Partition(String),
+    /// The cut is no more.
+    Healing,
+    /// Nothing fails any more.
+    Stabilisation,
+    /// The steps from here on are repeated for ever.
+    Cycle,
+    /// No action is left that a fair run has to take.
+    DeadEnd,
+}
+
+/// The cause of a process's acting.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Mark {
+    Delivery,
+    Request,
+    Timeout,
+    Flush,
+    Crash,
+    Recovery,
+}
+
+/// A line of text beside a lane.
+#[derive(Debug)]
+pub struct Line {
+    pub kind: LineKind,
+    pub text: String,
+}
+
+/// The kind of a line of text.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum LineKind {
+    /// The heading of a step.
+    Heading(Mark),
+    /// A record is durable.
+    Durable,
+    /// A record is being written.
+    Written,
+    /// A record, or a message, is gone.
+    Lost,
+    /// The application is told.
+    Told,
+    /// A message is still on its way.
+    InFlight,
+    /// A message was never received, and can change nothing any more.
+    Spent,
+    /// An effect waits for a disk.
+    HeldBack,
+}
+
+/// A message's way.
+#[derive(Debug)]
+pub struct Flight {
+    pub from: usize,
+    pub to: usize,
+    /// The beat in which it was sent.
+    pub sent: usize,
+    pub end: End,
+    pub text: String,
+}
+
+/// The end of a message's way.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum End {
+    /// It was received in this beat.
+    Delivered(usize),
+    /// The network lost it in this beat, or its sender's crash took it along.
+    Lost(usize),
+    /// It was lost when it was sent.
+    LostAtOnce,
+    /// It can change nothing any more, and was forgotten.
+    Spent,
+}
+
+/// A time for which a process was down.
+#[derive(Debug)]
+pub struct Outage {
+    pub lane: usize,
+    pub from: usize,
+    /// The beat in which it recovered, if it did.
+    pub to: Option<usize>,
+}
+
+impl TurningPoint {
+    /// The label beside its line.
+    fn text(&self) -> String {
+        match self {
+            Self::Partition(sides) => format!("partition: {sides}"),
+            Self::Healing => "the partition heals".to_owned(),
+            Self::Stabilisation => "stable: no faults, accurate timeouts".to_owned(),
+            Self::Cycle => "the steps below repeat forever".to_owned(),
+            Self::DeadEnd => "the run stutters forever".to_owned(),
+        }
+    }
+}
+
+impl Beat {
+    /// Adds a line, or a destination to the line of the same message to somebody else.
+    pub fn not_received(&mut self, kind: LineKind, message: &str, to: &str) {
+        let start = format!("{message} ⇢ ");
+        let mut lines = self.lines.iter_mut();
+        match lines.find(|line| line.kind == kind && line.text.starts_with(&start)) {
+            Some(line) => line.text += &format!(", {to}"),
+            None => self.lines.push(Line {
+                kind,
+                text: start + to,
+            }),
+        }
+    }
+}
