@@ -16,22 +16,16 @@ pub fn summaries<R: Copy, P: Protocol>(
     mutants.map(|mutant| mutant.summary(model)).collect()
 }
 
-/// The mutant of this name, which is one of the mutants. A mutant lives in Quorate's own environment.
+/// The mutant of this name, which is one of the mutants.
 ///
 /// # Errors
 ///
-/// If the framework is another.
+/// Never: both frameworks take every mutant.
 pub fn mutant<R: Copy, P: Protocol>(
     name: &str,
     mutants: &'static [Mutant<R, P>],
-    framework: Framework,
+    _: Framework,
 ) -> Result<&'static Mutant<R, P>, UsageError> {
-    if framework == Framework::ActorModel {
-        return Err(UsageError(
-            "mutants need Quorate's own environment: use --framework system, or another instance"
-                .into(),
-        ));
-    }
     let found = mutants.iter().find(|mutant| mutant.name == name);
     Ok(found.expect("it is one of the mutants"))
 }

@@ -31,6 +31,7 @@
 pub use quorate_system as system;
 pub use quorate_system::{actor, adversary, cost, framework, other_words, reduction};
 
+mod actor_mutants;
 pub mod atomic_commit;
 pub mod catalogue;
 pub mod entry;

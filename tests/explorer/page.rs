@@ -346,9 +346,7 @@ async fn is_readable(page: &Page, shown: &str) -> Result {
 async fn all_fit(page: &Page) -> Result {
     page.browser.resize(1366, 800, Scheme::Light).await?;
     for entry in MODELS {
-        // Stateright's actors have no diagram.
-        let instances = entry.instances().into_iter();
-        for listed in instances.filter(|listed| listed.instance != "actor-model") {
+        for listed in entry.instances() {
             // The initial state, and the states after one and two actions.
             for run in ["0", "0/0", "0/0/0"] {
                 let (model, instance) = (entry.name(), listed.instance);

@@ -364,7 +364,7 @@ proptest! {
     fn whatever_happens_every_delivery_and_every_loss_has_its_arrow(
         choices in prop::collection::vec(any::<prop::sample::Index>(), 0..40),
     ) {
-        for instance in instances().into_iter().filter(|i| i.name != "actor-model") {
+        for instance in instances().into_iter().filter(|i| !i.name.starts_with("actor-")) {
             let mut parameters = instance.parameters;
             parameters.environment.drops = 1;
             parameters.environment.partitions = 1;

@@ -2,6 +2,7 @@
 //! found, and what holds beyond the instances that have names. One program, for all of it instantiates the same models.
 
 mod actor_model;
+mod actor_system;
 mod comparison;
 mod crash;
 mod diagram;

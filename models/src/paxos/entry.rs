@@ -2,21 +2,57 @@
 
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
-use super::actor_model::actor_model;
+use super::bounded_liveness::ALL_LEARN;
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::Unbounded;
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Parameters, instances};
-use super::properties::AnyPaxos;
+use super::properties::{AnyPaxos, CHOSEN_ONCE, PROMISES_GROW};
 use super::{Model, model, unbounded_model};
+use crate::actor_mutants::{Exception, actor_mutants};
 use crate::cost;
-use crate::entry::{in_actor_model, in_quotient, in_system_or_orbits, mutant, summaries};
+use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
+
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("promise-not-forced"),
+    Exception::Buffered("acceptance-not-forced"),
+    Exception::Moved {
+        mutant: "never-resends",
+        instance: "actor-progress-ordered",
+        flags: "",
+        breaks: ALL_LEARN,
+    },
+    Exception::Moved {
+        mutant: "never-campaigns-again",
+        instance: "actor-progress-ordered",
+        flags: "",
+        breaks: ALL_LEARN,
+    },
+    Exception::Moved {
+        mutant: "never-inquires",
+        instance: "actor-progress-ordered",
+        flags: "",
+        breaks: ALL_LEARN,
+    },
+    Exception::Moved {
+        mutant: "counts-earlier-promises",
+        instance: "two",
+        flags: "--crashes 0 --forgets-spent false",
+        breaks: CHOSEN_ONCE,
+    },
+    Exception::Moved {
+        mutant: "accepting-is-no-promise",
+        instance: "default",
+        flags: "",
+        breaks: PROMISES_GROW,
+    },
+];
 
 /// The models of Paxos.
 #[derive(Clone, Copy, Debug)]
@@ -41,11 +77,7 @@ impl Family for PaxosEntry {
     }
 
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        let parameters = parameters.clone();
-        match parameters.framework {
-            Framework::System => of(parameters, unmutated),
-            Framework::ActorModel => in_actor_model(move || actor_model(&parameters)),
-        }
+        of(parameters.clone(), unmutated)
     }
 
     fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
@@ -54,6 +86,10 @@ impl Family for PaxosEntry {
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
     }
 
     fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
@@ -65,7 +101,7 @@ impl Family for PaxosEntry {
 }
 
 /// The model of a protocol, with a bound on ballots or without.
-fn of<P: AnyPaxos>(
+fn of<P: AnyPaxos + Send + Sync>(
     parameters: Parameters,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
@@ -75,6 +111,9 @@ where
 {
     if parameters.is_unbounded() {
         return in_quotient(move || unbounded_model(&parameters, protocol(&parameters)));
+    }
+    if parameters.framework == Framework::ActorModel {
+        return in_actor_system(move || model(&parameters, protocol(&parameters)));
     }
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {

@@ -127,13 +127,6 @@ impl Parameters {
                 "--reads needs bounded ballots: give --ballots 1 or more, or --reads 0".into(),
             );
         }
-        if self.reads > 0 && self.framework == Framework::ActorModel {
-            return Err(
-                "--reads needs a history of responses, which Stateright's ActorModel does not \
-                 keep: give --reads 0, or --framework system"
-                    .into(),
-            );
-        }
         self.framework.validate(&self.environment, self.requests)?;
         if self.symmetry {
             if self.is_unbounded() {

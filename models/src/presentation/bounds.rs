@@ -100,10 +100,19 @@ pub(super) fn of_instance(parameters: &Value) -> String {
         false => "atomic disks",
     };
     let (sizes, faults, network) = (sizes.join(", "), faults(parameters), network(parameters));
-    format!(
-        "{sizes}; {faults}; {network}; {disk}; {}",
-        timers(parameters)
-    )
+    let (timers, framework) = (timers(parameters), framework(parameters));
+    format!("{sizes}; {faults}; {network}; {disk}; {timers}{framework}")
+}
+
+fn framework(parameters: &Value) -> &'static str {
+    let is_never_accurate = parameters["timers"] != "accurate" && parameters["stabilises"] != true;
+    match parameters["framework"] == "actor-model" {
+        true if is_never_accurate && parameters["campaigns"] == "leader" => {
+            ", one campaigner; in Stateright's ActorModel"
+        }
+        true => "; in Stateright's ActorModel",
+        false => "",
+    }
 }
 
 /// Some models use one parameter for several protocols. These are the protocols' own words for it.

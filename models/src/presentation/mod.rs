@@ -56,6 +56,7 @@ pub(crate) fn two_phase_commit() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Two-phase commit");
+    presentation.actor_instance = Some("actor-crash");
     presentation.alias = Some("2pc");
     presentation
 }
@@ -79,6 +80,7 @@ pub(crate) fn three_phase_commit() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Three-phase commit");
+    presentation.actor_instance = Some("actor-crash");
     presentation.alias = Some("3pc");
     presentation
 }
@@ -101,6 +103,7 @@ pub(crate) fn paxos() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Paxos");
+    presentation.actor_instance = Some("actor-crash");
     presentation
 }
 
@@ -125,6 +128,7 @@ pub(crate) fn raft() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Raft");
+    presentation.actor_instance = Some("actor-crash");
     presentation
 }
 

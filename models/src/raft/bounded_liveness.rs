@@ -146,7 +146,7 @@ fn lags<P: AnyRaft>(state: &ModelState<P>, server: ProcessId) -> bool {
 }
 
 /// Whether a server leads and has entries that somebody who is up does not know to be committed.
-fn has_uncommitted<P: AnyRaft>(state: &ModelState<P>, server: ProcessId) -> bool {
+pub(super) fn has_uncommitted<P: AnyRaft>(state: &ModelState<P>, server: ProcessId) -> bool {
     let knows = state.processes[server.index()].state();
     let leads = knows.filter(|knows| matches!(knows.role, Role::Leader(_)));
     let last = leads.map(|leader| leader.log.last().index);

@@ -1,18 +1,87 @@
 //! Raft on the command line.
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 
-use super::actor_model::actor_model;
+use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
+use super::events::LEADERSHIP_PASSES;
 use super::liveness::Unbounded;
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Parameters, instances};
-use super::properties::AnyRaft;
+use super::properties::{AnyRaft, ELECTION_SAFETY, LOG_TERMS_GROW};
+use super::sole_candidate::ELECTED;
 use super::{Model, model, unbounded_model};
-use crate::entry::{in_actor_model, in_quotient, in_system_or_orbits, mutant, summaries};
+use crate::actor_mutants::{Exception, actor_mutants};
+use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
+
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("vote-not-forced"),
+    Exception::Buffered("entries-not-forced"),
+    Exception::Buffered("counts-itself-at-once"),
+    Exception::Moved {
+        mutant: "does-not-count-itself",
+        instance: "actor-progress-ordered",
+        flags: "",
+        breaks: ELECTED,
+    },
+    Exception::Moved {
+        mutant: "wants-a-longer-log",
+        instance: "actor-progress-ordered",
+        flags: "",
+        breaks: ELECTED,
+    },
+    Exception::Moved {
+        mutant: "votes-in-odd-terms",
+        instance: "actor-progress-ordered",
+        flags: "",
+        breaks: ELECTED,
+    },
+    Exception::Moved {
+        mutant: "keeps-its-vote",
+        instance: "actor-crash",
+        flags: "",
+        breaks: LEADERSHIP_PASSES,
+    },
+    Exception::Moved {
+        mutant: "pre-candidates-refuse",
+        instance: "catches-up",
+        flags: "--pre-vote --commands 0 --drops 0 --terms 1 --terms-left 2",
+        breaks: LEADS_FOR_GOOD,
+    },
+    Exception::Moved {
+        mutant: "never-refuses",
+        instance: "catches-up",
+        flags: "--terms 1 --terms-left 2",
+        breaks: CATCHES_UP,
+    },
+    Exception::Moved {
+        mutant: "never-sends-snapshots",
+        instance: "catches-up-by-snapshot",
+        flags: "--terms 1 --terms-left 2",
+        breaks: CATCHES_UP,
+    },
+    Exception::Moved {
+        mutant: "counts-earlier-votes",
+        instance: "election",
+        flags: "--terms 2 --forgets-spent false",
+        breaks: ELECTION_SAFETY,
+    },
+    Exception::Moved {
+        mutant: "counts-refusals",
+        instance: "election",
+        flags: "--terms 2 --forgets-spent false",
+        breaks: ELECTION_SAFETY,
+    },
+    Exception::Moved {
+        mutant: "conflict-stays-behind-snapshot",
+        instance: "snapshot",
+        flags: "--drops 0",
+        breaks: LOG_TERMS_GROW,
+    },
+];
 
 /// The models of Raft.
 #[derive(Clone, Copy, Debug)]
@@ -37,15 +106,15 @@ impl Family for RaftEntry {
     }
 
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        let parameters = parameters.clone();
-        match parameters.framework {
-            Framework::System => of(parameters, unmutated),
-            Framework::ActorModel => in_actor_model(move || actor_model(&parameters)),
-        }
+        of(parameters.clone(), unmutated)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
     }
 
     fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
@@ -57,7 +126,7 @@ impl Family for RaftEntry {
 }
 
 /// The model of a protocol, with a bound on terms or without.
-fn of<P: AnyRaft>(
+fn of<P: AnyRaft + Send + Sync>(
     parameters: Parameters,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
@@ -67,6 +136,9 @@ where
 {
     if parameters.is_unbounded() {
         return in_quotient(move || unbounded_model(&parameters, protocol(&parameters)));
+    }
+    if parameters.framework == Framework::ActorModel {
+        return in_actor_system(move || model(&parameters, protocol(&parameters)));
     }
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {

@@ -4,6 +4,7 @@
 //! Each is claimed of the instances that are named here, as they are: of other parameters nothing is said.
 
 use derive_where::derive_where;
+use itertools::Itertools;
 use quorate::raft::{
     Durable, Index, Log, Message, Position, Progress, Register, Role, Sending, State, Term,
 };
@@ -15,6 +16,8 @@ use super::parameters::{Parameters, instances};
 use super::properties::{AnyRaft, ModelState, both, leaders, leading, logs};
 use crate::system::scoped::{self, Any, without_network};
 use crate::system::{Action, Envelope, Process};
+
+pub(super) const LEADERSHIP_PASSES: &str = "different servers lead different terms";
 
 /// An event: what it is, and in which instances it happens.
 #[derive_where(Debug)]
@@ -53,6 +56,11 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
             "a candidate gives way to the leader of its term (§5.2)",
             scoped::process_steps(Any, a_candidate_gives_way),
             &["overlap", "overlap-two"],
+        ),
+        event(
+            LEADERSHIP_PASSES,
+            scoped::views(Any, |_: &Model<P>, view| !view.leaders.values().all_equal()),
+            &["actor-crash"],
         ),
         event(
             "a log is longer than its leader's (Figure 7 c, d)",

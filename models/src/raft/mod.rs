@@ -20,6 +20,7 @@ pub mod other_terms;
 pub mod parameters;
 pub mod properties;
 pub mod shown;
+mod sole_candidate;
 pub mod spent;
 pub mod steadiness;
 pub mod terms;
@@ -75,6 +76,7 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
     let mut of_fair_runs = bounded_liveness::properties(parameters);
     of_fair_runs.extend(steadiness::liveness(parameters));
     of_fair_runs.extend(transfers::liveness(parameters));
+    of_fair_runs.extend(sole_candidate::liveness(parameters));
     let fairness = match of_fair_runs.is_empty() {
         true => Vec::new(),
         false => bounded_liveness::fairness(parameters),

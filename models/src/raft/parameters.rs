@@ -220,13 +220,6 @@ impl Parameters {
         if self.symmetry {
             self.validate_symmetry()?;
         }
-        if self.framework == Framework::ActorModel && (self.forgets_spent || !self.replicates) {
-            return Err(
-                "Stateright's ActorModel cannot remove messages: give --forgets-spent false \
-                 --replicates, or --framework system"
-                    .into(),
-            );
-        }
         if self.environment.timers == Timers::Never {
             return Err(
                 "--timers never prevents elections: give --timers asynchronous or --timers \
@@ -255,6 +248,11 @@ impl Parameters {
         }
         self.framework
             .validate_symmetry(&self.environment, &self.interchangeable())
+    }
+
+    /// Whether only the first server ever campaigns.
+    pub(super) fn has_one_campaigner(&self) -> bool {
+        self.framework == Framework::ActorModel && self.environment.has_one_campaigner()
     }
 
     /// Whether there is any number of terms.
@@ -347,6 +345,13 @@ impl Parameters {
     }
 
     fn validate_unbounded(&self) -> Result<(), String> {
+        if self.framework == Framework::ActorModel {
+            return Err(
+                "Stateright's ActorModel does not support --terms 0 (unbounded): bound the terms, \
+                 or give --framework system"
+                    .into(),
+            );
+        }
         if self.replicates || self.commands > 0 || self.snapshots > 0 || self.transfers > 0 {
             return Err(
                 "--terms 0 (unbounded) models only elections: give --replicates false --commands \

@@ -88,14 +88,16 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ));
     }
     // With accurate timers and no cut, one server campaigns at a time.
-    let is_contested = environment.timers != Timers::Accurate || environment.partitions > 0;
+    let has_rivals = !parameters.has_one_campaigner();
+    let is_contested =
+        has_rivals && (environment.timers != Timers::Accurate || environment.partitions > 0);
     if parameters.servers > 1 && is_contested {
         properties.push(Property::holds(
             "a vote is split",
             scoped::pairs(Any, is_vote_split),
         ));
     }
-    if parameters.servers > 2 && parameters.terms > 1 {
+    if parameters.servers > 2 && parameters.terms > 1 && has_rivals {
         properties.push(Property::holds(
             "two lead at once, in different terms",
             scoped::pairs(Any, two_lead),

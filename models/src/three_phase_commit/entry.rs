@@ -4,24 +4,31 @@ use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
 use super::parameters::{OnFailure, Parameters, instances};
-use super::{clients, model, protocol};
-use crate::atomic_commit::actor_model::actor_model;
+use super::properties::AnyThreePhaseCommit;
+use super::{model, protocol};
+use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::cost;
-use crate::entry::{in_actor_model, in_system, mutant, summaries};
+use crate::entry::{in_actor_system, in_system, mutant, summaries};
 use crate::framework::Framework;
 use crate::mutant::Mutated;
 
 /// The published rules, of the type that mutants have: what is generic over the protocol is compiled once for both.
 const PUBLISHED: &dyn Rules = &Published;
+
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("promise-not-forced"),
+    Exception::Buffered("own-abort-not-forced"),
+    Exception::Buffered("epoch-not-forced"),
+];
 
 /// The models of three-phase commit.
 #[derive(Clone, Copy, Debug)]
@@ -45,21 +52,13 @@ impl Family for ThreePhaseCommitEntry {
     }
 
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        let parameters = parameters.clone();
-        match parameters.framework {
-            Framework::System => {
-                let rules = match parameters.on_failure {
-                    OnFailure::Terminate => PUBLISHED,
-                    OnFailure::DecideAlone => &TimeoutsAlone,
-                };
-                in_system(move || model(&parameters, Mutated::of(protocol(&parameters, rules))))
-            }
-            // Timers err there, so that the protocol is not atomic.
-            Framework::ActorModel => in_actor_model(move || {
-                let protocol = protocol(&parameters, Published);
-                actor_model(&protocol, &clients(&parameters), false)
-            }),
-        }
+        let rules = match parameters.on_failure {
+            OnFailure::Terminate => PUBLISHED,
+            OnFailure::DecideAlone => &TimeoutsAlone,
+        };
+        of(parameters.clone(), move |parameters| {
+            Mutated::of(protocol(parameters, rules))
+        })
     }
 
     fn tables(_: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
@@ -89,11 +88,27 @@ impl Family for ThreePhaseCommitEntry {
         summaries(Self::NAME, MUTANTS)
     }
 
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
+    }
+
     fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
-        let parameters = parameters.clone();
-        Ok(in_system(move || {
-            model(&parameters, mutant.protocol(&parameters))
+        Ok(of(parameters.clone(), |parameters| {
+            mutant.protocol(parameters)
         }))
+    }
+}
+
+/// The model of a protocol in the framework that the parameters name.
+fn of<P: AnyThreePhaseCommit + Send + Sync>(
+    parameters: Parameters,
+    protocol: impl Fn(&Parameters) -> P + 'static,
+) -> Box<dyn AnyModel> {
+    let framework = parameters.framework;
+    let build = move || model(&parameters, protocol(&parameters));
+    match framework {
+        Framework::System => in_system(build),
+        Framework::ActorModel => in_actor_system(build),
     }
 }

@@ -87,12 +87,6 @@ impl Parameters {
         if self.transactions == 0 {
             return Err("--transactions must be at least 1".into());
         }
-        if self.framework == Framework::ActorModel && self.on_failure != OnFailure::Terminate {
-            return Err(
-                "Stateright's ActorModel supports only --on-failure terminate: use --framework system"
-                    .into(),
-            );
-        }
         self.framework.validate(&self.environment, self.requests)?;
         self.environment
             .validate(1 + usize::from(self.participants))

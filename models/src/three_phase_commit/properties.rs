@@ -18,7 +18,7 @@ use crate::atomic_commit::{
     AGREEMENT, ALL_COMMIT, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK, RECOVERY_READS_BACK, STABILITY,
     VALIDITY, aborts, agreement, commits, stability, validity,
 };
-use crate::framework::RequestOrder;
+use crate::framework::{Framework, RequestOrder};
 use crate::mutant::Like;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Disk, NetworkKind, Process, System, SystemState, Timers};
@@ -230,6 +230,9 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
         AGREEMENT_ALONE
     } else if parameters.environment.timers == Timers::Accurate {
         AGREEMENT_PARTED
+    } else if parameters.framework == Framework::ActorModel {
+        // The instance `actor-model` was released with this name.
+        AGREEMENT
     } else {
         AGREEMENT_ERRING
     }

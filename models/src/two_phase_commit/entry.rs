@@ -3,7 +3,7 @@
 use quorate::two_phase_commit::{Published, Rules, TwoPhaseCommit};
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
@@ -11,13 +11,21 @@ use quorate_checker::report::{AddedTable, CheckReport};
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Parameters, instances};
 use super::properties::AnyTwoPhaseCommit;
-use super::{Model, clients, model, protocol};
-use crate::atomic_commit::actor_model::actor_model;
+use super::{Model, model};
+use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::cost;
-use crate::entry::{in_actor_model, in_system_or_orbits, mutant, summaries};
+use crate::entry::{in_actor_system, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
 use crate::mutant::Mutated;
+
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("commit-sent-before-logged"),
+    Exception::Buffered("own-abort-not-forced"),
+    Exception::Buffered("epoch-not-forced"),
+    Exception::Buffered("promise-not-forced"),
+    Exception::Buffered("commit-not-forced"),
+];
 
 /// The models of two-phase commit.
 #[derive(Clone, Copy, Debug)]
@@ -42,14 +50,7 @@ impl Family for TwoPhaseCommitEntry {
     }
 
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        let parameters = parameters.clone();
-        match parameters.framework {
-            Framework::System => of(parameters, unmutated),
-            Framework::ActorModel => in_actor_model(move || {
-                let protocol = protocol(&parameters, Published);
-                actor_model(&protocol, &clients(&parameters), true)
-            }),
-        }
+        of(parameters.clone(), unmutated)
     }
 
     fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
@@ -65,6 +66,10 @@ impl Family for TwoPhaseCommitEntry {
         summaries(Self::NAME, MUTANTS)
     }
 
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
+    }
+
     fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
         Ok(of(parameters.clone(), |parameters| {
@@ -74,13 +79,16 @@ impl Family for TwoPhaseCommitEntry {
 }
 
 /// The model of a protocol.
-fn of<P: AnyTwoPhaseCommit>(
+fn of<P: AnyTwoPhaseCommit + Send + Sync>(
     parameters: Parameters,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
 where
     Model<P>: Send + Sync,
 {
+    if parameters.framework == Framework::ActorModel {
+        return in_actor_system(move || model(&parameters, protocol(&parameters)));
+    }
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
         model(&parameters, protocol(&parameters))

@@ -1,8 +1,8 @@
 //! Any protocol as a `stateright::actor::Actor`.
 //!
-//! Stateright's `ActorModel` has an environment of its own: a step handles one event, saves and sends
-//! all at once, timers are asynchronous. It is the same protocol in a second environment, and where both can
-//! express a scenario their states must agree.
+//! These actors need nothing but a plain `ActorModel`, in which a step handles one event, saves and
+//! sends at once. They are meant for models without crashes, because a crash erases an actor's outputs
+//! and restores its used-up requests. [`ActorSystem`](crate::ActorSystem) keeps both.
 //!
 //! Requests of the application are pseudo-timers; outputs are collected in the actor's state.
 

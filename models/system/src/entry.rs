@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::rc::Rc;
 
 use quorate::protocol::{Permute, ProcessSet, Protocol};
 use quorate_checker::Claimed;
@@ -9,8 +10,9 @@ use quorate_checker::check::{AnyModel, any_model};
 use quorate_checker::quotient::{Comparable, Quotient};
 use stateright::Model;
 
+use crate::actor_system::ActorChecks;
 use crate::checks::SystemModel;
-use crate::{Action, Application, Permutable, System, SystemState, orbits};
+use crate::{Action, ActorSystem, Application, Permutable, System, SystemState, orbits};
 
 /// Processes in Quorate's environment. `build` makes the model with its claims, each time the same.
 pub fn in_system<P: Protocol, A: Application<P>>(
@@ -52,6 +54,25 @@ where
         None => in_system(build),
         Some(interchangeable) => in_quotient(move || orbits(build(), interchangeable.clone())),
     }
+}
+
+/// The same processes and properties as [`in_system`], in an [`ActorSystem`].
+pub fn in_actor_system<P, A>(
+    build: impl Fn() -> Claimed<System<P, A>> + 'static,
+) -> Box<dyn AnyModel>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
+    A: Application<P, View: Send + Sync> + Send + Sync + 'static,
+{
+    let (build, forgets) = (Rc::new(build), |system: System<P, A>| {
+        system.application().spent_rules() > 0
+    });
+    let forgetting = forgets(build().model).then(|| {
+        let build = Rc::clone(&build);
+        in_system(move || build())
+    });
+    let build = Box::new(move || ActorSystem::with_properties(build()));
+    Box::new(ActorChecks { build, forgetting })
 }
 
 /// A model in Stateright's `ActorModel`.

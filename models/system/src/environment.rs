@@ -96,6 +96,9 @@ pub struct Environment {
     #[arg(long, value_enum)]
     pub timers: Timers,
     /// Which processes start elections when timers are accurate
+    ///
+    /// In Stateright's ActorModel, `leader` also applies to timers that never become accurate: then
+    /// only the first process campaigns.
     #[arg(long, value_enum)]
     pub campaigns: Campaigns,
     /// Partial synchrony: eventually faults stop and timers are accurate
@@ -128,6 +131,12 @@ impl Default for Environment {
 }
 
 impl Environment {
+    /// Whether an [`ActorSystem`](crate::ActorSystem) lets only the first process campaign: that is
+    /// [`Campaigns::Leader`] with timers that never become accurate. A `System` ignores this.
+    pub fn has_one_campaigner(&self) -> bool {
+        self.campaigns == Campaigns::Leader && self.timers != Timers::Accurate && !self.stabilises
+    }
+
     /// Why this environment makes no sense for so many processes, if it does not.
     ///
     /// # Errors

@@ -5,7 +5,7 @@ use clap::ValueEnum;
 use quorate::protocol::ProcessSet;
 use serde::Serialize;
 
-use crate::{Environment, Timers};
+use crate::{Disk, Environment, Timers};
 
 /// The most permutations of interchangeable processes: those of 7. Each part of a state is kept under each of them.
 const PERMUTATIONS_MAX: usize = 5040;
@@ -14,9 +14,9 @@ const PERMUTATIONS_MAX: usize = 5040;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Framework {
-    /// Quorate's environment, with disks, crashes and partitions.
+    /// Quorate's own environment, which is faster and has buffered disks.
     System,
-    /// Stateright's `ActorModel`, with its duplicating network.
+    /// Stateright's `ActorModel`, within the same bounds.
     ActorModel,
 }
 
@@ -36,30 +36,15 @@ impl Framework {
     /// # Errors
     ///
     /// A sentence that says what can be, and what to do.
-    pub fn validate(
-        &self,
-        environment: &Environment,
-        requests: RequestOrder,
-    ) -> Result<(), String> {
-        if *self == Self::ActorModel {
-            let expressible = Environment::default();
-            if *environment != expressible {
-                return Err(
-                    "--framework actor-model (Stateright's ActorModel) supports only the default \
-                     environment: a set network, atomic disks, asynchronous timers, and no drops, \
-                     crashes or partitions. Use these defaults, or --framework system"
-                        .into(),
-                );
-            }
-            if requests != RequestOrder::Any {
-                return Err(
-                    "Stateright's ActorModel cannot order requests, because actors do not see each \
-                     other's outputs: use --requests any"
-                        .into(),
-                );
-            }
+    pub fn validate(&self, environment: &Environment, _: RequestOrder) -> Result<(), String> {
+        match (self, environment.disk) {
+            (Self::ActorModel, Disk::Buffered) => Err(
+                "Stateright's ActorModel has no buffered disk, because an actor saves and sends in \
+                 one step: use --disk atomic, or --framework system"
+                    .into(),
+            ),
+            _ => Ok(()),
         }
-        Ok(())
     }
 
     /// Refuses symmetry reduction where it is not right, or where there are too many ways to exchange these sets of processes.

@@ -29,8 +29,8 @@
 //! * [`mod@entry`] adds a system to the checker's command line.
 //! * [`reduction`] checks that symmetry and the removal of spent messages lose no behaviour.
 //! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.
-//! * [`actor`] wraps a protocol as a `stateright::actor::Actor`, and [`framework`] chooses between
-//!   Stateright's `ActorModel` and [`System`].
+//! * [`framework`] chooses between a [`System`] and an [`ActorSystem`], which is the same instance in
+//!   Stateright's `ActorModel`. [`actor`] wraps a protocol as a plain `stateright::actor::Actor`.
 //! * [`adversary`] partitions a protocol's network, as in the proof of the CAP theorem.
 //! * [`mod@cost`] counts the messages, message delays and log writes of one decision.
 
@@ -43,6 +43,7 @@ use quorate_checker::shown::{Fact, Value};
 use stateright::{Model, Path};
 
 pub mod actor;
+mod actor_system;
 pub mod adversary;
 mod checks;
 mod code;
@@ -72,6 +73,7 @@ mod symmetry;
 mod text;
 mod timers;
 
+pub use actor_system::ActorSystem;
 pub use cuts::{PROCESSES_MAX, cuts, one_way_cuts};
 pub use diagram::{RecordedStep, Recording, sequence_diagram};
 pub use environment::{Campaigns, Disk, Environment, FullLinks, Timers};

@@ -149,7 +149,7 @@ fn write_parts<P: Protocol + 'static>(
     Ok(())
 }
 
-fn write_rest(
+pub(crate) fn write_rest(
     view: &dyn Debug,
     counters: Counters,
     processes: usize,

@@ -340,6 +340,24 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
+    /// The network of these messages, which are in canonical order.
+    pub(crate) fn network_of(
+        &self,
+        in_flight: &[Interned<Envelope<P::Message>>],
+    ) -> Network<P::Message> {
+        let (tables, mut rest) = (&self.tables, in_flight);
+        let mut outboxes: SmallVec<[Id; 8]> = SmallVec::new();
+        for sender in tables.process_ids() {
+            let own;
+            (own, rest) = rest.split_at(rest.partition_point(|envelope| envelope.from == sender));
+            let own = own
+                .iter()
+                .map(|envelope| tables.message(self.id_of_message(*envelope)).message);
+            outboxes.push(tables.intern_outbox(&own.collect::<SmallVec<[Message; 8]>>()));
+        }
+        self.stores.typed_network(tables, &outboxes)
+    }
+
     pub(crate) fn id_of_action(&self, action: Action<P>) -> ids::Action {
         let message_id = |envelope| self.id_of_message(envelope);
         self.stores.action_id(&self.tables, action, &message_id)

@@ -6,6 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 
+mod actors;
 mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
@@ -339,7 +340,10 @@ fn parameters_that_make_no_sense_are_refused_with_the_reason() {
             &["--timers", "never", "--stabilises"],
             "conflicts with --timers never",
         ),
-        (&["--framework", "actor-model"], "ActorModel"),
+        (
+            &["--framework", "actor-model", "--disk", "buffered"],
+            "ActorModel has no buffered disk",
+        ),
         (&["--crashes", "many"], "many"),
         (&["--memory", "0"], "0"),
         (&["--threads", "0"], "0"),
@@ -470,13 +474,6 @@ fn explore_refuses_an_address_that_is_in_use_or_none_and_asks_for_another() {
     let all = ["explore", "--address", &address];
     assert_refused(&all, &[&address, "another port"]);
     assert_refused(&explore("nowhere"), &["nowhere", "host and a port"]);
-}
-
-#[test]
-fn a_mutant_is_not_explored_in_a_framework_that_it_does_not_live_in() {
-    let explore = ["explore", "two-phase-commit", "--mutant", "any-yes-commits"];
-    let framework = ["--instance", "actor-model"];
-    assert_refused(&[&explore[..], &framework].concat(), &["own environment"]);
 }
 
 #[test]

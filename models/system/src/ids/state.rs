@@ -42,7 +42,7 @@ pub fn without_parts(view: Id, counters: Counters) -> State {
 }
 
 /// The fields of [`crate::SystemState`] that are no parts.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Hash, PartialEq)]
 pub struct Counters {
     pub crashes: u8,
     pub drops: u8,

@@ -1,0 +1,68 @@
+//! Raft's progress if only the first server campaigns, and its election timer may fire at any time.
+//!
+//! The bound on terms ends the candidate's retries. Its last election must then succeed, so these
+//! properties apply only if the faults leave it a majority of votes.
+
+use quorate::protocol::ProcessId;
+use quorate::raft::Role;
+use quorate_checker::{Condition, Property};
+
+use super::Model;
+use super::bounded_liveness::has_uncommitted;
+use super::parameters::Parameters;
+use super::properties::{AnyRaft, ModelState};
+use crate::system::{NetworkKind, Timers};
+
+const CANDIDATE: ProcessId = ProcessId(0);
+
+pub(super) const ELECTED: &str = "the only candidate is elected unless it crashes";
+pub(super) const COMMITTED: &str = "all servers commit the only leader's log unless it crashes";
+
+/// The properties that apply under these parameters.
+pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
+    let environment = &parameters.environment;
+    let crashes_lose_messages = environment.network != NetworkKind::Set || !environment.recovery;
+    let crashes = if crashes_lose_messages {
+        environment.crashes
+    } else {
+        0
+    };
+    let losses = u16::from(environment.drops) + u16::from(crashes);
+    if !parameters.has_one_campaigner()
+        || environment.partitions > 0
+        || 2 * losses >= parameters.servers
+    {
+        return Vec::new();
+    }
+    let elected = Condition::leads_to(
+        1,
+        |model, state, _| may_win(model, state),
+        |_, state: &ModelState<P>, _| {
+            role(state).is_none_or(|role| matches!(role, Role::Leader(_)))
+        },
+    );
+    let mut properties = vec![Property::holds(ELECTED, elected)];
+    let is_lossy = losses > 0 || environment.link_max > 0;
+    // Heartbeats that fire at any time can push every other message out of a bounded link.
+    let is_flooded = environment.link_max > 0 && environment.timers == Timers::Asynchronous;
+    if parameters.replicates && !is_flooded && (parameters.heartbeats || !is_lossy) {
+        let committed = Condition::leads_to(
+            1,
+            |_, state, _| has_uncommitted(state, CANDIDATE),
+            |_, state, _| !has_uncommitted(state, CANDIDATE),
+        );
+        properties.push(Property::holds(COMMITTED, committed));
+    }
+    properties
+}
+
+/// The candidate's role; `None` while it is down.
+fn role<P: AnyRaft>(state: &ModelState<P>) -> Option<&Role<quorate::raft::Register>> {
+    Some(&state.processes[CANDIDATE.index()].state()?.role)
+}
+
+/// Whether the server is a candidate, or has a term left in which to become one.
+fn may_win<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
+    let term = state.processes[CANDIDATE.index()].durable.term;
+    term < model.application().terms || matches!(role(state), Some(Role::Candidate { .. }))
+}

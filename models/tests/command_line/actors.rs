@@ -1,0 +1,117 @@
+//! Stateright's `ActorModel` and Stateright's Explorer on the command line.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Command, Stdio};
+
+use serde_json::Value;
+
+use super::{assert_refused, code, models};
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+/// The bodies of the Explorer's answers for these paths.
+fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
+    let mut explorer = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
+        .args(words(arguments))
+        .args(["--address", "127.0.0.1:0"])
+        // Requests to Stateright's server must ignore it. Nothing listens on port 0.
+        .env("HTTPS_PROXY", "http://127.0.0.1:0")
+        .env_remove("NO_PROXY")
+        .env_remove("no_proxy")
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .expect("the checker starts");
+    let mut url = String::new();
+    let printed = BufReader::new(explorer.stdout.take().expect("a pipe")).read_line(&mut url);
+    let host = url
+        .trim()
+        .trim_start_matches("http://")
+        .trim_end_matches('/');
+    let answers = paths.map(|path| -> std::io::Result<String> {
+        let (mut connection, mut answer) = (TcpStream::connect(host)?, String::new());
+        write!(connection, "GET {path} HTTP/1.0\r\n\r\n")?;
+        connection.read_to_string(&mut answer)?;
+        Ok(answer
+            .split_once("\r\n\r\n")
+            .unwrap_or_default()
+            .1
+            .to_owned())
+    });
+    explorer.kill().expect("it runs");
+    explorer.wait().expect("it ends");
+    printed.expect("it prints its address");
+    answers.map(|answer| answer.expect("it answers"))
+}
+
+#[test]
+fn staterights_explorer_opens_on_the_actor_model_with_names_and_its_own_diagram() {
+    let [page, script, status, states] = explored(
+        "explore paxos --stateright",
+        ["/", "/app.js", "/.status", "/.states/0/0"],
+    );
+    assert!(
+        page.contains("Stateright Explorer") && script.contains("/.states"),
+        "{page}"
+    );
+    let status: Value = serde_json::from_str(&status).expect("JSON");
+    assert_eq!(status["model"], "paxos (actor-crash)");
+    let first = status["properties"][0][1].as_str().expect("a name");
+    assert!(first.starts_with("Agreement"), "{first}");
+    let states: Value = serde_json::from_str(&states).expect("JSON");
+    let mut steps = states.as_array().expect("a list").iter();
+    let action = |step: &Value| step["action"].as_str().expect("text").to_owned();
+    let delivery = steps.find(|step| action(step).starts_with("acceptor 1 receives Prepare"));
+    let delivery = delivery.unwrap_or_else(|| panic!("{states:#}"));
+    assert!(
+        delivery["state"]
+            .as_str()
+            .expect("text")
+            .starts_with("ActorModelState {")
+    );
+    let svg = delivery["svg"].as_str().expect("a diagram");
+    assert!(
+        svg.contains("svg-event-line") && svg.contains(" acceptor 1</text>"),
+        "{svg}"
+    );
+}
+
+#[test]
+fn staterights_explorer_opens_a_named_instance_or_a_mutant_too() {
+    let [status] = explored(
+        "explore --stateright 2pc --instance actor-blocking --mutant no-inquiry",
+        ["/.status"],
+    );
+    assert!(
+        status.contains("two-phase-commit (actor-blocking, mutant no-inquiry)"),
+        "{status}"
+    );
+}
+
+#[test]
+fn a_mutant_in_the_actor_model_has_a_link_to_that_framework() {
+    let output = models(&words(
+        "mutants 2pc --mutant any-yes-commits --framework actor-model",
+    ));
+    assert_eq!(code(&output), 0);
+    let link = "--mutant any-yes-commits --instance no-crash --framework actor-model";
+    assert!(String::from_utf8_lossy(&output.stdout).contains(link));
+}
+
+#[test]
+fn the_actor_model_refuses_what_it_cannot_express() {
+    for (line, why) in [
+        (
+            "mutants 2pc --mutant commit-not-forced",
+            "needs a buffered disk",
+        ),
+        ("mutants ledger", "no mutants in Stateright's ActorModel"),
+        ("check raft --instance elected", "--terms 0"),
+        ("check paxos --instance duel", "--ballots 0"),
+    ] {
+        assert_refused(&words(&format!("{line} --framework actor-model")), &[why]);
+    }
+}

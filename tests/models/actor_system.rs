@@ -1,0 +1,237 @@
+//! The protocols in Stateright's `ActorModel`, compared with the same instances in `System`.
+
+use std::collections::HashSet;
+
+use quorate_checker::entry::{ActorMutant, Entry, Subject, parsed_flags};
+use quorate_checker::report::{CheckReport, Engine, Outcome};
+use quorate_checker::{Options, Settings};
+use quorate_models::catalogue::model;
+use quorate_models::system::{ActorSystem, Environment, NetworkKind, OfSystem};
+use quorate_models::two_phase_commit;
+use stateright::Model;
+
+const PROTOCOLS: [&str; 4] = ["two-phase-commit", "three-phase-commit", "paxos", "raft"];
+
+fn entry(name: &str) -> &'static dyn Entry {
+    model(name).expect("a model")
+}
+
+fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
+    let flags = parsed_flags(entry(name), flags).expect("valid flags");
+    let report = entry(name).check(instance, &flags, Engine::Quorate, &Options::default());
+    report.expect("valid parameters")
+}
+
+/// The numbers of states and steps, and each verdict with the length of its counterexample. A property
+/// that only one instance has is left out, and three-phase commit names agreement differently.
+fn results(report: &CheckReport) -> impl PartialEq + std::fmt::Debug + use<> {
+    let shared = report
+        .properties
+        .iter()
+        .filter(|p| !p.name.starts_with("different servers"));
+    let verdicts = shared.map(|p| {
+        let safety_run = p.counterexample.as_ref().filter(|run| run.cycle.is_none());
+        (p.kind, p.holds, safety_run.map(|run| run.steps.len()))
+    });
+    (
+        report.states.unique,
+        report.states.generated,
+        verdicts.collect::<Vec<_>>(),
+    )
+}
+
+fn assert_frameworks_agree(name: &str, instance: &str, flags: &str) {
+    let [system, actors] = ["system", "actor-model"]
+        .map(|framework| check(name, instance, &format!("--framework {framework} {flags}")));
+    assert!(actors.exhausted, "{name} {instance} {flags}");
+    assert_eq!(
+        results(&system),
+        results(&actors),
+        "{name} {instance} {flags}"
+    );
+}
+
+#[test]
+fn both_frameworks_have_the_same_counts_and_verdicts_with_each_kind_of_fault_and_bound() {
+    for (name, instance, flags) in [
+        ("2pc", "actor-ordered", ""),
+        ("2pc", "actor-blocking", "--network set --drops 1"),
+        (
+            "2pc",
+            "actor-crash",
+            "--participants 1 --network bag --copies-max 2",
+        ),
+        (
+            "2pc",
+            "actor-crash",
+            "--participants 1 --network fifo --copies-max 2 --link-max 1 --full-links hold-up",
+        ),
+        ("2pc", "actor-crash", "--participants 1 --stabilises"),
+        ("3pc", "actor-crash", "--aborts false"),
+        ("3pc", "partition", ""),
+        ("paxos", "actor-progress", ""),
+        ("paxos", "actor-crash", "--acceptors 1 --reads 1"),
+        ("raft", "actor-crash", ""),
+        ("raft", "actor-ordered", "--commands 0"),
+        ("raft", "one-way", ""),
+    ] {
+        assert_frameworks_agree(name, instance, flags);
+    }
+}
+
+#[test]
+fn one_campaigner_is_a_difference_between_the_frameworks() {
+    let flags = |framework| format!("--servers 2 --crashes 0 --framework {framework}");
+    let [system, actors] =
+        ["system", "actor-model"].map(|it| check("raft", "actor-progress", &flags(it)));
+    assert!(actors.states.unique < system.states.unique);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn both_frameworks_agree_on_the_default_parameters_and_on_every_actor_instance_that_both_express() {
+    for name in PROTOCOLS {
+        assert_frameworks_agree(name, "default", "");
+        for listed in entry(name).instances() {
+            if listed.instance.starts_with("actor-") && listed.parameters["campaigns"] != "leader" {
+                assert_frameworks_agree(name, listed.instance, "");
+            }
+        }
+    }
+}
+
+#[test]
+fn every_protocol_accepts_the_actor_model_with_its_default_parameters() {
+    for name in PROTOCOLS {
+        let flags = parsed_flags(entry(name), "--framework actor-model").expect("valid flags");
+        let opened = entry(name)
+            .open(Subject::Instance("default"), &flags)
+            .expect("valid parameters");
+        let run = opened
+            .exhibit
+            .run(&"0/0/0".parse().expect("numbers"))
+            .expect("a run");
+        assert_eq!(run.states.len(), 3);
+    }
+}
+
+/// The states of a model, and its steps, as the properties see them.
+fn graph<M: OfSystem<State: Clone>>(model: &M) -> HashSet<String> {
+    let text = |state: &M::State| format!("{:?}", M::of_system(state));
+    let (mut open, mut graph) = (model.init_states(), HashSet::new());
+    while let Some(state) = open.pop() {
+        if graph.insert(text(&state)) {
+            for (action, next) in model.next_steps(&state) {
+                graph.insert(format!("{} {action:?} {}", text(&state), text(&next)));
+                open.push(next);
+            }
+        }
+    }
+    graph
+}
+
+#[test]
+fn both_frameworks_have_the_same_states_and_steps_across_crashes_on_each_network() {
+    for network in [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo] {
+        let parameters = two_phase_commit::parameters::Parameters {
+            participants: 1,
+            environment: Environment {
+                network,
+                crashes: 1,
+                ..Environment::default()
+            },
+            ..Default::default()
+        };
+        let protocol = || two_phase_commit::mutants::unmutated(&parameters);
+        let system = || two_phase_commit::model(&parameters, protocol()).model;
+        let (ours, actors) = (graph(&system()), graph(&ActorSystem::new(system())));
+        assert!(ours.len() > 500, "{}", ours.len());
+        assert_eq!(
+            ours.symmetric_difference(&actors).next(),
+            None,
+            "{network:?}"
+        );
+    }
+}
+
+#[test]
+fn two_phase_commit_blocks_in_an_infinite_run_after_the_coordinator_crashes() {
+    let report = check("2pc", "actor-blocking", "");
+    assert_eq!(report.outcome(), Outcome::AsExpected);
+    let blocking = report
+        .properties
+        .iter()
+        .find(|p| p.name == two_phase_commit::liveness::NON_BLOCKING);
+    let run = blocking
+        .and_then(|p| p.counterexample.as_ref())
+        .expect("it is violated");
+    assert!(run.cycle.is_some());
+    assert!(
+        run.steps
+            .iter()
+            .any(|step| step.action.starts_with("coordinator crashes")),
+        "{run:#?}"
+    );
+}
+
+/// Looks for the chosen mutants in the `ActorModel`, and returns how many it looked for.
+fn assert_found(is_chosen: impl Fn(&str, &str) -> bool) -> usize {
+    let mut found = 0;
+    for name in PROTOCOLS {
+        for mutant in entry(name).actor_mutants() {
+            if let ActorMutant::Exposed(mutant, flags) = mutant
+                && is_chosen(name, mutant.instance)
+            {
+                let report = entry(name).check_mutant_in(&mutant, &flags, &Settings::default());
+                assert!(
+                    report.expect("valid parameters").found,
+                    "{name} {}",
+                    mutant.mutant
+                );
+                found += 1;
+            }
+        }
+    }
+    found
+}
+
+#[test]
+fn the_actor_instances_detect_mutants_of_safety_and_of_liveness() {
+    let small = [
+        "small",
+        "lone-participant",
+        "successive",
+        "election-two",
+        "actor-crash",
+    ];
+    let found = assert_found(|name, instance| {
+        small.contains(&instance) || (name, instance) == ("paxos", "actor-progress-ordered")
+    });
+    assert!(found >= 10, "{found}");
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_actor_model_detects_every_mutant_that_needs_no_buffered_disk() {
+    let mut needing = 0;
+    for name in PROTOCOLS {
+        for (own, mutant) in entry(name)
+            .mutants()
+            .iter()
+            .zip(entry(name).actor_mutants())
+        {
+            if let ActorMutant::Needs(..) = mutant {
+                let report =
+                    entry(name).check_mutant_in(own, "--disk atomic", &Settings::default());
+                let report = report.expect("valid parameters");
+                assert!(report.complete && !report.found, "{name} {}", own.mutant);
+                needing += 1;
+            }
+        }
+    }
+    let all: usize = PROTOCOLS
+        .iter()
+        .map(|name| entry(name).mutants().len())
+        .sum();
+    assert_eq!(assert_found(|_, _| true) + needing, all);
+}
