@@ -224,6 +224,24 @@ impl<R: Data> DiskState for Vec<R> {
     }
 }
 
+/// A disk that holds the last record that was written.
+impl<R: Data> DiskState for Option<R> {
+    type Record = R;
+
+    fn apply(&mut self, record: &R) {
+        *self = Some(record.clone());
+    }
+
+    fn records(&self) -> Vec<R> {
+        self.iter().cloned().collect()
+    }
+
+    /// Replacing the log at every write would cost more than the occasional checkpoint.
+    fn sums_up(_: &R) -> bool {
+        false
+    }
+}
+
 /// The meaning of a timer, for an environment whose timers are accurate.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum TimerKind {
