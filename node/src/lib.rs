@@ -6,6 +6,8 @@
 //! * [`transport`] carries messages between nodes, and requests from clients.
 //! * [`runtime`] is the event loop that connects a process to its storage and transport.
 //!
+//! [`deployment`] combines them to run a protocol of your own, with a ready-made service and client.
+//!
 //! Each other module is a service and its client:
 //!
 //! * [`key_value`] is a key-value store on Raft.
@@ -19,6 +21,7 @@
 
 mod backoff;
 mod cleaner;
+pub mod deployment;
 pub mod key_value;
 pub mod ledger;
 mod pending;

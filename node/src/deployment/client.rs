@@ -1,0 +1,158 @@
+//! A blocking client, and a closed-loop measurement of throughput.
+
+use std::cell::Cell;
+use std::fmt::{self, Display};
+use std::num::NonZeroUsize;
+use std::time::Duration;
+
+use derive_where::derive_where;
+use futures_util::future::try_join_all;
+use quorate::protocol::{ProcessId, Protocol};
+use tokio::runtime::Runtime;
+use tokio::task::yield_now;
+use tokio::time::Instant;
+
+use super::service::Answer;
+use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
+use crate::backoff::{Backoff, Clue, has_time};
+use crate::pending::FULL;
+use crate::transport::{Address, CallError, Calls};
+
+/// A client of a [`Deployment`]. Threads may share it.
+#[derive_where(Debug)]
+pub struct Client<P: Protocol> {
+    calls: Calls<Answer<P::Output>>,
+    addresses: Vec<Address>,
+    timeout: Duration,
+    event_loop: Runtime,
+}
+
+impl<P: Protocol> Client<P> {
+    pub(super) fn new(deployment: &Deployment<P>) -> Result<Self, Error> {
+        let addresses = deployment.addresses.clone();
+        Ok(Self {
+            calls: Calls::new(&deployment.name, PROTOCOL, addresses.clone()),
+            addresses,
+            timeout: deployment.timeout,
+            event_loop: event_loop()?,
+        })
+    }
+
+    /// Sends a request to a node, and waits for the output that answers it.
+    ///
+    /// While the node is unreachable, the client keeps trying to connect. It sends the request at
+    /// most once, because a request need not be idempotent.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such node, or it refuses the request, or the [timeout](Deployment::timeout)
+    /// expires. The [`CallError`] says whether the request may still take effect.
+    pub fn submit(&self, node: ProcessId, request: &P::Request) -> Result<P::Output, Error> {
+        self.block_on(self.call(node, request))
+    }
+
+    /// Measures throughput in a closed loop: each of `clients` sends its next request when it has
+    /// the response to the last. `request` makes a request, and chooses its node, from a sequence
+    /// number that starts at 0. The clients share one thread, and one connection to each node.
+    ///
+    /// Each client sends at least one request, and starts no further one after `duration`.
+    ///
+    /// # Errors
+    ///
+    /// The first error of any request.
+    pub fn measure(
+        &self,
+        clients: NonZeroUsize,
+        duration: Duration,
+        request: impl Fn(u64) -> (ProcessId, P::Request),
+    ) -> Result<Throughput, Error> {
+        let (start, sequence) = (Instant::now(), Cell::new(0));
+        let client = async || {
+            let mut latencies = Vec::new();
+            while latencies.is_empty() || start.elapsed() < duration {
+                let (node, request) = request(sequence.replace(sequence.get() + 1));
+                let sent = Instant::now();
+                self.call(node, &request).await?;
+                latencies.push(sent.elapsed());
+            }
+            Ok::<_, Error>(latencies)
+        };
+        let latencies = self.block_on(try_join_all((0..clients.get()).map(|_| client())))?;
+        let elapsed = start.elapsed();
+        let mut latencies = latencies.concat();
+        latencies.sort_unstable();
+        let percentile = |percent: usize| latencies[(latencies.len() * percent).div_ceil(100) - 1];
+        Ok(Throughput {
+            requests: latencies.len() as u64,
+            elapsed,
+            median: percentile(50),
+            p99: percentile(99),
+        })
+    }
+
+    /// The event loop runs only during calls, so it first catches up on connections that were
+    /// closed meanwhile: one yield polls the sockets, and the other runs their tasks.
+    fn block_on<F: Future>(&self, future: F) -> F::Output {
+        self.event_loop.block_on(async {
+            yield_now().await;
+            yield_now().await;
+            future.await
+        })
+    }
+
+    async fn call(&self, node: ProcessId, request: &P::Request) -> Result<P::Output, Error> {
+        let address = address_of(&self.addresses, node)?;
+        let deadline = Instant::now() + self.timeout;
+        let mut backoff = Backoff::until(deadline);
+        let error = loop {
+            match self.calls.ask(node, request, deadline).await {
+                Ok(Answer::Output(output)) => return Ok(output),
+                Ok(Answer::Full) => break CallError::not_done(FULL),
+                Err(why) if why.clue() == Clue::Unreachable && has_time(deadline) => {
+                    backoff.pause(false).await;
+                }
+                Err(why) => break why.into(),
+            }
+        };
+        Err(Error::Request {
+            node,
+            address: address.clone(),
+            error,
+        })
+    }
+}
+
+/// The result of [`Client::measure`].
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Throughput {
+    /// The number of requests that were answered.
+    pub requests: u64,
+    /// The time from the first request to the last response.
+    pub elapsed: Duration,
+    /// The median latency.
+    pub median: Duration,
+    /// The 99th percentile of latency.
+    pub p99: Duration,
+}
+
+impl Throughput {
+    /// Requests per second.
+    pub fn per_second(&self) -> f64 {
+        self.requests as f64 / self.elapsed.as_secs_f64()
+    }
+}
+
+impl Display for Throughput {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} requests in {:.1?}: {:.0} per second, median latency {:.2?}, 99th percentile {:.2?}",
+            self.requests,
+            self.elapsed,
+            self.per_second(),
+            self.median,
+            self.p99
+        )
+    }
+}

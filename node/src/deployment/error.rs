@@ -1,0 +1,86 @@
+//! The errors of a deployment's nodes and clients.
+
+use std::io;
+use std::path::PathBuf;
+
+use quorate::protocol::ProcessId;
+use thiserror::Error;
+
+use crate::transport::{self, Address, CallError, NotAnAddress};
+use crate::{runtime, storage};
+
+/// Why a deployment is invalid, a node does not run, or a request fails.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// An address cannot be parsed.
+    #[error(transparent)]
+    Address(#[from] NotAnAddress),
+    /// Two nodes have the same address.
+    #[error("two nodes have the address {0}")]
+    RepeatedAddress(Address),
+    /// There is not exactly one address for each process.
+    #[error("the protocol has {processes} processes, but the number of addresses is {addresses}")]
+    AddressCount {
+        /// The number of addresses.
+        addresses: usize,
+        /// The number of processes.
+        processes: usize,
+    },
+    /// A node's id is out of range.
+    #[error("there is no node {node:?}: the cluster has {nodes}, numbered from 0")]
+    NoSuchNode {
+        /// The id.
+        node: ProcessId,
+        /// The number of nodes.
+        nodes: usize,
+    },
+    /// The directory for a new cluster has contents.
+    #[error("{} is not empty: a new cluster needs an empty directory", .0.display())]
+    NotEmpty(PathBuf),
+    /// A node's directory has no store, or one whose creation was interrupted.
+    #[error(
+        "{} has no complete store: create the stores if the cluster is new. A node that has lost \
+         its store must not rejoin, because it has forgotten what it acknowledged",
+        .0.display()
+    )]
+    NoStore(PathBuf),
+    /// A store cannot be created or opened.
+    #[error("{}: {error}", .directory.display())]
+    Store {
+        /// The store's directory.
+        directory: PathBuf,
+        /// The cause.
+        error: Box<storage::Error>,
+    },
+    /// A node's address can be reached from other machines.
+    #[error(
+        "{0} can be reached from other machines, but traffic is neither encrypted nor \
+         authenticated: listen on 127.0.0.1, or call `allow_remote` on a trusted network"
+    )]
+    Remote(Address),
+    /// A node cannot listen on its address.
+    #[error("cannot listen on {address}: {error}")]
+    Listen {
+        /// The node's address.
+        address: Address,
+        /// The cause.
+        error: transport::Error,
+    },
+    /// The system refuses a thread or a file descriptor.
+    #[error("cannot start an event loop: {0}")]
+    EventLoop(io::Error),
+    /// A running node has failed.
+    #[error("the node has stopped: {0}")]
+    Stopped(runtime::Error),
+    /// A request has no response.
+    #[error("node {node:?} at {address}: {error}")]
+    Request {
+        /// The node that the request was for.
+        node: ProcessId,
+        /// The node's address.
+        address: Address,
+        /// The cause, and whether the request may take effect.
+        error: CallError,
+    },
+}

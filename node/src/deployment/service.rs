@@ -1,0 +1,94 @@
+//! The service that submits clients' requests unchanged, and responds with outputs.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use quorate::protocol::Protocol;
+use serde::{Deserialize, Serialize};
+
+use super::Deployment;
+use crate::runtime;
+use crate::transport::{Caller, Outbox, Request};
+
+/// A node's response to a client.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Answer<O> {
+    Output(O),
+    /// Too many requests are pending. This one was not submitted.
+    Full,
+}
+
+struct Call<R> {
+    request: R,
+    caller: Caller,
+    since: Instant,
+}
+
+pub(super) struct Service<P: Protocol> {
+    deployment: Deployment<P>,
+    /// The requests that are not yet submitted, oldest first.
+    queued: VecDeque<Call<P::Request>>,
+    /// The submitted requests without a response, oldest first.
+    pending: VecDeque<Call<P::Request>>,
+}
+
+impl<P: Protocol> Service<P> {
+    pub(super) fn new(deployment: Deployment<P>) -> Self {
+        Self {
+            deployment,
+            queued: VecDeque::new(),
+            pending: VecDeque::new(),
+        }
+    }
+}
+
+impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
+    type Request = Request<P::Request>;
+
+    fn ask(&mut self, _: &P::State, client: &Arc<Outbox>, request: Self::Request) {
+        // A protocol need not answer every request, and unanswered ones must not fill the node.
+        let timeout = self.deployment.timeout;
+        let expired = (self.pending).partition_point(|call| call.since.elapsed() >= timeout);
+        self.pending.drain(..expired);
+        let caller = Caller::new(client, request.number);
+        if self.queued.len() + self.pending.len() >= self.deployment.pending_max {
+            return caller.answer(Answer::<P::Output>::Full);
+        }
+        self.queued.push_back(Call {
+            request: request.query,
+            caller,
+            since: Instant::now(),
+        });
+    }
+
+    /// One at a time, so that no output answers a request that the process has not yet received.
+    fn submit(&mut self, _: &P::State) -> Vec<P::Request> {
+        let Some(call) = self.queued.pop_front() else {
+            return Vec::new();
+        };
+        let request = call.request.clone();
+        self.pending.push_back(call);
+        vec![request]
+    }
+
+    fn tell(&mut self, output: P::Output) {
+        self.pending.retain(|call| {
+            let is_answered = (self.deployment.answers)(&call.request, &output);
+            if is_answered {
+                call.caller.answer(Answer::Output(&output));
+            }
+            !is_answered
+        });
+    }
+
+    fn turned(&mut self, _: &P::State) {}
+
+    fn leave(&mut self, _: &P::State) -> bool {
+        true
+    }
+
+    fn duration(&mut self, timer: &P::Timer) -> Duration {
+        (self.deployment.durations)(timer)
+    }
+}
