@@ -1,0 +1,8 @@
+//! The tutorial's page and programs, and the library parts that it introduces.
+
+mod cluster;
+mod deployment;
+mod model;
+mod page;
+mod ports;
+mod protocol_check;

@@ -1,0 +1,29 @@
+//! `docs/tutorial.md` shows the code in `examples/tutorial/`.
+
+use std::fs::read_to_string;
+use std::path::Path;
+use std::process::Command;
+
+const EXAMPLES: &str = env!("CARGO_MANIFEST_DIR");
+
+fn example(file: &str) -> String {
+    read_to_string(Path::new(EXAMPLES).join("tutorial").join(file)).unwrap()
+}
+
+#[test]
+fn the_listings_with_their_edits_equal_the_examples() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut tool = Command::new(format!("{EXAMPLES}/../tools/tutorial"));
+    let status = tool.arg("--listings").arg(directory.path()).status();
+    assert!(status.unwrap().success());
+    for file in ["lib.rs", "bin/model.rs", "bin/node.rs"] {
+        let listed = read_to_string(directory.path().join("src").join(file)).unwrap();
+        assert_eq!(listed, example(file), "{file}");
+    }
+}
+
+#[test]
+fn the_protocol_and_its_model_have_under_150_lines() {
+    let lines = example("lib.rs").lines().count() + example("bin/model.rs").lines().count();
+    assert!(lines < 150, "{lines} lines");
+}
