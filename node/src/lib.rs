@@ -6,7 +6,7 @@
 //! * [`transport`] carries messages between nodes, and requests from clients.
 //! * [`runtime`] is the event loop that connects a process to its storage and transport.
 //!
-//! [`deployment`] combines them to run a protocol of your own, with a ready-made service and client.
+//! [`deployment`] combines them to run a protocol of your own, and adds a service and a client.
 //!
 //! Each other module is a service and its client:
 //!

@@ -34,7 +34,7 @@ type Model<P> = System<P, Script<P>>;
 /// far as the environment allows it, they also assume that timers fire, writes complete, processes
 /// recover, partitions heal and the system stabilises. Faults never have to happen.
 ///
-/// All of these assumptions are weak, except that of timers which fire only when the system is idle.
+/// All of these assumptions are weak, except that of timers that wait until the system is idle.
 #[derive(Clone, Debug)]
 #[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
 pub struct ProtocolCheck<P: Protocol + 'static> {

@@ -3,7 +3,7 @@
 //! A [`Deployment`] describes the cluster. Its methods block, so a program needs no async runtime,
 //! and must not call them from within one. `docs/tutorial.md` has a complete example.
 //!
-//! A client sends a [`Protocol::Request`] to one node, which submits it to its process. The response
+//! A client sends a [`Protocol::Request`] to a node, which submits it to its process. The response
 //! is the first later output of that process that answers the request. For redirects, sessions or
 //! batching, implement [`runtime::Service`](crate::runtime::Service) instead.
 //!
@@ -110,7 +110,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         self
     }
 
-    /// Sets the number of pending requests at which a node refuses more. The default is 1024. A node
+    /// Sets the number of pending requests at which a node refuses more: 1024 by default. A node
     /// compares each output with every pending request.
     #[must_use]
     pub fn pending_max(mut self, count: usize) -> Self {
