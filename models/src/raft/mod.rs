@@ -12,6 +12,7 @@ pub mod actor_model;
 pub mod application;
 pub mod bounded_liveness;
 pub mod cut;
+mod election_timer;
 pub mod entry;
 pub mod events;
 pub mod liveness;
@@ -82,6 +83,7 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
         false => bounded_liveness::fairness(parameters),
     };
     properties.extend(of_fair_runs);
+    properties.extend(election_timer::safety(parameters));
     properties.extend(steadiness::safety(parameters));
     properties.extend(transfers::safety(parameters));
     properties.extend(events::properties(parameters));

@@ -5,12 +5,14 @@ use std::sync::Arc;
 use quorate::protocol::{Effect, ProcessId, ProcessSet};
 use quorate::raft::{
     Chunk, ClientId, Configuration, Durable, Index, Log, Message, Position, Published, Purpose,
-    Raft, Record, Register, Role, Rules, Sessions, State, Term,
+    Raft, Record, Register, Role, Rules, Sessions, State, Term, Timer,
 };
 use quorate_checker::quotient::SAME_STEPS;
 
 use super::parameters::Parameters;
-use super::{bounded_liveness, liveness, properties, protocol, steadiness, transfers};
+use super::{
+    bounded_liveness, election_timer, liveness, properties, protocol, steadiness, transfers,
+};
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
@@ -728,6 +730,41 @@ pub const MUTANTS: &[Mutant] = &[
         breaks: liveness::ELECTED,
         instance: "elected-pre-vote",
         bug: Bug::Effects(refuses_pre_votes),
+    },
+    Mutant {
+        name: "ignores-heartbeats",
+        summary: "a leader's messages do not restart the election timer",
+        breaks: election_timer::RESTARTS,
+        instance: "steady",
+        bug: Bug::Effects(|before, after, mut effects| {
+            let follows =
+                matches!(&after.role, Role::Follower(follower) if follower.leader.is_some());
+            if follows && before.role == after.role {
+                effects.retain(|effect| *effect != Effect::SetTimer(Timer::Election));
+            }
+            effects
+        }),
+    },
+    Mutant {
+        name: "refusal-restarts-timer",
+        summary: "a server restarts its election timer when it rejects a candidate",
+        breaks: election_timer::RESTARTS,
+        instance: "steady",
+        bug: Bug::Effects(|_, after, mut effects| {
+            let rejects = effects.iter().any(|effect| {
+                matches!(
+                    effect,
+                    Effect::Send {
+                        message: Message::Vote { granted: false, .. },
+                        ..
+                    }
+                )
+            });
+            if rejects && !matches!(after.role, Role::Leader(_)) {
+                effects.push(Effect::SetTimer(Timer::Election));
+            }
+            effects
+        }),
     },
     Mutant {
         name: "hears-candidates",

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use quorate::protocol::Protocol;
+use quorate::protocol::{Effect, EffectList, Input, Protocol};
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, OnCase, OnState, OnStep, Property};
 
@@ -110,6 +110,32 @@ pub fn messages<P: Protocol + 'static, A: Application<P> + 'static>(
             state.network.in_flight().any(|envelope| {
                 let (from, to) = (envelope.from.index(), envelope.to.index());
                 holds(&envelope, &state.processes[from], &state.processes[to]) == wanted
+            })
+        },
+    )
+}
+
+/// A condition on each message in flight to a live process: on the message, the receiver's state,
+/// and the effects that delivering it would have. These include effects that change no state of the
+/// model, such as the restart of a timer.
+pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&Envelope<P::Message>, &P::State, &[Effect<P>]),
+) -> Condition<System<P, A>> {
+    of_states(
+        quantifier,
+        Reads::EachMessage,
+        move |system: &System<P, A>, state, wanted| {
+            state.network.in_flight().any(|envelope| {
+                state.processes[envelope.to.index()]
+                    .state()
+                    .is_some_and(|receiver| {
+                        let Envelope { from, to, message } = Envelope::clone(&envelope);
+                        let (input, mut effects) =
+                            (Input::Receive { from, message }, EffectList::new());
+                        (system.protocol()).step(to, &mut receiver.clone(), input, &mut effects);
+                        holds(&envelope, receiver, effects.as_slice()) == wanted
+                    })
             })
         },
     )
