@@ -9,9 +9,17 @@ use quorate_models::museum::MuseumCommand;
 use quorate_models::replication::atlas::AtlasCommand;
 use quorate_models::replication::cap::CapCommand;
 
+/// The command that the user typed. Cargo sets `CARGO_PKG_NAME` for the programs that it runs.
+fn name() -> &'static str {
+    match std::env::var_os("CARGO_PKG_NAME") {
+        Some(package) if package == env!("CARGO_PKG_NAME") => "cargo models",
+        _ => env!("CARGO_BIN_NAME"),
+    }
+}
+
 fn main() -> ExitCode {
     let line = CommandLine {
-        name: "cargo models",
+        name: name(),
         about: "Model checker for Quorate's Stateright models of Paxos, Raft and atomic commit",
         version: env!("CARGO_PKG_VERSION"),
         models: MODELS,

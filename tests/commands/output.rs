@@ -1,10 +1,10 @@
 //! The text that `quorate` prints: its help, its tables, and the output of benchmarks.
 
 use std::net::TcpListener;
-use std::process::Output;
+use std::process::{Command, Output};
 
 use crate::cluster::Cluster;
-use crate::programs::quorate;
+use crate::programs::{CURRENT, quorate};
 
 /// The standard output of a command that must succeed.
 fn printed(arguments: &[&str]) -> String {
@@ -49,6 +49,31 @@ fn the_help_of_every_command_fits_80_columns() {
         let command = line.split_whitespace().next().unwrap();
         assert_fits(&printed(&["help", command]));
     }
+}
+
+#[test]
+fn bash_completes_commands_and_flags() {
+    let script = r#"
+        eval "$("$0" completions bash)"
+        [[ $(complete -p quorate) =~ -F\ ([^ ]+) ]] || exit
+        complete=${BASH_REMATCH[1]}
+        COMP_WORDS=(quorate clu) COMP_CWORD=1
+        "$complete" quorate clu quorate && echo "${COMPREPLY[*]}"
+        COMP_WORDS=(quorate in-doubt --ti) COMP_CWORD=2
+        "$complete" quorate --ti in-doubt && echo "${COMPREPLY[*]}"
+    "#;
+    let output = Command::new("bash").args(["-c", script, CURRENT]).output();
+    let output = output.unwrap();
+    assert_eq!(output.stdout, b"cluster\n--timeout\n", "{output:?}");
+}
+
+#[test]
+fn completions_into_a_closed_pipe_are_an_error_and_not_a_panic() {
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let output = quorate(["completions", "zsh"]).stdout(writer).output();
+    let output = output.unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
 }
 
 #[test]

@@ -1,13 +1,19 @@
 //! The example is a model that is none of Quorate's, on the same command line.
 
+use std::path::PathBuf;
 use std::process::{Command, Output};
 
-/// Runs the example, which cargo builds beside the tests.
-fn lock_server(arguments: &[&str]) -> Output {
+/// The example, which cargo builds beside the tests.
+fn program() -> PathBuf {
     let mut program = std::env::current_exe().expect("a test is a program");
     program.pop();
     program.set_file_name("examples");
     program.push(format!("lock-server{}", std::env::consts::EXE_SUFFIX));
+    program
+}
+
+fn lock_server(arguments: &[&str]) -> Output {
+    let program = program();
     let output = Command::new(&program).args(arguments).output();
     output.unwrap_or_else(|error| {
         panic!(
@@ -109,4 +115,45 @@ fn the_summary_has_the_headline_properties_of_the_model() {
     let told = String::from_utf8(lock_server(&[]).stdout).expect("text");
     let lines = "  ✓ safety    mutual exclusion\n  ✓ liveness  no client starves\n";
     assert!(told.contains(lines), "{told}");
+}
+
+/// The words that bash offers for the last word of a line, after it has loaded the completions.
+fn completed(line: &str) -> String {
+    let script = r#"
+        eval "$("$0" completions bash)"
+        [[ $(complete -p "$1") =~ -F\ ([^ ]+) ]] || exit
+        COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
+        "${BASH_REMATCH[1]}" "$1" "${COMP_WORDS[COMP_CWORD]}" "${COMP_WORDS[COMP_CWORD - 1]}"
+        printf %s "${COMPREPLY[*]}"
+    "#;
+    let mut bash = Command::new("bash");
+    bash.args(["-c", script]).arg(program());
+    let output = bash.args(line.split(' ')).output().expect("bash starts");
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).expect("text")
+}
+
+#[test]
+fn bash_completes_commands_models_flags_instances_and_mutants() {
+    for (typed, offered) in [
+        ("sim", "simulate"),
+        ("check lo", "lock-server"),
+        ("list lo", "lock-server"),
+        ("check lock-server --ser", "--server"),
+        ("check lock-server --instance d", "default"),
+        ("explore lock-server --mutant l", "lends-twice"),
+    ] {
+        let line = format!("lock-server {typed}");
+        assert_eq!(completed(&line), offered, "{line}");
+    }
+}
+
+#[test]
+fn completions_into_a_closed_pipe_succeed() {
+    let (reader, writer) = std::io::pipe().expect("a pipe");
+    drop(reader);
+    let mut command = Command::new(program());
+    command.args(["completions", "bash"]).stdout(writer);
+    let output = command.output().expect("it starts");
+    assert_eq!(code(&output), Some(0), "{output:?}");
 }

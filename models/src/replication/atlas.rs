@@ -144,6 +144,15 @@ impl AddedCommand for AtlasCommand {
     }
 
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+        self.run_as(env!("CARGO_PKG_NAME"), matches, format)
+    }
+
+    fn run_as(
+        &self,
+        program: &str,
+        matches: &ArgMatches,
+        format: Format,
+    ) -> Result<Outcome, UsageError> {
         let mut atlas = Vec::new();
         for environment in &ENVIRONMENTS {
             let reports = check_all(environment)?;
@@ -155,7 +164,7 @@ impl AddedCommand for AtlasCommand {
                     );
                     eprintln!(
                         "error: cannot compute the atlas, because \"{title}\" is violated\n\
-                         For details, run: cargo models check {arguments}"
+                         For details, run: {program} check {arguments}"
                     );
                     return Ok(Outcome::NotAsExpected);
                 }

@@ -210,3 +210,20 @@ fn the_help_of_a_command_lists_the_search_flags_only_if_it_accepts_them() {
         assert_refused(&words(refused), &["applies only to"]);
     }
 }
+
+#[test]
+fn help_and_hints_say_cargo_models_only_if_cargo_runs_this_package() {
+    for (package, name) in [
+        (Some("quorate-models"), "cargo models"),
+        (Some("another-package"), "quorate-models"),
+        (None, "quorate-models"),
+    ] {
+        for (command, before) in [("--help", "Usage:"), ("list 2pc", "flags:")] {
+            let mut program = Command::new(env!("CARGO_BIN_EXE_quorate-models"));
+            program.args(words(command)).env_remove("CARGO_PKG_NAME");
+            program.envs(package.map(|package| ("CARGO_PKG_NAME", package)));
+            let text = String::from_utf8(program.output().unwrap().stdout).unwrap();
+            assert!(text.contains(&format!("{before} {name} ")), "{text}");
+        }
+    }
+}

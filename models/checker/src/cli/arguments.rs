@@ -8,7 +8,7 @@ use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, ValueEnum, value_parser};
 
-use super::CommandLine;
+use super::{CommandLine, completions};
 use crate::entry::{Entry, UsageError};
 use crate::explorer::{DEFAULT_ADDRESS, RunNumbers};
 use crate::report::Engine;
@@ -64,6 +64,9 @@ pub fn command(line: &CommandLine) -> Command {
         .subcommand(without_search_flags(explore(line)))
         .subcommand(without_search_flags(draw(line)))
         .subcommands((line.commands.iter()).map(|added| without_search_flags(added.command())))
+        .subcommands(
+            (!completions::is_replaced(line)).then(|| without_search_flags(completions::command())),
+        )
 }
 
 /// The flags of the commands that search. They are global, so they may come before the command.

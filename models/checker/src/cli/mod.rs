@@ -17,6 +17,7 @@ use crate::report::{Engine, Outcome};
 use crate::shown::Colours;
 
 mod arguments;
+mod completions;
 mod json;
 mod layout;
 mod list;
@@ -50,7 +51,8 @@ pub struct CommandLine {
     pub version: &'static str,
     /// The models, in the order in which they are checked.
     pub models: &'static [&'static dyn Entry],
-    /// Commands that the program has beside the checker's.
+    /// Commands that the program has beside the checker's. One that is named `completions` replaces
+    /// the checker's command of that name.
     pub commands: &'static [&'static dyn AddedCommand],
 }
 
@@ -65,6 +67,21 @@ pub trait AddedCommand: Sync {
     ///
     /// If the usage is wrong: exit code 2.
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError>;
+
+    /// Like [`run`](Self::run), for a command whose hints need the [name](CommandLine::name) of the
+    /// program. The command line calls this method, and by default it calls `run`.
+    ///
+    /// # Errors
+    ///
+    /// If the usage is wrong: exit code 2.
+    fn run_as(
+        &self,
+        _program: &str,
+        matches: &ArgMatches,
+        format: Format,
+    ) -> Result<Outcome, UsageError> {
+        self.run(matches, format)
+    }
 }
 
 impl Debug for CommandLine {
@@ -80,9 +97,17 @@ impl Debug for CommandLine {
 impl CommandLine {
     /// Runs it with these arguments, the program's name first.
     pub fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+        let arguments: Vec<OsString> = arguments.into_iter().collect();
+        let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
         // Wrong usage that the parser finds itself ends with exit code 2 here.
         let matches = arguments::command(self).get_matches_from(arguments);
-        match dispatch(self, &matches) {
+        let outcome = match matches.subcommand_name() {
+            Some(completions::NAME) if !completions::is_replaced(self) => {
+                completions::run(self, &program, &matches)
+            }
+            _ => dispatch(self, &matches),
+        };
+        match outcome {
             Ok(outcome) => ExitCode::from(outcome.exit_code()),
             Err(error) => {
                 eprintln!("error: {error}");
@@ -128,7 +153,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
             let mut added = line.commands.iter();
             let command = added.find(|command| command.command().get_name() == name);
             let command = command.expect("the parser knows the command");
-            command.run(matches, format)
+            command.run_as(line.name, matches, format)
         }
     }
 }

@@ -100,7 +100,7 @@ pub(crate) struct Arguments {
     plot: Option<PathBuf>,
     /// Record the clients' history in this file (keys and registers only).
     ///
-    /// `cargo models history` checks the file. Recording slows the clients.
+    /// `quorate-models history` checks the file. Recording slows the clients.
     #[arg(long)]
     history: Option<PathBuf>,
 }

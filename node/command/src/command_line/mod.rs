@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clap::{Arg, ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap_complete::Shell;
 use data::ValueArguments;
 use output::{Exit, Format, note};
 use quorate_node::transport::CallError;
@@ -247,6 +248,13 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
+    /// Print a completion script for a shell.
+    ///
+    /// In bash, load it with `source <(quorate completions bash)`.
+    Completions {
+        /// The shell.
+        shell: Shell,
+    },
 }
 
 /// How a client reaches the cluster.
@@ -309,12 +317,15 @@ fn seconds(text: &str) -> Result<Duration, String> {
     }
 }
 
+fn parser() -> clap::Command {
+    Arguments::command()
+        .mut_subcommands(allow_boolean_values)
+        .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_raft))
+}
+
 /// Parses the command line, or exits with the help or a usage error.
 fn parse() -> Arguments {
-    let command = Arguments::command()
-        .mut_subcommands(allow_boolean_values)
-        .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_raft));
-    Arguments::from_arg_matches(&command.get_matches()).unwrap_or_else(|error| error.exit())
+    Arguments::from_arg_matches(&parser().get_matches()).unwrap_or_else(|error| error.exit())
 }
 
 /// Lets each boolean flag take an optional `true` or `false`. A command with positional arguments
@@ -406,6 +417,7 @@ pub(crate) fn run() -> ExitCode {
         } => objects::count(&client, name, number),
         Command::TransferLeadership { to, client } => keys::transfer_leadership(&client, to),
         Command::Status { client } => status(&client),
+        Command::Completions { shell } => completions(shell),
     };
     let exit = result.unwrap_or_else(|error| {
         note(format_args!("quorate: {error:#}"));
@@ -422,4 +434,12 @@ pub(crate) fn run() -> ExitCode {
 fn status(arguments: &ClientArguments) -> anyhow::Result<Exit> {
     let cluster = config::Cluster::read(&arguments.config)?;
     cluster.service().status(arguments)
+}
+
+fn completions(shell: Shell) -> anyhow::Result<Exit> {
+    // The generator panics if a write fails, so it writes to memory.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut parser(), env!("CARGO_BIN_NAME"), &mut script);
+    output::write_all(&script)?;
+    Ok(Exit::Done)
 }

@@ -1,0 +1,163 @@
+//! The command `completions`, which prints a completion script for a shell.
+
+use std::env::consts::EXE_SUFFIX;
+use std::path::Path;
+
+use clap::{Arg, ArgMatches, Command, value_parser};
+use clap_complete::Shell;
+
+use super::{CommandLine, arguments, print};
+use crate::entry::{UsageError, find};
+use crate::report::Outcome;
+
+pub const NAME: &str = "completions";
+
+pub fn command() -> Command {
+    let shell = Arg::new("shell")
+        .value_name("SHELL")
+        .help("The shell that loads the script")
+        .value_parser(value_parser!(Shell))
+        .required(true);
+    Command::new(NAME)
+        .about("Print a completion script for a shell")
+        .arg(shell)
+}
+
+/// Whether the program adds its own command of this name.
+pub fn is_replaced(line: &CommandLine) -> bool {
+    (line.commands.iter()).any(|added| added.command().get_name() == NAME)
+}
+
+/// Runs the command. The matches are those of the whole command line.
+pub fn run(
+    line: &CommandLine,
+    program: &Path,
+    matches: &ArgMatches,
+) -> Result<Outcome, UsageError> {
+    arguments::refuse_search_flags(matches, NAME)?;
+    let flags = matches.subcommand_matches(NAME).expect("it is the command");
+    let shell = *flags.get_one("shell").expect("it is required");
+    print(script(line, program, shell)?.trim_end());
+    Ok(Outcome::AsExpected)
+}
+
+/// The script for the program at this path. A shell finds completions by the program's file name,
+/// whereas [`CommandLine::name`] may be a path or several words.
+fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, UsageError> {
+    let file = program.file_name().unwrap_or_default().to_string_lossy();
+    let file = file.strip_suffix(EXE_SUFFIX).unwrap_or(&file);
+    let models = line.models.iter().map(|model| model.name());
+    models.chain([file]).try_for_each(require_plain_word)?;
+    let generate = |name: &str| {
+        // The generator panics if a write fails, so it writes to memory.
+        let mut script = Vec::new();
+        let mut command = with_names(line).name(&*name.to_owned().leak());
+        clap_complete::generate(shell, &mut command, name, &mut script);
+        String::from_utf8(script).expect("the script is made of strings")
+    };
+    Ok(match shell {
+        // If the program's name has a hyphen, clap_complete 4.6 writes a bash script that completes
+        // only the first argument. Only the lines that register the function need the real name.
+        Shell::Bash => {
+            let identifier = file.replace('-', "_");
+            let registered = |name| format!("-o default {name}\n");
+            generate(&identifier).replace(&registered(&*identifier), &registered(file))
+        }
+        _ => generate(file),
+    })
+}
+
+/// Refuses a name that needs quotes, because the generators write names without them.
+fn require_plain_word(name: &str) -> Result<(), UsageError> {
+    let is_plain = |c: char| c.is_alphanumeric() || "-_.+".contains(c);
+    match !name.is_empty() && name.chars().all(is_plain) {
+        true => Ok(()),
+        false => Err(UsageError(format!(
+            "cannot complete '{name}': a name must consist of letters, digits, '-', '_', '.' and '+'"
+        ))),
+    }
+}
+
+/// The command line, with the names of models, instances and mutants as possible values. The parser
+/// itself accepts any name, so that an error can suggest the nearest one.
+fn with_names(line: &CommandLine) -> Command {
+    let of_model = |command: Command| {
+        let Ok(model) = find(line.models, command.get_name()) else {
+            return command;
+        };
+        let instances = model.instances().into_iter().map(|it| it.instance);
+        let mutants = model.mutants().into_iter().map(|it| it.mutant);
+        let command = suggest(command, "instance", instances.collect());
+        suggest(command, "mutant", mutants.collect())
+    };
+    arguments::command(line).mut_subcommands(|command| match command.get_name() {
+        "list" | "mutants" => {
+            let models = line.models.iter().map(|model| model.name());
+            suggest(command, "model", models.collect())
+        }
+        "check" | "simulate" | "explore" | "draw" => command.mut_subcommands(of_model),
+        _ => command,
+    })
+}
+
+/// Sets the possible values of an argument, if the command has it.
+fn suggest(command: Command, id: &str, names: Vec<&'static str>) -> Command {
+    command.mut_args(|argument| match argument.get_id() == id {
+        true => argument.value_parser(names.clone()),
+        false => argument,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::ExitCode;
+
+    use clap::ValueEnum;
+
+    use super::*;
+    use crate::cli::{AddedCommand, Format};
+
+    const LINE: CommandLine = CommandLine {
+        name: "cargo models",
+        about: "A test",
+        version: "0",
+        models: &[],
+        commands: &[],
+    };
+
+    #[test]
+    fn every_script_names_the_file_of_the_program_and_neither_its_directory_nor_its_alias() {
+        for &shell in Shell::value_variants() {
+            let script = script(&LINE, Path::new("/elsewhere/my-checker"), shell).unwrap();
+            assert!(script.contains("my-checker"), "{script}");
+            assert!(!script.contains("elsewhere"), "{script}");
+            assert!(!script.contains("cargo"), "{script}");
+        }
+    }
+
+    #[test]
+    fn a_file_name_that_needs_quotes_is_refused() {
+        let UsageError(message) = script(&LINE, Path::new("my checker"), Shell::Bash).unwrap_err();
+        assert!(message.contains("'my checker'"), "{message}");
+    }
+
+    #[test]
+    fn an_added_command_of_the_same_name_takes_precedence() {
+        struct Own;
+        impl AddedCommand for Own {
+            fn command(&self) -> Command {
+                Command::new(NAME).arg(Arg::new("shell"))
+            }
+
+            fn run(&self, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
+                Ok(Outcome::NotExhausted)
+            }
+        }
+        let line = CommandLine {
+            commands: &[&Own],
+            ..LINE
+        };
+        let status = line.run(["test", NAME, "bash"].map(Into::into));
+        assert_eq!(status, ExitCode::from(3));
+    }
+}
