@@ -1,5 +1,6 @@
 //! Checks an existing Stateright model with its own properties.
 
+use std::ffi::OsString;
 use std::fmt::{self, Debug};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -64,7 +65,8 @@ pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
 /// | random choices | key of an actor | weak |
 ///
 /// Drops and crashes never have to happen, but they may repeat forever. Actions are told apart by
-/// their `Debug` output, so equal messages must print alike.
+/// their `Debug` output. Different messages must therefore print differently, and equal messages
+/// alike, except for the order within sets and maps.
 ///
 /// ```
 /// use quorate_checker::ModelCheck;
@@ -184,6 +186,16 @@ impl<M: Checkable> ModelCheck<M> {
         self.program().main()
     }
 
+    /// Like [`main`](Self::main), for a program that has arguments of its own. `arguments` are the
+    /// program's name and the checker's arguments. Invalid arguments and `--help` end the process.
+    pub fn main_with_args(
+        self,
+        arguments: impl IntoIterator<Item = impl Into<OsString>>,
+    ) -> ExitCode {
+        let arguments = arguments.into_iter().map(Into::into).collect();
+        self.program().main_with_args(arguments)
+    }
+
     /// Checks every property without printing anything.
     pub fn check(self) -> CheckReport {
         self.program().check()
@@ -291,6 +303,16 @@ impl<M: Checkable> AnyModel for Imported<M> {
         };
         let parts = (&**model, &properties[..], &fairness[..]);
         let mut report = report_of_parts(named, engine, parts, &found, describe);
+        let fatal_action = found.panic.as_ref().and_then(|panic| panic.action.as_ref());
+        if let (Some(action), Some(panic)) = (fatal_action, &mut report.panic)
+            && let Some(view) = self.0.actor_view()
+        {
+            panic.action = Some(view.describe_action(action));
+        }
+        // Stateright accepts a goal that holds in every initial state.
+        for property in &mut report.properties {
+            property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
+        }
         if matches!(found.end, End::Boundary(_)) {
             report.exhausted = true;
             for property in report.properties.iter_mut().filter(|p| p.holds.is_none()) {

@@ -39,8 +39,12 @@ pub struct Program<P> {
 
 impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     /// Runs the command line with the arguments of this process.
-    pub fn main(mut self) -> ExitCode {
-        let mut arguments: Vec<OsString> = std::env::args_os().collect();
+    pub fn main(self) -> ExitCode {
+        self.main_with_args(std::env::args_os().collect())
+    }
+
+    /// Runs the command line with these arguments, the program's name first.
+    pub fn main_with_args(mut self, mut arguments: Vec<OsString>) -> ExitCode {
         let command = arguments.first().map(|first| first.to_string_lossy());
         let command: &'static str = command.unwrap_or_default().into_owned().leak();
         let file = Path::new(command)

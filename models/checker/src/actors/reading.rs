@@ -91,7 +91,7 @@ pub enum Action {
 
 impl Action {
     pub fn read(action: &dyn Debug) -> Self {
-        let text = format!("{action:#?}");
+        let text = pretty(action);
         let parts = parts(&text);
         let field = |name| field(&parts, name);
         match name(&text) {
@@ -122,23 +122,35 @@ impl Action {
 
 impl State {
     pub fn read(state: &dyn Debug) -> Self {
-        let fields = parts(&format!("{state:#?}"));
-        let list = |name| parts(field(&fields, name));
-        let [states, timers, choices, storages] =
-            ["actor_states", "timers_set", "random_choices", "storages"].map(list);
-        let actors = list("crashed")
-            .into_iter()
-            .enumerate()
-            .map(|(id, crashed)| Actor {
-                state: Text::of(&states[id]),
-                timers: members(&timers[id]),
-                choices: members(&choices[id]),
-                storage: (storages[id] != "None")
-                    .then(|| Text::of(&parts(&storages[id]).join(",\n"))),
-                is_crashed: crashed == "true",
-            });
-        let (network, in_flight) = network(field(&fields, "network"));
-        let history = Some(field(&fields, "history")).filter(|history| *history != "()");
+        let fields = parts(&pretty(state));
+        // The history's own lines may look like fields.
+        let [
+            states,
+            history @ ..,
+            timers,
+            choices,
+            messages,
+            crashed,
+            storages,
+        ] = &fields[..]
+        else {
+            panic!("Stateright prints seven fields");
+        };
+        let [states, timers, choices, crashed, storages] =
+            [states, timers, choices, crashed, storages].map(|list| parts(list));
+        let actors = crashed.iter().enumerate().map(|(id, crashed)| Actor {
+            state: states
+                .get(id)
+                .map(|text| Text::of(text))
+                .unwrap_or_default(),
+            timers: members(&timers[id]),
+            choices: members(&choices[id]),
+            storage: (storages[id] != "None").then(|| Text::of(&parts(&storages[id]).join(",\n"))),
+            is_crashed: crashed == "true",
+        });
+        let (network, in_flight) = network(field(std::slice::from_ref(messages), "network"));
+        let history = [history.join(",\n")];
+        let history = Some(field(&history, "history")).filter(|history| *history != "()");
         Self {
             actors: actors.collect(),
             network,
@@ -165,16 +177,48 @@ impl State {
     }
 }
 
+/// The `{:#?}` output of a value, without the line breaks that custom `Debug` implementations write.
+///
+/// The `{:?}` output has only those line breaks. They stay if the two outputs differ in more than
+/// their layout.
+fn pretty(value: &dyn Debug) -> String {
+    let (pretty, compact) = (format!("{value:#?}"), format!("{value:?}"));
+    let is_content = |c: char| !c.is_whitespace() && c != ',';
+    if !compact.contains('\n') || !pretty.matches(is_content).eq(compact.matches(is_content)) {
+        return pretty;
+    }
+    let mut text = String::new();
+    let [pieces, compact_pieces] = [&pretty, &compact].map(|text| text.split_inclusive(is_content));
+    for (piece, compact_piece) in pieces.zip(compact_pieces) {
+        let custom_breaks = compact_piece.matches('\n').count();
+        for (number, line) in piece.split('\n').enumerate() {
+            match number {
+                0 => text += line,
+                _ if number > custom_breaks => text.extend(["\n", line]),
+                _ => {
+                    text.truncate(text.trim_end().len());
+                    text.extend([" ", line.trim_start()]);
+                }
+            }
+        }
+    }
+    text
+}
+
 /// The fields or elements of a value, without their indentation.
 fn parts(text: &str) -> Vec<String> {
     let lines: Vec<&str> = text.lines().collect();
-    let (mut parts, mut part) = (Vec::new(), String::new());
+    let (mut parts, mut part, mut has_parts) = (Vec::new(), String::new(), false);
     for line in lines
         .get(1..lines.len().saturating_sub(1))
         .unwrap_or_default()
     {
-        let line = line.strip_prefix("    ").unwrap_or(line);
-        match line.strip_suffix(',').filter(|_| !line.starts_with(' ')) {
+        let line = line.strip_prefix("    ").unwrap_or(line).trim_end();
+        if part.is_empty() {
+            has_parts = line.ends_with(['(', '[', '{']);
+        }
+        let is_nested = has_parts && line.starts_with(' ');
+        match line.strip_suffix(',').filter(|_| !is_nested) {
             Some(last) => parts.push(std::mem::take(&mut part) + last),
             None => part.extend([line, "\n"]),
         }

@@ -1,6 +1,8 @@
 //! Shows an `ActorModel` to people: a card for each actor, the messages in flight, and steps as
 //! sentences.
 
+use std::fmt::Debug;
+
 use itertools::Itertools;
 use stateright::Path;
 
@@ -64,6 +66,11 @@ impl ActorView {
     /// A counterexample for a report.
     pub fn describe<M: Checkable>(&self, run: &Run<M>) -> RunReport {
         self.report(&ReadRun::of(run))
+    }
+
+    /// An action as a sentence.
+    pub fn describe_action(&self, action: &dyn Debug) -> String {
+        self.sentence(&Action::read(action))
     }
 
     fn report(&self, run: &ReadRun) -> RunReport {

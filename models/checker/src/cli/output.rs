@@ -17,7 +17,10 @@ pub fn search_line(report: &CheckReport) -> String {
     let represented = states.in_orbits.map(count);
     let represented = represented.map(|all| format!(" ({all} without symmetry)"));
     let stopped = report.stopped.as_ref();
-    let stopped = stopped.map(|why| format!(", stopped {why}"));
+    let stopped = stopped.map(|why| match report.exhausted {
+        true => ", within the model's boundary".to_owned(),
+        false => format!(", stopped {why}"),
+    });
     format!(
         "{}{}, {:.1} s{}",
         counted(states.unique, "state"),
@@ -306,7 +309,10 @@ pub fn failure(report: &CheckReport) -> Option<String> {
         if report.outcome_of(property) != Outcome::AsExpected {
             let verdict = Shown::of(report, property).words().force_styling(false);
             let is_explained = property.holds.is_some() || has_evidence(property);
-            let lines = is_explained.then(|| evidence(property)).unwrap_or_default();
+            let lines = match is_explained {
+                true => evidence(property),
+                false => Vec::new(),
+            };
             parts.push((format!("{}: {verdict}", property.name), lines));
         }
     }

@@ -130,7 +130,7 @@ function showSteps() {
   const why = !isFair
     ? "This run cannot continue like this forever, because it is not fair:"
     : loops
-      ? "The run returns to the state before the bracket, possibly with higher terms or ballots. The cycle can repeat forever, and it is fair:"
+      ? "The run returns to the state before the bracket, or to one that the model treats as equivalent. The cycle can repeat forever, and it is fair:"
       : "The run stutters forever: no fair action is enabled in its last state. Other actions may be enabled, but they need not be taken.";
   $("loop").replaceChildren(...(cycle == null ? [] : [h("p", {}, why), ...(loops || !isFair ? [h("ul", {}, kept)] : [])]));
 }
