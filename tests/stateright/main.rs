@@ -1,0 +1,32 @@
+//! Quorate's checker on ordinary Stateright models, and the examples that use Stateright.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use quorate_checker::report::{CheckReport, PropertyReport};
+
+mod actors;
+mod builder;
+mod command_line;
+mod fairness;
+mod paxos;
+mod program;
+mod same_search;
+mod view;
+
+fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {
+    let found = report.properties.iter().find(|p| p.name == name);
+    found.unwrap_or_else(|| panic!("no verdict on {name}: {report:?}"))
+}
+
+fn panic_of<T>(code: impl FnOnce() -> T) -> String {
+    let payload = catch_unwind(AssertUnwindSafe(code)).err();
+    let message = payload.expect("it panics").downcast::<String>();
+    *message.expect("the message is formatted")
+}
+
+#[track_caller]
+fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} is not in:\n{text}");
+    }
+}

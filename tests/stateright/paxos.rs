@@ -1,0 +1,105 @@
+//! The subcommands of `examples/stateright_paxos.rs`.
+
+use std::net::{TcpListener, TcpStream, UdpSocket};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use crate::assert_contains;
+use crate::program::{Running, get, run};
+
+const PAXOS: &str = env!("CARGO_BIN_EXE_stateright-paxos");
+
+/// Only a test that fails waits this long.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+fn udp_socket() -> UdpSocket {
+    UdpSocket::bind("127.0.0.1:0").unwrap()
+}
+
+fn address_of(socket: &UdpSocket) -> String {
+    socket.local_addr().unwrap().to_string()
+}
+
+/// Repeats a proposal until it has a response.
+fn propose(cluster: &mut Running, proposer: &str, value: char) -> String {
+    let (socket, start) = (udp_socket(), Instant::now());
+    let request = format!("{{\"Propose\":\"{value}\"}}\n");
+    let timeout = Duration::from_millis(100);
+    socket.set_read_timeout(Some(timeout)).unwrap();
+    let mut response = [0; 64];
+    while start.elapsed() < PATIENCE {
+        cluster.assert_is_running();
+        socket.send_to(request.as_bytes(), proposer).unwrap();
+        if let Ok(length) = socket.recv(&mut response) {
+            return String::from_utf8_lossy(&response[..length]).into_owned();
+        }
+    }
+    panic!("{proposer} does not respond");
+}
+
+#[test]
+fn check_passes_and_finds_that_either_value_can_be_chosen() {
+    let (status, text) = run(PAXOS, &["check", "1"]);
+    assert_eq!(status, 0, "{text}");
+    assert_contains(
+        &text,
+        &["\"A is chosen\" example", "\"B is chosen\" example"],
+    );
+}
+
+#[test]
+fn check_fails_if_a_crash_loses_the_records() {
+    let (status, text) = run(PAXOS, &["check", "1", "--no-storage"]);
+    assert_eq!(status, 1);
+    assert_contains(&text, &["\"agreement\" counterexample"]);
+}
+
+#[test]
+fn explore_serves_staterights_explorer() {
+    let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
+    let address = free.unwrap().to_string();
+    let mut server = Running::start(Command::new(PAXOS).args(["explore", &address]));
+    let start = Instant::now();
+    while TcpStream::connect(&address).is_err() {
+        server.assert_is_running();
+        assert!(start.elapsed() < PATIENCE, "it does not listen");
+        std::thread::yield_now();
+    }
+    assert_contains(&get(&format!("http://{address}/.status")), &["agreement"]);
+    let steps = get(&format!("http://{address}/.states/0"));
+    assert_contains(&steps, &["Propose('A')", "2 acceptor"]);
+}
+
+#[test]
+fn a_spawned_cluster_keeps_its_value_across_a_restart() {
+    let directory = tempfile::tempdir().unwrap();
+    let addresses = [(); 6].map(|()| udp_socket()).each_ref().map(address_of);
+    for (proposer, value) in [(0, 'X'), (1, 'Y')] {
+        let mut command = Command::new(PAXOS);
+        command
+            .current_dir(&directory)
+            .arg("spawn")
+            .args(&addresses);
+        let mut cluster = Running::start(&mut command);
+        let response = propose(&mut cluster, &addresses[proposer], value);
+        assert_eq!(response, r#"{"Chosen":"X"}"#);
+    }
+}
+
+#[test]
+fn bad_arguments_are_refused_with_their_cause() {
+    let socket = udp_socket();
+    let taken = &*address_of(&socket);
+    for (arguments, cause) in [
+        (&["verify"][..], "unknown command 'verify'"),
+        (&["check", "many"], "unexpected argument 'many'"),
+        (&["check", "0"], "acceptor"),
+        (&["spawn", taken], "at least four addresses"),
+        (&["spawn", "here", taken, taken, taken], "here: invalid"),
+        (&["spawn", taken, taken, taken, taken], taken),
+    ] {
+        let (status, text) = run(PAXOS, arguments);
+        assert_eq!(status, 2, "{text}");
+        assert_contains(text.lines().next().unwrap(), &[cause]);
+    }
+}

@@ -1,0 +1,263 @@
+//! The text and the sequence diagram of an `ActorModel`'s runs.
+
+use std::fmt::{self, Debug};
+use std::process::ExitCode;
+
+use quorate_checker::report::{Outcome, RunReport};
+use quorate_checker::{Checkable, Condition, ModelCheck, Property};
+use stateright::Expectation::Eventually;
+use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
+
+use crate::actors::*;
+use crate::{assert_contains, panic_of, property};
+
+/// A shortest run to some state.
+struct Shown {
+    run: RunReport,
+    svg: String,
+}
+
+impl Shown {
+    fn of<M: Checkable>(
+        check: ModelCheck<M>,
+        is_goal: impl Fn(&M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let never = Condition::always(move |_, state| !is_goal(state));
+        let check = check.property(Property::holds("never", never));
+        let report = check.clone().check();
+        let found = property(&report, "never");
+        let address = found.address.as_ref().expect("the state is reachable");
+        let (_, run) = address.split_once("/steps/").unwrap();
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let path = file.path().to_str().unwrap();
+        let status = check.main_with_args(["model", "draw", "--run", run, "--svg", path]);
+        assert_eq!(status, ExitCode::SUCCESS);
+        Self {
+            run: found.counterexample.clone().unwrap(),
+            svg: std::fs::read_to_string(path).unwrap(),
+        }
+    }
+
+    fn last_state(&self) -> &[String] {
+        &self.run.steps.last().unwrap().state
+    }
+
+    fn text(&self) -> String {
+        self.run.narrated().join("\n")
+    }
+
+    /// Each arrow of this class: its message, and the heights of its start and its end.
+    fn arrows(&self, class: &str) -> Vec<(String, i32, i32)> {
+        let document = roxmltree::Document::parse(&self.svg).expect("well-formed SVG");
+        let titles = document.descendants().filter(|n| n.has_tag_name("title"));
+        let arrows = titles.filter_map(|title| {
+            let line = title.next_sibling_element()?;
+            let y = |name| line.attribute(name).unwrap().parse().unwrap();
+            let message = title.text().unwrap_or_default().to_owned();
+            (line.attribute("class") == Some(class)).then(|| (message, y("y1"), y("y2")))
+        });
+        arrows.collect()
+    }
+
+    fn messages(&self, class: &str) -> Vec<String> {
+        let arrows = self.arrows(class).into_iter();
+        arrows.map(|(message, ..)| message).collect()
+    }
+}
+
+const DELIVERED: &str = "quorate-message";
+const HELLO: Raw = Raw("hello");
+
+#[test]
+fn a_state_has_a_line_for_each_actor_and_each_link() {
+    for network in NETWORKS {
+        let check = ModelCheck::new(upload(network, true).max_crashes(1));
+        let shown = Shown::of(check, |s| s.crashed[1] && s.actor_storages[1].is_some());
+        let mut expected = vec![
+            "client     no",
+            "server     down; on disk: 7",
+            "in flight  server → client Ack",
+        ];
+        if network == DUPLICATING {
+            expected.insert(2, "in flight  client → server Write");
+        }
+        assert_eq!(shown.last_state(), expected);
+        let delivery = &shown.run.steps[0];
+        assert_eq!(delivery.action, "server receives Write from client");
+        let events = [
+            "server's state becomes 7",
+            "server saves 7",
+            "server sends Ack to client",
+        ];
+        assert_eq!(delivery.events, events);
+        assert_eq!(shown.messages(DELIVERED), ["Write"]);
+        assert_contains(&shown.svg, &["Ack ⇢ client", ">crashes<"]);
+    }
+}
+
+#[test]
+fn actors_with_the_same_name_are_numbered_and_given_names_take_precedence() {
+    let check = ModelCheck::new(register(ORDERED, 1, true)).actor_names(["primary"]);
+    let shown = Shown::of(check, |s| s.history.serialized_history().is_none());
+    let parts = [
+        "primary receives Put(2, 'A') from Client",
+        "Server 1 sends GetOk(4, '-') to Client",
+        "history    LinearizabilityTester(",
+    ];
+    assert_contains(&shown.text(), &parts);
+    assert_contains(&shown.svg, &[">primary<", ">Server 1<", ">Client<"]);
+}
+
+#[test]
+fn a_random_choice_is_shown_with_its_key_and_its_sends() {
+    let shown = Shown::of(ModelCheck::new(dice(ORDERED)), |s| {
+        s.actor_states[1][1] == 2
+    });
+    assert_eq!(shown.run.steps[0].action, "actor 0 chooses 2 for die");
+    assert_eq!(shown.messages(DELIVERED), ["2"]);
+}
+
+#[test]
+fn a_drop_is_drawn_as_a_lost_message() {
+    for network in NETWORKS {
+        let model = greeting(network, &[(1, HELLO)]).lossy_network(LossyNetwork::Yes);
+        let shown = Shown::of(ModelCheck::new(model), |s| {
+            s.network.len() == 0 && *s.actor_states[1] == IDLE
+        });
+        let action = "the network loses hello from actor 0 to actor 1";
+        assert_eq!(shown.run.steps[0].action, action);
+        assert_eq!(shown.messages("quorate-drop"), ["hello"]);
+        assert_eq!(shown.messages(DELIVERED), [""; 0]);
+    }
+}
+
+#[test]
+fn the_arrow_of_a_send_on_recovery_starts_at_the_recovery() {
+    // The history counts deliveries. A second delivery needs a restart of the sender.
+    for network_name in [ORDERED, UNORDERED] {
+        let model = ActorModel::new((), 0)
+            .actors([Greeter(vec![(1, HELLO)]), Greeter(vec![])])
+            .init_network(network(network_name))
+            .max_crashes(1)
+            .record_msg_in(|_, count, _| Some(count + 1))
+            .within_boundary(|_, s| s.history <= 2 && s.network.len() <= 1);
+        let shown = Shown::of(ModelCheck::new(model), |s| s.history == 2);
+        let recovery = "3. actor 0 recovers\n       actor 0 sends hello to actor 1";
+        assert_contains(&shown.text(), &[recovery]);
+        let [(_, _, first_end), (_, second_start, _)] = shown.arrows(DELIVERED)[..] else {
+            panic!("there are two arrows: {}", shown.svg);
+        };
+        assert!(first_end < second_start);
+    }
+}
+
+#[test]
+fn each_copy_of_a_message_is_listed_and_has_its_own_arrow() {
+    for network in [ORDERED, UNORDERED] {
+        let check = ModelCheck::new(greeting(network, &[(1, HELLO); 3]));
+        let shown = Shown::of(check, |s| s.network.len() == 1);
+        let copies = "in flight  actor 0 → actor 1 hello; hello; hello";
+        assert_eq!(shown.run.initial[3], copies);
+        assert_eq!(shown.messages(DELIVERED), ["hello", "hello"]);
+        assert_eq!(shown.svg.matches("hello ⇢ actor 1<").count(), 1);
+    }
+}
+
+#[test]
+fn messages_from_and_to_ids_that_are_not_actors_are_shown_without_arrows() {
+    let request = Envelope {
+        src: 7.into(),
+        dst: 1.into(),
+        msg: Raw("request"),
+    };
+    let model = greeting(UNORDERED, &[(9, HELLO)])
+        .init_network(Network::new_unordered_nonduplicating([request]))
+        .lossy_network(LossyNetwork::Yes);
+    let shown = Shown::of(ModelCheck::new(model), |s| {
+        s.network.len() == 0 && *s.actor_states[1] != IDLE
+    });
+    let parts = [
+        "actor 1 receives request from actor 7",
+        "the network loses hello from actor 0 to actor 9",
+    ];
+    assert_contains(&shown.text(), &parts);
+    assert_contains(&shown.svg, &[">request<", "hello ⇢ actor 9"]);
+    assert_eq!(shown.messages(DELIVERED), [""; 0]);
+}
+
+#[test]
+fn custom_debug_output_stays_with_its_actor_and_its_message() {
+    for (raw, text) in [
+        ("a, b,", "a, b,"),
+        (")]} ({[", ")]} ({["),
+        ("\"open: 'x", "\"open: 'x"),
+        ("<script>&amp;</script>", "<script>&amp;</script>"),
+        ("term: 1,\nvote: 2,\nlog", "term: 1, vote: 2, log"),
+        ("first,\n    second\n", "first, second"),
+        ("\nfirst\r\nsecond", "first second"),
+        ("  7", "7"),
+        ("      7", "7"),
+        ("bell\u{7}", "bell\u{fffd}"),
+    ] {
+        for network in NETWORKS {
+            let model = greeting(network, &[(1, Raw(raw)), (2, Raw(raw))]);
+            let shown = Shown::of(ModelCheck::new(model), |s| *s.actor_states[1] != IDLE);
+            let mut expected = vec![
+                "actor 0    idle".to_owned(),
+                format!("actor 1    {text}; on disk: {text}"),
+                "actor 2    idle".to_owned(),
+                format!("in flight  actor 0 → actor 2 {text}"),
+            ];
+            if network == DUPLICATING {
+                expected.insert(3, format!("in flight  actor 0 → actor 1 {text}"));
+            }
+            assert_eq!(shown.last_state(), expected, "{raw:?} on {network}");
+            assert_eq!(shown.messages(DELIVERED), [text], "{raw:?} on {network}");
+            assert!(!shown.svg.contains("<script"));
+        }
+    }
+}
+
+/// Imitates the fields of an `ActorModelState`, but only in the alternate format.
+#[derive(Clone, Hash, PartialEq)]
+struct Impostor;
+
+impl Debug for Impostor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match f.alternate() {
+            true => f.write_str("history,\nnetwork: none,\ncrashed: no"),
+            false => f.write_str("short"),
+        }
+    }
+}
+
+#[test]
+fn a_history_cannot_be_mistaken_for_the_network() {
+    let model = ActorModel::new((), Impostor).actors([Greeter(vec![(1, HELLO)]), Greeter(vec![])]);
+    let shown = Shown::of(ModelCheck::new(model), |s| *s.actor_states[1] != IDLE);
+    let parts = [
+        "actor 0 → actor 1 hello",
+        "history; network: none; crashed: no",
+    ];
+    assert_contains(&shown.text(), &parts);
+}
+
+#[test]
+fn a_panic_of_an_actor_is_reported_with_the_run_to_it() {
+    let model = greeting(ORDERED, &[(1, HELLO), (1, POISON)]);
+    let check = ModelCheck::new(model.property(Eventually, "goal", |_, _| false));
+    let parts = [
+        "The model panicked: poisoned by a message",
+        "1. actor 1 receives hello from actor 0\n",
+        "2. actor 1 receives poison from actor 0: the model panics",
+    ];
+    assert_contains(&panic_of(|| check.assert_properties()), &parts);
+}
+
+#[test]
+fn a_panic_at_the_start_of_an_actor_is_reported() {
+    let model = greeting(ORDERED, &[(0, POISON)]).property(Eventually, "goal", |_, _| false);
+    let report = ModelCheck::new(model).check();
+    assert_eq!(report.outcome(), Outcome::NotAsExpected);
+    assert_contains(&report.panic.unwrap().message, &["poisoned at once"]);
+}
