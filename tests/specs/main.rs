@@ -19,6 +19,7 @@ use libtest_mimic::{Arguments, Failed, Trial};
 use quorate_checker::Options;
 use quorate_models::system::explore;
 
+mod actor_fairness;
 mod atomic_commit;
 mod graph;
 mod instance;
@@ -92,6 +93,7 @@ fn main() -> ExitCode {
     trials.extend(trials_of::<PaxosSpec>(&tlc));
     trials.extend(trials_of::<RaftSpec>(&tlc));
     trials.extend(trials_of::<QuorumRegistersSpec>(&tlc));
+    trials.extend(actor_fairness::trials(&tlc));
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
@@ -465,13 +467,22 @@ struct Scratch {
 
 impl Scratch {
     fn new<S: Spec>(instance: &str, spec: &str, configuration: &str) -> Result<Self, Failed> {
+        Self::of_module(S::NAME, instance, spec, configuration)
+    }
+
+    fn of_module(
+        module: &str,
+        instance: &str,
+        spec: &str,
+        configuration: &str,
+    ) -> Result<Self, Failed> {
         static RUNS: AtomicUsize = AtomicUsize::new(0);
         let run = RUNS.fetch_add(1, Ordering::Relaxed);
         let name = format!("specs-{}-{run}", std::process::id());
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
         fs::create_dir_all(&directory)?;
         let scratch = Self {
-            configuration: directory.join(format!("{}.{instance}.cfg", S::NAME)),
+            configuration: directory.join(format!("{module}.{instance}.cfg")),
             directory,
         };
         for module in fs::read_dir(specs())? {
@@ -480,7 +491,7 @@ impl Scratch {
                 fs::copy(module.path(), scratch.directory.join(module.file_name()))?;
             }
         }
-        fs::write(scratch.directory.join(format!("{}.tla", S::NAME)), spec)?;
+        fs::write(scratch.directory.join(format!("{module}.tla")), spec)?;
         fs::write(&scratch.configuration, configuration)?;
         Ok(scratch)
     }
