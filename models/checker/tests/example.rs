@@ -3,6 +3,9 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
+#[path = "example/shards.rs"]
+mod shards;
+
 /// The example, which cargo builds beside the tests.
 fn program() -> PathBuf {
     let mut program = std::env::current_exe().expect("a test is a program");

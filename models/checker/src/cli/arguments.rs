@@ -7,14 +7,17 @@ use std::time::Duration;
 use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, ValueEnum, value_parser};
+use itertools::Itertools;
 
-use super::{CommandLine, completions};
+use super::shard::Shard;
+use super::{CommandLine, completions, merge};
 use crate::entry::{Entry, UsageError};
 use crate::explorer::{DEFAULT_ADDRESS, RunNumbers};
 use crate::report::Engine;
 use crate::{FingerprintBits, Walks};
 
 const FAIL_FAST: &str = "fail-fast";
+const SHARD: &str = "shard-of-run";
 const STATERIGHT: &str = "stateright-page";
 
 /// The output format.
@@ -28,6 +31,11 @@ pub enum Format {
 
 /// The whole command line.
 pub fn command(line: &CommandLine) -> Command {
+    let mut flags = Vec::from(search_flags());
+    flags.retain(|flag| {
+        ![FAIL_FAST, SHARD].contains(&flag.get_id().as_str()) || !is_taken(line, flag)
+    });
+    let without_search_flags = |command| without_flags(command, &flags);
     Command::new(line.name)
         .bin_name(line.name)
         .version(line.version)
@@ -52,15 +60,12 @@ pub fn command(line: &CommandLine) -> Command {
                 .value_parser(EnumValueParser::<Format>::new())
                 .default_value("table"),
         )
-        .args(
-            search_flags()
-                .into_iter()
-                .filter(|flag| flag.get_id() != FAIL_FAST || !is_taken(line, flag)),
-        )
+        .args(&flags)
         .subcommand(without_search_flags(list()))
         .subcommand(check(line))
         .subcommand(mutants(line))
         .subcommand(simulate(line))
+        .subcommands((!merge::is_replaced(line)).then(|| without_search_flags(merge::command())))
         .subcommand(without_search_flags(explore(line)))
         .subcommand(without_search_flags(draw(line)))
         .subcommands((line.commands.iter()).map(|added| without_search_flags(added.command())))
@@ -70,7 +75,7 @@ pub fn command(line: &CommandLine) -> Command {
 }
 
 /// The flags of the commands that search. They are global, so they may come before the command.
-fn search_flags() -> [Arg; 7] {
+fn search_flags() -> [Arg; 8] {
     let flag = |name: &'static str| Arg::new(name).long(name).global(true);
     [
         flag("threads")
@@ -97,6 +102,11 @@ fn search_flags() -> [Arg; 7] {
         flag(FAIL_FAST)
             .help("Stop at the first unexpected verdict")
             .action(ArgAction::SetTrue),
+        flag(SHARD)
+            .long("shard")
+            .help("Run only part I of N of the instances, mutants or seeds; see `merge`")
+            .value_name("I/N")
+            .value_parser(value_parser!(Shard)),
         flag("verbose")
             .short('v')
             .help("Print all instances, properties, counterexamples and tables")
@@ -104,9 +114,10 @@ fn search_flags() -> [Arg; 7] {
     ]
 }
 
-/// Whether a command already has a flag with the same name.
+/// Whether a command or one of its subcommands already has a flag with the same name.
 fn has_flag(command: &Command, flag: &Arg) -> bool {
     (command.get_arguments()).any(|own| own.get_long() == flag.get_long())
+        || (command.get_subcommands()).any(|command| has_flag(command, flag))
 }
 
 /// Whether a model or an added command has a flag with the same name, which takes precedence.
@@ -127,9 +138,9 @@ fn with_flags(model: Command, flags: impl IntoIterator<Item = Arg>) -> Command {
 }
 
 /// Hides the search flags from the help of a command that refuses them.
-fn without_search_flags(command: Command) -> Command {
+fn without_flags(command: Command, search_flags: &[Arg]) -> Command {
     let is_refused = |flag: &Arg| is_refused(flag, command.get_name());
-    let flags = search_flags().into_iter();
+    let flags = search_flags.iter().cloned();
     let hidden = flags.filter(|flag| is_refused(flag) && !has_flag(&command, flag));
     let hidden: Vec<Arg> = hidden.map(|flag| flag.hide(true)).collect();
     command.args(hidden)
@@ -386,7 +397,7 @@ pub fn refuse_search_flags(matches: &ArgMatches, command: &str) -> Result<(), Us
         None => Ok(()),
         Some(flag) => Err(UsageError(format!(
             "--{} applies only to check, mutants and simulate, not to '{command}'",
-            flag.get_id()
+            flag.get_long().expect("every search flag has a long name")
         ))),
     }
 }
@@ -404,6 +415,43 @@ fn given<'a, T: Clone + Send + Sync + 'static>(flags: &'a ArgMatches, id: &str) 
 /// Whether `--fail-fast` is given.
 pub fn fails_fast(matches: &ArgMatches) -> bool {
     given(matches, FAIL_FAST) == Some(&true)
+}
+
+/// The value of `--shard`.
+pub fn shard(matches: &ArgMatches) -> Option<Shard> {
+    given(matches, SHARD).copied()
+}
+
+/// The commands and arguments that all shards of a run must share, in a fixed order. The limits of
+/// a machine and the flags that only affect the output are left out.
+pub fn of_run(line: &CommandLine, matches: &ArgMatches) -> Vec<String> {
+    const LOCAL: [&str; 6] = [SHARD, "format", "verbose", "threads", "memory", "time"];
+    let root = command(line);
+    let (mut names, mut arguments) = (Vec::new(), Vec::new());
+    let mut level = Some((&root, matches));
+    while let Some((command, flags)) = level {
+        for argument in command.get_arguments() {
+            let id = argument.get_id().as_str();
+            let is_local = names.is_empty() && LOCAL.contains(&id);
+            if is_local || flags.value_source(id) != Some(ValueSource::CommandLine) {
+                continue;
+            }
+            let values = flags.get_raw(id).into_iter().flatten();
+            let values = values.map(|value| value.to_string_lossy()).join(",");
+            arguments.push(match argument.get_long() {
+                Some(long) => format!("--{long}={values}"),
+                None => values,
+            });
+        }
+        level = flags.subcommand().and_then(|(name, flags)| {
+            names.push(name.to_owned());
+            Some((command.find_subcommand(name)?, flags))
+        });
+    }
+    if names.is_empty() {
+        names.push("check".to_owned());
+    }
+    [names, arguments].concat()
 }
 
 /// The value of a flag of `check`. One after the model's name overrides one before it.

@@ -21,10 +21,12 @@ mod completions;
 mod json;
 mod layout;
 mod list;
+mod merge;
 mod output;
 mod plan;
 mod progress;
 mod session;
+mod shard;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -51,8 +53,8 @@ pub struct CommandLine {
     pub version: &'static str,
     /// The models, in the order in which they are checked.
     pub models: &'static [&'static dyn Entry],
-    /// Commands that the program has beside the checker's. One that is named `completions` replaces
-    /// the checker's command of that name.
+    /// Commands that the program has beside the checker's. One that is named `completions` or
+    /// `merge` replaces the checker's command of that name.
     pub commands: &'static [&'static dyn AddedCommand],
 }
 
@@ -149,6 +151,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
         }
         Some(("explore", matches)) => explore(line, matches),
         Some(("draw", matches)) => draw(line, matches).map(|()| Outcome::AsExpected),
+        Some((merge::NAME, flags)) if !merge::is_replaced(line) => merge::run(flags, format),
         Some((name, matches)) => {
             let mut added = line.commands.iter();
             let command = added.find(|command| command.command().get_name() == name);

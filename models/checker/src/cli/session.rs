@@ -11,10 +11,11 @@ use super::layout::print;
 use super::output::{self, Printer};
 use super::plan::{Plan, Planned};
 use super::progress::Watch;
+use super::shard::{Part, Work};
 use super::{CommandLine, Format, arguments, summary};
 use crate::entry::{ActorMutant, Entry, Subject, UsageError, find};
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
-use crate::{FingerprintBits, Options, Progress, Settings};
+use crate::{FingerprintBits, Options, Progress, Settings, Walks};
 
 /// Whether Ctrl-C was pressed.
 static INTERRUPT: AtomicBool = AtomicBool::new(false);
@@ -34,6 +35,7 @@ pub fn stop_when_interrupted() {
 /// How this run of the program searches and reports.
 pub struct Session<'a> {
     line: &'a CommandLine,
+    matches: &'a ArgMatches,
     format: Format,
     threads: usize,
     memory_max: usize,
@@ -45,9 +47,10 @@ pub struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    pub fn new(line: &'a CommandLine, matches: &ArgMatches) -> Self {
+    pub fn new(line: &'a CommandLine, matches: &'a ArgMatches) -> Self {
         Self {
             line,
+            matches,
             format: arguments::format(matches),
             threads: arguments::threads(matches),
             memory_max: arguments::memory_max(matches),
@@ -63,8 +66,10 @@ impl<'a> Session<'a> {
     pub fn check(&self, plan: &Plan<'_>, engine: Engine) -> Result<Outcome, UsageError> {
         let start = Instant::now();
         let mut reports = Vec::new();
-        for (index, planned) in plan.instances.iter().enumerate() {
-            let place = match plan.instances.len() {
+        let part = self.begin(Work::Instances, plan.instances.len() as u64);
+        let instances = part.deal(&plan.instances);
+        for (index, planned) in instances.iter().enumerate() {
+            let place = match instances.len() {
                 1 => String::new(),
                 all => format!("{}/{all} ", index + 1),
             };
@@ -75,13 +80,13 @@ impl<'a> Session<'a> {
                 break;
             }
         }
-        let skipped = plan.instances.len() - reports.len();
+        let skipped = instances.len() - reports.len();
         let mut checked: Vec<(&dyn Entry, &[CheckReport])> = Vec::new();
         for reports in reports.chunk_by(|one, next| one.model == next.model) {
             checked.push((find(self.line.models, reports[0].model)?, reports));
         }
         // The summary and the additional tables describe all default instances and properties.
-        let is_whole = plan.is_whole && skipped == 0;
+        let is_whole = plan.is_whole && skipped == 0 && part.shard().is_none();
         let mut tables = Vec::new();
         for &(entry, reports) in checked.iter().filter(|_| is_whole) {
             let replaces_properties = checked.len() == 1 && entry.tabulates_refuted();
@@ -103,12 +108,19 @@ impl<'a> Session<'a> {
             if skipped > 0 {
                 print(&format!("Instances skipped by --fail-fast: {skipped}."));
             }
-            summary::totals(&reports, start.elapsed());
+            if !reports.is_empty() || part.shard().is_none() {
+                summary::totals(&reports, start.elapsed(), part.shard());
+            }
         }
+        part.end(reports.iter().map(CheckReport::outcome));
         let is_complete = tables.iter().all(|table| table.is_complete);
         let incomplete = (!is_complete).then_some(Outcome::NotExhausted);
         let outcomes = reports.iter().map(CheckReport::outcome);
         Ok(worst(outcomes.chain(incomplete)))
+    }
+
+    fn begin(&self, work: Work, total: u64) -> Part {
+        Part::begin(self.line, self.matches, work, total)
     }
 
     fn print_model(
@@ -197,7 +209,7 @@ impl<'a> Session<'a> {
             let why = "this model has no mutants in Stateright's ActorModel: omit --framework";
             return Err(UsageError(why.to_owned()));
         }
-        let (mut reports, mut skipped) = (Vec::new(), Vec::new());
+        let (mut runnable, mut skipped) = (Vec::new(), Vec::new());
         for (entry, (name, in_actors)) in chosen {
             let moved = match in_actors {
                 None => None,
@@ -207,6 +219,15 @@ impl<'a> Session<'a> {
                     continue;
                 }
             };
+            runnable.push((entry, name, moved));
+        }
+        if mutant.is_some() && runnable.is_empty() {
+            let why = format!("{}, which ActorModel lacks", skipped.join("; "));
+            return Err(UsageError(why));
+        }
+        let part = self.begin(Work::Mutants, runnable.len() as u64);
+        let mut reports = Vec::new();
+        for (entry, name, moved) in part.deal(runnable) {
             let watch = Watch::start(format!("{} mutant {name}", entry.name()));
             let progress = |progress: &Progress| watch.report(progress);
             let mut settings = self.settings(&progress);
@@ -229,16 +250,13 @@ impl<'a> Session<'a> {
                 break;
             }
         }
-        if mutant.is_some() && reports.is_empty() {
-            let why = format!("{}, which ActorModel lacks", skipped.join("; "));
-            return Err(UsageError(why));
-        }
         if self.format == Format::Table && mutant.is_none() {
             output::mutants(&reports);
         }
         if !skipped.is_empty() {
             eprintln!("Skipped in ActorModel:\n  {}", skipped.join("\n  "));
         }
+        part.end(reports.iter().map(MutantReport::outcome));
         Ok(worst(reports.iter().map(MutantReport::outcome)))
     }
 
@@ -249,7 +267,29 @@ impl<'a> Session<'a> {
         subject: Subject<'_>,
         flags: &ArgMatches,
     ) -> Result<Outcome, UsageError> {
-        let (walks, first_seed) = arguments::walks(flags)?;
+        let (mut walks, first_seed) = arguments::walks(flags)?;
+        let work = match subject {
+            Subject::Instance(_) => Work::Walks,
+            Subject::Mutant { .. } => Work::MutantWalks,
+        };
+        let part = self.begin(work, walks.count);
+        let offsets = (part.shard()).map_or(0..walks.count, |shard| shard.range(walks.count));
+        walks.count = offsets.end - offsets.start;
+        let outcome = (walks.count > 0)
+            .then(|| self.walk(entry, subject, flags, walks, first_seed + offsets.start))
+            .transpose()?;
+        part.end(outcome);
+        Ok(worst(outcome.into_iter()))
+    }
+
+    fn walk(
+        &self,
+        entry: &dyn Entry,
+        subject: Subject<'_>,
+        flags: &ArgMatches,
+        walks: Walks,
+        first_seed: u64,
+    ) -> Result<Outcome, UsageError> {
         let watch = Watch::start(format!("{}, {subject}", entry.name()));
         let progress = |progress: &Progress| watch.report(progress);
         let taken = AtomicU64::new(0);

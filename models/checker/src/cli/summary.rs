@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::CommandLine;
 use super::layout::{self, counted, paragraph, print};
+use super::shard::Shard;
 use super::verdict::{Shown, kind};
 use crate::entry::Entry;
 use crate::presentation::{Headline, Presentation};
@@ -176,7 +177,7 @@ fn trouble(reports: &[CheckReport]) -> Option<String> {
 }
 
 /// Prints the last lines of a run: the totals, the result, and the kinds of properties it skipped.
-pub fn totals(reports: &[CheckReport], elapsed: Duration) {
+pub fn totals(reports: &[CheckReport], elapsed: Duration, shard: Option<Shard>) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
     paragraph(&format!(
@@ -187,7 +188,8 @@ pub fn totals(reports: &[CheckReport], elapsed: Duration) {
         elapsed.as_secs_f64(),
     ));
     let passed = || {
-        let text = "Passed: every search was exhaustive, and no verdict was unexpected";
+        let passed = shard.map_or("Passed".to_owned(), |shard| format!("Shard {shard} passed"));
+        let text = format!("{passed}: every search was exhaustive, and no verdict was unexpected");
         style(text).green().to_string()
     };
     paragraph(&format!("{}.", trouble(reports).unwrap_or_else(passed)));

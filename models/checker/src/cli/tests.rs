@@ -8,7 +8,7 @@ use stateright::Model;
 
 use super::*;
 use crate::check::{AnyModel, any_model};
-use crate::entry::{Family, MutantSummary};
+use crate::entry::{ActorMutant, Family, MutantSummary};
 use crate::explorer::Exhibit;
 use crate::instances::{Instance, Named};
 use crate::report::{CheckReport, MutantReport};
@@ -93,6 +93,14 @@ impl Family for Recorder {
             breaks: "true",
             instance: DEFAULT,
         }]
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        let same = <Self as Family>::mutants().remove(0);
+        vec![
+            ActorMutant::Needs("other", "a disk"),
+            ActorMutant::Exposed(same, String::new()),
+        ]
     }
 
     fn mutant(_: &NoParameters, _: &str) -> Result<Box<dyn AnyModel>, UsageError> {
@@ -251,5 +259,89 @@ fn a_models_own_parameters_take_precedence_over_added_flags_of_the_same_name() {
     for command in ["check", "simulate"] {
         let words = format!("test {command} counter --seed 1 --property 2 --fail-fast 3");
         assert_eq!(checked(MODELS, &words), std::slice::from_ref(&expected));
+    }
+}
+
+#[test]
+fn shards_split_only_the_mutants_that_the_framework_can_run() {
+    for command in ["mutants", "mutants --mutant same"] {
+        let searches = ["1/2", "2/2"].map(|shard| {
+            let words = format!("{command} --framework actor-model --shard {shard}");
+            run(&words).expect(command).len()
+        });
+        assert_eq!(searches, [1, 0], "{command}");
+    }
+}
+
+#[test]
+fn shards_check_each_instance_once_in_turn() {
+    #[derive(Args, Clone, Default, Serialize)]
+    struct Number {
+        #[arg(long)]
+        number: usize,
+    }
+    struct Five;
+    impl Family for Five {
+        type Parameters = Number;
+        const NAME: &'static str = "five";
+        const SUMMARY: &'static str = "has five instances";
+
+        fn instances() -> Vec<Instance<Number>> {
+            let names = [DEFAULT, "b", "c", "d", "e"].into_iter().enumerate();
+            (names.map(|(number, name)| Instance::new(name, "", Number { number }))).collect()
+        }
+
+        fn model(parameters: &Number) -> Box<dyn AnyModel> {
+            Counter::model(parameters)
+        }
+
+        fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<crate::report::AddedTable> {
+            panic!("a table was computed from a part of the instances")
+        }
+    }
+    for (words, expected) in [
+        ("test --shard 1/2 --verbose", &[0, 2, 4][..]),
+        ("test check five --shard 2/2 --format json", &[1, 3]),
+        ("test --shard 3/3 check", &[2]),
+        ("test --shard 2/2 --fail-fast", &[1]),
+    ] {
+        let checked = checked(&[&Five], words);
+        let numbers: Vec<Value> = checked.iter().map(|it| it["number"].clone()).collect();
+        assert_eq!(numbers, expected, "{words}");
+    }
+}
+
+#[test]
+fn a_programs_own_shard_flag_and_merge_command_take_precedence() {
+    #[derive(Args, Clone, Default, Serialize)]
+    struct Clashing {
+        #[arg(long)]
+        shard: u8,
+    }
+    struct Own;
+    impl AddedCommand for Own {
+        fn command(&self) -> Command {
+            Command::new("merge").subcommand(Clashing::augment_args(Command::new("inner")))
+        }
+
+        fn run(&self, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
+            Ok(Outcome::NotExhausted)
+        }
+    }
+    const MODELS: &[&dyn Entry] = &[&Counter::<Clashing>(PhantomData)];
+    let parameters = checked(MODELS, "test check counter --shard 7");
+    assert_eq!(parameters, [serde_json::json!({ "shard": 7 })]);
+    for models in [MODELS, &[&Recorder]] {
+        let line = CommandLine {
+            name: "test",
+            about: "A test",
+            version: "0",
+            models,
+            commands: &[&Own],
+        };
+        // Building every subcommand detects two flags with one name.
+        arguments::command(&line).debug_assert();
+        let status = line.run(["test", "merge", "inner", "--shard", "7"].map(Into::into));
+        assert_eq!(status, ExitCode::from(3));
     }
 }

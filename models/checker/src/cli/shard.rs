@@ -1,0 +1,213 @@
+//! `--shard I/N`: the part of a run that one job does, and the lines that frame its JSON report.
+//!
+//! Instances and mutants are dealt round-robin, because neighbours have similar sizes. Seeds are
+//! split into contiguous ranges. A JSON report is a [`Frame::Begin`], the usual lines, and a
+//! [`Frame::End`], so `merge` needs no run and detects a job that was killed.
+
+use std::fmt::{self, Display};
+use std::hash::{DefaultHasher, Hasher};
+use std::ops::Range;
+use std::str::FromStr;
+
+use clap::ArgMatches;
+use serde::{Deserialize, Serialize};
+
+use super::layout::{counted, paragraph};
+use super::{CommandLine, Format, arguments, json};
+use crate::report::{Outcome, json_line};
+
+/// Shard `index` of `count`, where `1 <= index <= count`.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Shard {
+    pub index: u32,
+    pub count: u32,
+}
+
+impl FromStr for Shard {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let numbers = text.split_once('/');
+        let numbers = numbers.and_then(|(i, n)| Some((i.parse().ok()?, n.parse().ok()?)));
+        match numbers {
+            None => Err("expected I/N with two whole numbers below 2^32, such as 2/8".to_owned()),
+            Some((_, 0)) => Err("the number of shards must be at least 1".to_owned()),
+            Some((index, count)) if (1..=count).contains(&index) => Ok(Self { index, count }),
+            Some((_, count)) => Err(format!("shards are numbered from 1 to {count}")),
+        }
+    }
+}
+
+impl TryFrom<String> for Shard {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+impl From<Shard> for String {
+    fn from(shard: Shard) -> Self {
+        shard.to_string()
+    }
+}
+
+impl Display for Shard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.index, self.count)
+    }
+}
+
+impl Shard {
+    /// How many of `total` units belong to the first `shards` shards. Earlier shards get the
+    /// remainder, as they do when units are dealt.
+    fn share_of_first(self, shards: u32, total: u64) -> u64 {
+        let (shards, count) = (u64::from(shards), u64::from(self.count));
+        total / count * shards + (total % count).min(shards)
+    }
+
+    /// This shard's contiguous part of `0..total`.
+    pub fn range(self, total: u64) -> Range<u64> {
+        self.share_of_first(self.index - 1, total)..self.share_of_first(self.index, total)
+    }
+
+    /// How many of `total` units belong to this shard.
+    pub fn size(self, total: u64) -> u64 {
+        let range = self.range(total);
+        range.end - range.start
+    }
+}
+
+/// The units that a command splits.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Work {
+    Instances,
+    Mutants,
+    Walks,
+    MutantWalks,
+}
+
+impl Work {
+    pub fn counted(self, number: u64) -> String {
+        let noun = match self {
+            Self::Instances => "instance",
+            Self::Mutants => "mutant",
+            Self::Walks | Self::MutantWalks => "seed",
+        };
+        counted(usize::try_from(number).unwrap_or(usize::MAX), noun)
+    }
+}
+
+/// The first or last line of a shard's JSON report.
+#[derive(Deserialize, Serialize)]
+pub enum Frame {
+    #[serde(rename = "shard_begin")]
+    Begin(Header),
+    /// `statuses` has an exit status for each line between the two frames.
+    #[serde(rename = "shard_end")]
+    End { shard: Shard, statuses: Vec<u8> },
+}
+
+/// Identifies a shard and the run that it belongs to.
+#[derive(Clone, Deserialize, Serialize)]
+pub struct Header {
+    pub shard: Shard,
+    pub version: String,
+    /// A hash of all instances and mutants, which can change while the version does not.
+    pub catalogue: String,
+    /// See [`arguments::of_run`].
+    pub arguments: Vec<String>,
+    pub work: Work,
+    /// The number of units in all shards.
+    pub total: u64,
+}
+
+fn catalogue(line: &CommandLine) -> String {
+    let mut hasher = DefaultHasher::new();
+    for model in line.models {
+        hasher.write(json_line(&(model.instances(), model.mutants())).as_bytes());
+    }
+    format!("{:016x}", hasher.finish())
+}
+
+/// The part of a run that this process does. Without `--shard`, it is the whole run and prints
+/// nothing.
+pub struct Part {
+    header: Option<Header>,
+    format: Format,
+}
+
+impl Part {
+    /// Begins the report. The whole run has `total` units of work.
+    pub fn begin(line: &CommandLine, matches: &ArgMatches, work: Work, total: u64) -> Self {
+        let header = arguments::shard(matches).map(|shard| Header {
+            shard,
+            version: line.version.to_owned(),
+            catalogue: catalogue(line),
+            arguments: arguments::of_run(line, matches),
+            work,
+            total,
+        });
+        let format = arguments::format(matches);
+        if let (Some(header), Format::Json) = (&header, format) {
+            json(&Frame::Begin(header.clone()));
+        }
+        Self { header, format }
+    }
+
+    pub fn shard(&self) -> Option<Shard> {
+        self.header.as_ref().map(|header| header.shard)
+    }
+
+    /// This part's instances or mutants.
+    pub fn deal<T>(&self, all: impl IntoIterator<Item = T>) -> Vec<T> {
+        let Shard { index, count } = self.shard().unwrap_or(Shard { index: 1, count: 1 });
+        let own = all.into_iter().skip(index as usize - 1);
+        own.step_by(count as usize).collect()
+    }
+
+    /// Ends the report, given the outcome of each search.
+    pub fn end(&self, outcomes: impl IntoIterator<Item = Outcome>) {
+        let Some(header) = &self.header else {
+            return;
+        };
+        let shard = header.shard;
+        match self.format {
+            Format::Json => {
+                let statuses = outcomes.into_iter().map(Outcome::exit_code).collect();
+                json(&Frame::End { shard, statuses });
+            }
+            Format::Table => paragraph(&format!(
+                "Shard {shard} has {} of {}. For the result of the whole run, `merge` the JSON \
+                 reports of all shards.",
+                shard.size(header.total),
+                header.work.counted(header.total),
+            )),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use itertools::Itertools;
+
+    use super::*;
+
+    #[test]
+    fn ranges_are_adjacent_cover_all_seeds_and_differ_in_size_by_at_most_one() {
+        for (total, count) in [1, 2, 7, 1000, u64::MAX]
+            .into_iter()
+            .cartesian_product(1..10)
+        {
+            let mut next = 0;
+            for shard in (1..=count).map(|index| Shard { index, count }) {
+                assert_eq!(shard.range(total).start, next);
+                assert!(shard.size(total) - total / u64::from(count) <= 1);
+                next = shard.range(total).end;
+            }
+            assert_eq!(next, total);
+        }
+    }
+}
