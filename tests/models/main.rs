@@ -33,6 +33,7 @@ mod registers;
 mod replication;
 mod sketches;
 mod subsets;
+mod swarm;
 mod symmetry;
 mod three_phase_commit_parameters;
 mod three_phase_commit_partition;

@@ -67,6 +67,20 @@ pub trait Family: Sync {
     /// Guided tours through runs of the model, as [`read_tours`] reads them.
     const TOURS: &'static str = "";
 
+    /// The flags of a swarm: random walks, each with a random subset of the model's features. The
+    /// default run takes a short swarm, and `simulate --swarm` a longer one. Empty for no swarm.
+    ///
+    /// Every flag needs a value, and a later value replaces an earlier one. Every combination must be
+    /// valid in the default instance. Lines that begin with `#` are comments.
+    ///
+    /// ```text
+    /// always: --servers 5 --terms 8
+    /// # Half of the walks get one of these options.
+    /// sometimes: --crashes 3 | --crashes 3 --disk buffered
+    /// never: --symmetry
+    /// ```
+    const SWARM: &'static str = "";
+
     /// Tables beside the checks: the costs of a decision, say, or a comparison with other protocols. `checked` has the reports of
     /// the instances that are checked by default, and `options` are those of the searches that a table needs.
     fn tables(_checked: &[CheckReport], _options: &Options<'_>) -> Vec<AddedTable> {
@@ -124,6 +138,11 @@ pub trait Entry: Sync {
 
     /// The guided tours.
     fn tours(&self) -> Vec<Tour>;
+
+    /// See [`Family::SWARM`].
+    fn swarm(&self) -> &'static str {
+        ""
+    }
 
     /// Adds a flag for each parameter to a command.
     fn flags(&self, command: Command) -> Command;
@@ -275,6 +294,10 @@ impl<F: Family> Entry for F {
 
     fn tours(&self) -> Vec<Tour> {
         read_tours(F::TOURS)
+    }
+
+    fn swarm(&self) -> &'static str {
+        F::SWARM
     }
 
     fn flags(&self, command: Command) -> Command {

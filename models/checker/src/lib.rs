@@ -131,6 +131,7 @@ mod stateright_engine;
 #[doc(hidden)]
 pub mod stepper;
 pub mod svg;
+mod swarm;
 pub mod tours;
 mod validate;
 mod visited;

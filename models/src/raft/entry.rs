@@ -92,6 +92,7 @@ impl Family for RaftEntry {
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
     const TOURS: &'static str = include_str!("tours.txt");
+    const SWARM: &'static str = include_str!("swarm.txt");
 
     fn presentation() -> Presentation {
         crate::presentation::raft()

@@ -227,3 +227,32 @@ fn help_and_hints_say_cargo_models_only_if_cargo_runs_this_package() {
         }
     }
 }
+
+#[test]
+fn a_swarm_of_raft_reaches_reads_and_commits_and_refuses_other_parameters() {
+    let output = models(&words(
+        "simulate raft --swarm --seeds 12 --steps 1500 --format json",
+    ));
+    assert_eq!(code(&output), 0);
+    let report = json_lines(&output).remove(0);
+    assert_eq!(
+        (&report["instance"], &report["last_seed"]),
+        (&"swarm".into(), &11.into())
+    );
+    for event in [
+        "a read is answered",
+        "a client is answered",
+        "a command is committed",
+    ] {
+        let mut properties = report["properties"].as_array().expect("a list").iter();
+        assert!(
+            properties.any(|p| p["name"] == event && p["holds"] == true),
+            "{event}"
+        );
+    }
+    assert_refused(
+        &words("simulate raft --swarm --servers 3"),
+        &["chooses the parameters"],
+    );
+    assert_refused(&words("simulate ledger --swarm"), &["ledger has no swarm"]);
+}

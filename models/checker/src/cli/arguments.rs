@@ -16,6 +16,7 @@ use crate::explorer::{DEFAULT_ADDRESS, RunNumbers};
 use crate::report::Engine;
 use crate::{FingerprintBits, Walks};
 
+const SWARM: &str = "swarm-of-walks";
 const FAIL_FAST: &str = "fail-fast";
 const SHARD: &str = "shard-of-run";
 const STATERIGHT: &str = "stateright-page";
@@ -253,8 +254,18 @@ fn simulate(line: &CommandLine) -> Command {
             .help("Maximum number of steps in a walk, over all its branches")
             .value_parser(value_parser!(NonZeroU32))
             .default_value("10000"),
+        Arg::new(SWARM)
+            .long("swarm")
+            .help("Give each walk a random subset of the model's features")
+            .action(ArgAction::SetTrue)
+            .hide(line.models.iter().all(|model| model.swarm().is_empty())),
     ];
     with_models(line, simulate, &arguments)
+}
+
+/// Whether `simulate --swarm` is given.
+pub fn wants_swarm(flags: &ArgMatches) -> bool {
+    given(flags, SWARM) == Some(&true)
 }
 
 /// The requested walks, and the seed of the first.

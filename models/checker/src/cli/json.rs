@@ -1,5 +1,7 @@
 //! Reports as JSON lines. The reports' structs cannot gain fields, so titles are added here.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use serde_json::Value;
 
@@ -55,6 +57,22 @@ struct Check<'a> {
 }
 
 pub fn check(presentation: &Presentation, report: &CheckReport, seeds: Option<Seeds>) {
+    json(&titled(presentation, report, seeds));
+}
+
+/// The report is nested, so that programs do not take it for that of an exhaustive search.
+pub fn swarm(presentation: &Presentation, report: &CheckReport, seeds: Seeds) {
+    json(&BTreeMap::from([(
+        "swarm",
+        titled(presentation, report, Some(seeds)),
+    )]));
+}
+
+fn titled<'a>(
+    presentation: &Presentation,
+    report: &'a CheckReport,
+    seeds: Option<Seeds>,
+) -> Check<'a> {
     let fairness = report.fairness.iter().map(|named| Titled {
         named,
         title: presentation.title(named.name),
@@ -63,7 +81,7 @@ pub fn check(presentation: &Presentation, report: &CheckReport, seeds: Option<Se
         named,
         title: presentation.title(named.name),
     });
-    json(&Check {
+    Check {
         model: report.model,
         instance: &report.instance,
         parameters: &report.parameters,
@@ -78,7 +96,7 @@ pub fn check(presentation: &Presentation, report: &CheckReport, seeds: Option<Se
         properties: properties.collect(),
         unchecked: &report.unchecked,
         seeds,
-    });
+    }
 }
 
 #[derive(Serialize)]

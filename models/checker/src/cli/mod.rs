@@ -28,6 +28,7 @@ mod progress;
 mod session;
 mod shard;
 mod summary;
+mod swarm;
 #[cfg(test)]
 mod tests;
 mod verdict;

@@ -6,10 +6,10 @@ use super::CommandLine;
 use super::json::Seeds;
 use super::layout::{Table, count, counted, paragraph, print};
 use super::verdict::{Shown, kind, rank};
-use crate::Strength;
 use crate::entry::Entry;
 use crate::presentation::Presentation;
 use crate::report::{AddedTable, Cell, CheckReport, MutantReport, Outcome, PropertyReport};
+use crate::{Strength, swarm};
 
 /// The size of a search, and why it stopped early if it did.
 pub fn search_line(report: &CheckReport) -> String {
@@ -202,10 +202,22 @@ impl<'a> Printer<'a> {
         ));
     }
 
+    /// The bounds of an instance, and its unexpected verdicts.
+    pub fn violations(&self, report: &CheckReport) {
+        self.bounds(report);
+        self.findings(report, |_| false);
+    }
+
     /// The result of random walks.
     pub fn simulated(&self, report: &CheckReport, seeds: Option<Seeds>) {
         let steps = report.states.generated;
-        self.bounds(report);
+        match report.instance == swarm::NAME && report.parameters == serde_json::json!({}) {
+            true => paragraph(&format!(
+                "{}: each walk has a random subset of the features.",
+                report.model
+            )),
+            false => self.bounds(report),
+        }
         paragraph(&format!(
             "Random walks: {} steps ({} per second), about {}, longest run {}.",
             count(steps),

@@ -12,10 +12,11 @@ use super::output::{self, Printer};
 use super::plan::{Plan, Planned};
 use super::progress::Watch;
 use super::shard::{Part, Work};
+use super::swarm::ShortSwarm;
 use super::{CommandLine, Format, arguments, summary};
 use crate::entry::{ActorMutant, Entry, Subject, UsageError, find};
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
-use crate::{FingerprintBits, Options, Progress, Settings, Walks};
+use crate::{FingerprintBits, Options, Progress, Settings, Walks, swarm};
 
 /// Whether Ctrl-C was pressed.
 static INTERRUPT: AtomicBool = AtomicBool::new(false);
@@ -94,29 +95,49 @@ impl<'a> Session<'a> {
                 tables.extend(self.tables(entry, reports));
             }
         }
+        let mut swarms = Vec::new();
+        let walks = is_whole && engine == Engine::Quorate;
+        for &(entry, _) in checked
+            .iter()
+            .filter(|(entry, _)| walks && !entry.swarm().is_empty())
+        {
+            let watch = Watch::start(format!("swarm of {}", entry.name()));
+            let swarm = ShortSwarm::run(entry, &self.settings(&|_| ()));
+            watch.finish(None);
+            swarms.push(swarm?);
+        }
+        if self.format == Format::Json {
+            swarms.iter().for_each(ShortSwarm::print_json);
+        }
         if self.format == Format::Table {
             for &(entry, reports) in &checked {
                 self.print_model(entry, reports, is_whole, checked.len() == 1);
             }
             output::tables(&tables);
+            swarms
+                .iter()
+                .for_each(|swarm| swarm.print_violation(self.line));
             // The report of a single instance has already listed every verdict.
             let has_headlines =
                 |(entry, _): &(&dyn Entry, _)| !entry.presentation().headlines.is_empty();
             if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
                 summary::models(self.line, &checked);
             }
+            swarms.iter().for_each(ShortSwarm::print_summary);
             if skipped > 0 {
                 print(&format!("Instances skipped by --fail-fast: {skipped}."));
             }
             if !reports.is_empty() || part.shard().is_none() {
-                summary::totals(&reports, start.elapsed(), part.shard());
+                let walked = worst(swarms.iter().map(ShortSwarm::outcome));
+                summary::totals(&reports, walked, start.elapsed(), part.shard());
             }
         }
         part.end(reports.iter().map(CheckReport::outcome));
         let is_complete = tables.iter().all(|table| table.is_complete);
         let incomplete = (!is_complete).then_some(Outcome::NotExhausted);
         let outcomes = reports.iter().map(CheckReport::outcome);
-        Ok(worst(outcomes.chain(incomplete)))
+        let walked = swarms.iter().map(ShortSwarm::outcome);
+        Ok(worst(outcomes.chain(incomplete).chain(walked)))
     }
 
     fn begin(&self, work: Work, total: u64) -> Part {
@@ -268,6 +289,15 @@ impl<'a> Session<'a> {
         flags: &ArgMatches,
     ) -> Result<Outcome, UsageError> {
         let (mut walks, first_seed) = arguments::walks(flags)?;
+        let is_named = matches!(flags.try_get_one::<String>("instance"), Ok(Some(_)));
+        let is_chosen = is_named
+            || matches!(subject, Subject::Mutant { .. })
+            || arguments::has_parameters(entry, flags);
+        if arguments::wants_swarm(flags) && is_chosen {
+            let why =
+                "--swarm chooses the parameters: omit --instance, --mutant and all parameters";
+            return Err(UsageError(why.to_owned()));
+        }
         let work = match subject {
             Subject::Instance(_) => Work::Walks,
             Subject::Mutant { .. } => Work::MutantWalks,
@@ -307,7 +337,13 @@ impl<'a> Session<'a> {
         let printer = Printer::new(self.line, entry);
         match subject {
             Subject::Instance(instance) => {
-                let report = entry.check_with(instance, flags, Engine::default(), &settings);
+                let report = match arguments::wants_swarm(flags) {
+                    true => swarm::run(entry, walks, &settings).map(|(report, count)| {
+                        taken.store(count, Ordering::Relaxed);
+                        report
+                    }),
+                    false => entry.check_with(instance, flags, Engine::default(), &settings),
+                };
                 watch.finish(None);
                 let report = report?;
                 match self.format {

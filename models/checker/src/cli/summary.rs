@@ -98,9 +98,6 @@ pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
         let text = in_a_line(&entry.presentation(), reports);
         print_with_states(&format!("{:name_width$} {text}", entry.name()), reports);
     }
-    if !brief.is_empty() {
-        print("");
-    }
     let has_bounds = |(entry, _): &(&dyn Entry, _)| entry.presentation().largest_bounds.is_some();
     match full.iter().any(has_bounds) {
         true => paragraph("✓ holds, ✗ violated. The largest bounds were not all checked together."),
@@ -177,7 +174,8 @@ fn trouble(reports: &[CheckReport]) -> Option<String> {
 }
 
 /// Prints the last lines of a run: the totals, the result, and the kinds of properties it skipped.
-pub fn totals(reports: &[CheckReport], elapsed: Duration, shard: Option<Shard>) {
+/// `walked` is the outcome of the swarms.
+pub fn totals(reports: &[CheckReport], walked: Outcome, elapsed: Duration, shard: Option<Shard>) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
     paragraph(&format!(
@@ -188,6 +186,18 @@ pub fn totals(reports: &[CheckReport], elapsed: Duration, shard: Option<Shard>) 
         elapsed.as_secs_f64(),
     ));
     let passed = || {
+        match walked {
+            Outcome::AsExpected => {}
+            Outcome::NotExhausted => {
+                return style("The random walks are UNFINISHED")
+                    .yellow()
+                    .bold()
+                    .to_string();
+            }
+            Outcome::NotAsExpected => {
+                return style("A random walk FAILED").red().bold().to_string();
+            }
+        }
         let passed = shard.map_or("Passed".to_owned(), |shard| format!("Shard {shard} passed"));
         let text = format!("{passed}: every search was exhaustive, and no verdict was unexpected");
         style(text).green().to_string()

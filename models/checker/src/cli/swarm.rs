@@ -1,0 +1,199 @@
+//! The short swarms that end the default run.
+
+use super::CommandLine;
+use super::json::{self, Seeds};
+use super::layout::{count, paragraph};
+use super::output::Printer;
+use crate::entry::{Entry, UsageError};
+use crate::report::{CheckReport, Outcome};
+use crate::{Settings, Walks, swarm};
+
+const WALKS: Walks = Walks {
+    count: 100,
+    steps: 2000,
+};
+
+/// The result of one model's swarm.
+pub struct ShortSwarm<'a> {
+    entry: &'a dyn Entry,
+    report: CheckReport,
+    seeds: Seeds,
+}
+
+impl<'a> ShortSwarm<'a> {
+    pub fn run(entry: &'a dyn Entry, settings: &Settings<'_>) -> Result<Self, UsageError> {
+        let (report, taken) = swarm::run(entry, WALKS, settings)?;
+        let seeds = Seeds {
+            first_seed: 0,
+            last_seed: taken - 1,
+        };
+        Ok(Self {
+            entry,
+            report,
+            seeds,
+        })
+    }
+
+    /// Walks are never exhaustive, so taking all of them without a violation is a success.
+    pub fn outcome(&self) -> Outcome {
+        match self.report.outcome() {
+            Outcome::NotExhausted if self.seeds.last_seed + 1 == WALKS.count => Outcome::AsExpected,
+            outcome => outcome,
+        }
+    }
+
+    pub fn print_json(&self) {
+        json::swarm(&self.entry.presentation(), &self.report, self.seeds);
+    }
+
+    /// Prints the violation, if there is one, and the command that repeats its walk.
+    pub fn print_violation(&self, line: &CommandLine) {
+        if self.outcome() == Outcome::NotAsExpected {
+            Printer::new(line, self.entry).violations(&self.report);
+            super::print(&format!(
+                "To repeat the walk: {} simulate {} --swarm --seed {} --seeds 1 --steps {}\n",
+                line.name,
+                self.entry.name(),
+                self.seeds.last_seed,
+                WALKS.steps
+            ));
+        }
+    }
+
+    /// Prints the swarm's line of the summary.
+    pub fn print_summary(&self) {
+        let result = match self.outcome() {
+            Outcome::AsExpected => "no violation",
+            Outcome::NotExhausted => "UNFINISHED",
+            Outcome::NotAsExpected => "a VIOLATION",
+        };
+        let walks = count(self.seeds.last_seed as usize + 1);
+        paragraph(&format!(
+            "Not exhaustive: {walks} random walks of {} with random features, {result}.",
+            self.entry.name()
+        ));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{ArgAction, Args};
+    use serde::Serialize;
+    use stateright::Model;
+
+    use super::*;
+    use crate::check::{AnyModel, any_model};
+    use crate::cli::{arguments, dispatch};
+    use crate::entry::Family;
+    use crate::instances::{DEFAULT, Instance};
+    use crate::{Claimed, Condition, Property};
+
+    /// A counter that overflows only if it has both features.
+    #[derive(Args, Clone, Copy, Default, Serialize)]
+    struct Counter {
+        #[arg(long, action = ArgAction::Set)]
+        fast: bool,
+        #[arg(long)]
+        extra: u8,
+    }
+
+    impl Model for Counter {
+        type State = u8;
+        type Action = ();
+
+        fn init_states(&self) -> Vec<u8> {
+            vec![0]
+        }
+
+        fn actions(&self, count: &u8, actions: &mut Vec<()>) {
+            actions.extend((*count == 0).then_some(()));
+        }
+
+        fn next_state(&self, _: &u8, (): ()) -> Option<u8> {
+            Some(1 + u8::from(self.fast) + self.extra)
+        }
+    }
+
+    struct Counters<const MAX: u8>;
+
+    impl<const MAX: u8> Family for Counters<MAX> {
+        type Parameters = Counter;
+        const NAME: &'static str = "counter";
+        const SUMMARY: &'static str = "counts";
+        const SWARM: &'static str =
+            "always: --extra 1\nsometimes: --fast true\nsometimes: --extra 2 | --extra 3";
+
+        fn instances() -> Vec<Instance<Counter>> {
+            vec![Instance::new(DEFAULT, "no feature", Counter::default())]
+        }
+
+        fn model(&model: &Counter) -> Box<dyn AnyModel> {
+            any_model(move || Claimed {
+                model,
+                properties: vec![Property::holds(
+                    "small",
+                    Condition::always(|_, n| *n <= MAX),
+                )],
+                fairness: Vec::new(),
+            })
+        }
+    }
+
+    fn outcome(models: &'static [&'static dyn Entry], words: &str) -> Result<Outcome, UsageError> {
+        let line = CommandLine {
+            name: "test",
+            about: "A test",
+            version: "0",
+            models,
+            commands: &[],
+        };
+        let words = ["test"].into_iter().chain(words.split_whitespace());
+        dispatch(&line, &arguments::command(&line).get_matches_from(words))
+    }
+
+    #[test]
+    fn the_default_run_fails_on_a_bug_that_needs_two_features_which_no_instance_combines() {
+        for (words, expected) in [
+            ("check counter --instance default", Outcome::AsExpected),
+            ("simulate counter", Outcome::AsExpected),
+            ("", Outcome::NotAsExpected),
+            ("simulate counter --swarm", Outcome::NotAsExpected),
+        ] {
+            assert_eq!(
+                outcome(&[&Counters::<4>], words).expect(words),
+                expected,
+                "{words}"
+            );
+            assert_eq!(
+                outcome(&[&Counters::<5>], words).expect(words),
+                Outcome::AsExpected,
+                "{words}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_first_failing_seed_is_the_same_for_any_threads_and_fails_alone() {
+        let [one, four] = [1, 4].map(|threads| {
+            let mut settings = Settings::default();
+            settings.options.threads = threads;
+            let swarm = ShortSwarm::run(&Counters::<4>, &settings).expect("valid flags");
+            (swarm.seeds.last_seed, swarm.report.instance)
+        });
+        assert_eq!(one, four);
+        assert_eq!(one.1, "default extra=3 fast=true");
+        let alone = format!("simulate counter --swarm --seed {} --seeds 1", one.0);
+        assert_eq!(
+            outcome(&[&Counters::<4>], &alone).expect("valid flags"),
+            Outcome::NotAsExpected
+        );
+    }
+
+    #[test]
+    fn an_interrupted_swarm_is_no_success() {
+        let (mut settings, interrupt) = (Settings::default(), true.into());
+        settings.options.interrupt = Some(&interrupt);
+        let swarm = ShortSwarm::run(&Counters::<5>, &settings).expect("valid flags");
+        assert_eq!(swarm.outcome(), Outcome::NotExhausted);
+    }
+}
