@@ -1,7 +1,10 @@
 //! Histories and consistency models, compared with the definitions, by brute force, and with Stateright's testers.
 
+mod backtracking;
 mod definitions;
+mod long;
 mod models;
+mod store;
 
 use std::num::NonZeroU32;
 

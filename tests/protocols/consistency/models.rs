@@ -177,7 +177,7 @@ fn sets() -> impl Strategy<Value = Vec<Call<Set<u8>>>> {
 }
 
 /// Registers of which nobody says that they are.
-struct Unnamed(Registers);
+pub struct Unnamed(pub Registers);
 
 impl Specification for Unnamed {
     type State = u8;
