@@ -8,7 +8,6 @@ use quorate_checker::{Options, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::system::{ActorSystem, Environment, NetworkKind, OfSystem};
 use quorate_models::two_phase_commit;
-use stateright::Model;
 
 const PROTOCOLS: [&str; 4] = ["two-phase-commit", "three-phase-commit", "paxos", "raft"];
 
@@ -85,6 +84,18 @@ fn one_campaigner_is_a_difference_between_the_frameworks() {
     let [system, actors] =
         ["system", "actor-model"].map(|it| check("raft", "actor-progress", &flags(it)));
     assert!(actors.states.unique < system.states.unique);
+}
+
+#[test]
+fn one_campaigner_raises_no_false_alarm_with_features_that_need_the_timers_of_followers() {
+    for feature in ["--pre-vote", "--ignores-candidates"] {
+        let report = check(
+            "raft",
+            "actor-progress-ordered",
+            &format!("--servers 2 --network set {feature}"),
+        );
+        assert_eq!(report.outcome(), Outcome::AsExpected, "{feature}");
+    }
 }
 
 #[test]

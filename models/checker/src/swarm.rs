@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::panic::resume_unwind;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
 
 use fastrand::Rng;
@@ -67,7 +67,8 @@ pub fn run(
         settings,
         steps: walks.steps,
         next: AtomicU64::new(0),
-        end: AtomicU64::new(walks.count),
+        count: walks.count,
+        is_over: AtomicBool::new(false),
         memory: MemoryLimit::starting_now(settings.options.memory_max),
         start: Instant::now(),
     };
@@ -126,7 +127,8 @@ struct Swarm<'a> {
     settings: &'a Settings<'a>,
     steps: usize,
     next: AtomicU64,
-    end: AtomicU64,
+    count: u64,
+    is_over: AtomicBool,
     /// Interned values outlive a walk, so the limit applies to the whole swarm.
     memory: MemoryLimit,
     start: Instant,
@@ -155,19 +157,19 @@ impl Swarm<'_> {
 
     fn work(&self) -> Result<Vec<(u64, CheckReport)>, UsageError> {
         let mut taken = Vec::new();
-        loop {
+        // Every seed that a thread claims is walked, so the seeds taken have no gap.
+        while !self.is_over.load(Ordering::Relaxed) {
             let offset = self.next.fetch_add(1, Ordering::Relaxed);
-            if offset >= self.end.load(Ordering::Relaxed) {
-                return Ok(taken);
+            if offset >= self.count {
+                break;
             }
             let report = self.walk(self.settings.first_seed + offset)?;
-            // Every seed that a thread has claimed is walked, so the seeds taken have no gap.
             if is_failure(&report) || self.limit().is_some() {
-                self.end
-                    .fetch_min(self.next.load(Ordering::Relaxed), Ordering::Relaxed);
+                self.is_over.store(true, Ordering::Relaxed);
             }
             taken.push((offset, report));
         }
+        Ok(taken)
     }
 
     fn walk(&self, seed: u64) -> Result<CheckReport, UsageError> {

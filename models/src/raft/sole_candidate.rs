@@ -28,7 +28,12 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
         0
     };
     let losses = u16::from(environment.drops) + u16::from(crashes);
+    // Followers without election timeouts never stop believing in a leader, and a transfer makes
+    // another server campaign.
+    let needs_other_timers =
+        parameters.pre_vote || parameters.ignores_candidates || parameters.transfers > 0;
     if !parameters.has_one_campaigner()
+        || needs_other_timers
         || environment.partitions > 0
         || 2 * losses >= parameters.servers
     {

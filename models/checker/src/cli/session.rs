@@ -96,7 +96,9 @@ impl<'a> Session<'a> {
             }
         }
         let mut swarms = Vec::new();
-        let walks = is_whole && engine == Engine::Quorate;
+        // `check MODEL` prints only the reports of exhaustive searches.
+        let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
+        let walks = is_default_run && engine == Engine::Quorate;
         for &(entry, _) in checked
             .iter()
             .filter(|(entry, _)| walks && !entry.swarm().is_empty())

@@ -38,13 +38,13 @@ pub struct Beat {
 /// An event that concerns all processes at once: from here on the environment treats them differently.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum TurningPoint {
-    /// The network has parted, into these sides.
+    /// The network partitions into these sides.
     Partition(String),
-    /// The cut is no more.
+    /// The partition heals.
     Healing,
     /// Nothing fails any more.
     Stabilisation,
-    /// The steps from here on are repeated for ever.
+    /// The steps from here on are repeated forever.
     Cycle,
     /// No action is left that a fair run has to take.
     DeadEnd,
@@ -79,7 +79,7 @@ pub enum LineKind {
     Written,
     /// A record, or a message, is gone.
     Lost,
-    /// The application is told.
+    /// The process outputs something to the application.
     Told,
     /// A message is still on its way.
     InFlight,

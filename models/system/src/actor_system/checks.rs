@@ -7,7 +7,7 @@ use quorate_checker::check::{AnyModel, check_by_settings, check_mutant_by_settin
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::Exhibit;
 use quorate_checker::instances::Named;
-use quorate_checker::report::{CheckReport, Engine, MutantReport, PropertyReport, RunReport};
+use quorate_checker::report::{CheckReport, Engine, MutantReport, RunReport};
 use quorate_checker::{
     Claimed, Condition, Fairness, OnCase, OnState, OnStep, Options, Property, Run, Settings,
 };
@@ -147,11 +147,13 @@ fn add_forgetting(
     settings.properties = Some(&[]);
     let checked = system.check_with(named, Engine::Quorate, &settings);
     report.seconds += checked.seconds;
-    let verdicts = checked.properties.into_iter();
-    report
-        .properties
-        .extend(verdicts.map(|verdict| PropertyReport {
-            address: None,
-            ..verdict
-        }));
+    let stopped = checked
+        .stopped
+        .map(|why| format!("The search of the System stopped {why}."));
+    for mut verdict in checked.properties {
+        verdict.address = None;
+        verdict.reason.extend(stopped.clone());
+        report.properties.push(verdict);
+    }
+    report.panic = checked.panic;
 }
