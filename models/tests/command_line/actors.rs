@@ -64,7 +64,7 @@ fn staterights_explorer_opens_on_the_actor_model_with_names_and_its_own_diagram(
     let states: Value = serde_json::from_str(&states).expect("JSON");
     let mut steps = states.as_array().expect("a list").iter();
     let action = |step: &Value| step["action"].as_str().expect("text").to_owned();
-    let delivery = steps.find(|step| action(step).starts_with("acceptor 1 receives Prepare"));
+    let delivery = steps.find(|step| action(step).starts_with("acceptor 2 receives Prepare"));
     let delivery = delivery.unwrap_or_else(|| panic!("{states:#}"));
     assert!(
         delivery["state"]
@@ -74,7 +74,7 @@ fn staterights_explorer_opens_on_the_actor_model_with_names_and_its_own_diagram(
     );
     let svg = delivery["svg"].as_str().expect("a diagram");
     assert!(
-        svg.contains("svg-event-line") && svg.contains(" acceptor 1</text>"),
+        svg.contains("svg-event-line") && svg.contains(" acceptor 2</text>"),
         "{svg}"
     );
 }

@@ -37,6 +37,10 @@ fn the_documented_commands_of_the_checker_work() {
 #[test]
 fn every_documented_command_that_no_test_runs_says_why() {
     for (page, examples) in pages() {
+        // `tools/tutorial` runs every command of this page, in .ci/nightly.
+        if page.ends_with("docs/tutorial.md") {
+            continue;
+        }
         for example in examples {
             let is_run = example.arguments_of(&["cargo models"]).is_some()
                 || example.arguments_of(&QUORATE).is_some();
