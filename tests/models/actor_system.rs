@@ -21,14 +21,10 @@ fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
     report.expect("valid parameters")
 }
 
-/// The numbers of states and steps, and each verdict with the length of its counterexample. A property
-/// that only one instance has is left out, and three-phase commit names agreement differently.
+/// The numbers of states and steps, and each verdict with the length of its counterexample. Names are
+/// left out, because three-phase commit names agreement differently in the two frameworks.
 fn results(report: &CheckReport) -> impl PartialEq + std::fmt::Debug + use<> {
-    let shared = report
-        .properties
-        .iter()
-        .filter(|p| !p.name.starts_with("different servers"));
-    let verdicts = shared.map(|p| {
+    let verdicts = report.properties.iter().map(|p| {
         let safety_run = p.counterexample.as_ref().filter(|run| run.cycle.is_none());
         (p.kind, p.holds, safety_run.map(|run| run.steps.len()))
     });

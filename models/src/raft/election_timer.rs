@@ -16,10 +16,12 @@ use crate::system::scoped::{self, All};
 pub(super) const RESTARTS: &str =
     "only the leader, a granted vote or a campaign restarts the election timer";
 
-/// The property, for the instances with heartbeats.
+/// The property, for the instances with heartbeats. It tries every message in flight, which is too
+/// slow if obsolete ones stay in the network.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let condition = || scoped::deliveries(All, restarts_correctly);
-    (parameters.heartbeats).then(|| Property::holds(RESTARTS, condition()))
+    (parameters.heartbeats && parameters.forgets_spent)
+        .then(|| Property::holds(RESTARTS, condition()))
 }
 
 fn restarts_correctly<P: AnyRaft>(

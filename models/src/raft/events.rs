@@ -14,6 +14,7 @@ use super::Model;
 use super::application::View;
 use super::parameters::{Parameters, instances};
 use super::properties::{AnyRaft, ModelState, both, leaders, leading, logs};
+use crate::framework::Framework;
 use crate::system::scoped::{self, Any, without_network};
 use crate::system::{Action, Envelope, Process};
 
@@ -28,16 +29,19 @@ pub struct Event<M: stateright::Model> {
     pub instances: &'static [&'static str],
 }
 
-/// The claims that events happen under these parameters: none unless a named instance has the same parameters, with symmetry or without.
+/// The claims that events happen under these parameters: none unless a named instance has the same parameters, apart from
+/// symmetry and the framework.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
-    let parameters = Parameters {
+    let plain = |parameters: &Parameters| Parameters {
         symmetry: false,
+        framework: Framework::System,
         ..parameters.clone()
     };
+    let parameters = plain(parameters);
     let instances = instances();
     let same = |instance: &str| {
         let mut named = instances.iter();
-        named.any(|named| named.name == instance && named.parameters == parameters)
+        named.any(|named| named.name == instance && plain(&named.parameters) == parameters)
     };
     let happen = events()
         .into_iter()
