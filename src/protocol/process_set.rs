@@ -58,6 +58,20 @@ impl ProcessSet {
         Self(self.0 & other.0)
     }
 
+    /// The union of two sets.
+    #[must_use]
+    #[inline]
+    pub fn either(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
+    /// The difference of two sets.
+    #[must_use]
+    #[inline]
+    pub fn without(self, other: Self) -> Self {
+        Self(self.0 & !other.0)
+    }
+
     /// The processes, in the order of their ids.
     #[inline]
     pub fn iter(self) -> impl Iterator<Item = ProcessId> {

@@ -30,8 +30,10 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let Some(index) = reached.filter(is_committed) else {
             return false;
         };
+        // These include the servers whose removal is committed next.
+        let followers = self.peers();
         self.commit_through(index, index, true);
-        for follower in self.peers() {
+        for follower in followers {
             self.send_commit_index(follower);
         }
         self.answer_reads();
@@ -45,13 +47,13 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         above: u64,
         reached: impl Fn(ProcessId) -> u64,
     ) -> Option<u64> {
-        let servers = self.configuration().voters;
+        let (rules, membership) = (&self.protocol.rules, self.membership());
+        let servers = membership.servers().both(self.protocol.ids);
         let mut highest = None;
         for number in servers.iter().map(&reached) {
             let has_reached = |server: &ProcessId| reached(*server) >= number;
-            if number > highest.unwrap_or(above)
-                && self.is_quorum(purpose, servers.iter().filter(has_reached).collect())
-            {
+            let those = || servers.iter().filter(has_reached).collect();
+            if number > highest.unwrap_or(above) && rules.has_quorum(membership, purpose, those()) {
                 highest = Some(number);
             }
         }

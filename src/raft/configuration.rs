@@ -35,6 +35,12 @@ pub enum ConfigurationError {
         /// How many there would be.
         servers: usize,
     },
+    /// The first voters are not among the servers.
+    #[error("the first voters must be some of the {servers} servers")]
+    NotServers {
+        /// The number of servers.
+        servers: usize,
+    },
     /// Nothing could ever happen under a limit.
     #[error("{limit} 0 would block every client forever: use at least 1")]
     NothingFits {

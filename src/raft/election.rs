@@ -78,11 +78,19 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     /// The election timeout has elapsed: the server campaigns, after a pre-vote if that is on.
+    /// A learner or a removed server only forgets its leader, so that it considers candidates.
     pub(super) fn campaign(&mut self) {
+        if !self.may_campaign() {
+            return self.become_follower(None);
+        }
         match self.protocol.extensions.pre_vote {
             true => self.become_pre_candidate(),
             false => self.become_candidate(ProcessSet::default(), request_vote),
         }
+    }
+
+    pub(super) fn may_campaign(&self) -> bool {
+        self.protocol.rules.may_campaign(self.me, &self.members())
     }
 
     /// Requests pre-votes for the next term (thesis §9.6).
@@ -93,7 +101,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             term: self.state.term,
             last: self.state.log.last(),
         };
-        self.send_all(self.peers(), &request);
+        self.send_all(self.other_voters().iter(), &request);
         if self.is_quorum(Purpose::Election, votes) {
             self.become_candidate(votes, request_vote);
         }
@@ -125,10 +133,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     /// Whether the message requests a vote or pre-vote that this server rejects because it has a leader (thesis §4.2.3, §9.6).
-    pub(super) fn ignores(&self, message: &Message<M>) -> bool {
+    /// It always rejects a candidate that is no voter: that may be a removed server.
+    pub(super) fn ignores(&self, from: ProcessId, message: &Message<M>) -> bool {
         let may_ignore = match message {
             Message::RequestPreVote { .. } => true,
-            Message::RequestVote { .. } => self.protocol.extensions.ignores_candidates,
+            Message::RequestVote { .. } => {
+                self.protocol.extensions.ignores_candidates || !self.other_voters().contains(from)
+            }
             _ => false,
         };
         may_ignore && !(self.protocol.rules).hears_candidates(self.state.leader(self.me).is_some())
@@ -157,7 +168,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.state.role = Role::Candidate { votes };
         self.persist_term();
         let request = request(self.state.term, self.state.log.last());
-        self.send_all(self.peers(), &request);
+        self.send_all(self.other_voters().iter(), &request);
         self.check_votes(votes);
     }
 
@@ -232,9 +243,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     /// A leader sends heartbeats; or it steps down, if no quorum has responded for an election timeout (thesis §6.2).
+    /// A follower forgets a leader that was silent for the minimum election timeout (thesis §4.2.3).
     pub(super) fn on_heartbeat(&mut self) {
         let Some(mut leader) = self.as_leader() else {
-            return;
+            return self.become_follower(None);
         };
         match leader.leads_on() {
             true => {

@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 use core::fmt::Debug;
 use core::hash::Hash;
 
+use super::Membership;
 use crate::protocol::Data;
 
 /// A state machine: equal commands in equal order give equal states and replies, on every server. The default is its
@@ -55,6 +56,11 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
     /// A part of what it knows, small enough for one message.
     type Chunk: Data;
 
+    /// Whether some commands are membership changes. If so, implement [`Self::membership`],
+    /// [`Self::membership_in`] and [`Self::membership_command`], or use
+    /// [`WithMembers`](super::WithMembers), which does.
+    const CHANGES_MEMBERS: bool = false;
+
     /// Applies one command.
     fn apply(&mut self, command: &Self::Command) -> Self::Reply;
 
@@ -77,5 +83,22 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
     fn chunk_size(chunk: &Self::Chunk) -> usize {
         let _ = chunk;
         size_of::<Self::Chunk>()
+    }
+
+    /// The membership of the last such command that was applied. Snapshots must preserve it.
+    fn membership(&self) -> Option<Membership> {
+        None
+    }
+
+    /// The membership in a command, if the command is one of [`Self::membership_command`].
+    fn membership_in(command: &Self::Command) -> Option<Membership> {
+        let _ = command;
+        None
+    }
+
+    /// The command that holds this membership and nothing else. `None` if members never change.
+    fn membership_command(membership: Membership) -> Option<Self::Command> {
+        let _ = membership;
+        None
     }
 }

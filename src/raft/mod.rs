@@ -37,12 +37,13 @@
 //!
 //! [`Rules`] names every decision with its source. [`Message`], [`Record`], [`Request`] and [`Output`] are the interface. `state`
 //! is Figure 2's state, `log` the log, `roles` the context of a handler. Then come the handlers: `election`, `replication`,
-//! `commitment`, `snapshot`, `reads`, `sessions` and `transfer`. The dispatch is at the end of this module. [`Configuration`] is the set of
-//! servers, [`Limits`] bounds everything that may pile up, [`Extensions`] are the thesis's optional ones.
+//! `commitment`, `snapshot`, `reads`, `sessions`, `transfer` and `reconfiguration`. The dispatch is
+//! at the end of this module. [`Membership`] says which servers vote, and [`WithMembers`] shows how
+//! to change it. [`Limits`] bounds everything that may pile up. [`Extensions`] are the thesis's
+//! optional ones.
 
 use alloc::format;
 use alloc::string::String;
-use alloc::vec;
 use alloc::vec::Vec;
 use core::marker::PhantomData;
 
@@ -62,8 +63,10 @@ mod extensions;
 mod limits;
 mod log;
 mod machine;
+mod membership;
 mod messages;
 mod reads;
+mod reconfiguration;
 mod records;
 mod register;
 mod replication;
@@ -74,6 +77,7 @@ mod sessions;
 mod snapshot;
 mod state;
 mod transfer;
+mod with_members;
 
 pub use configuration::{Configuration, ConfigurationError};
 pub(crate) use display::number;
@@ -81,6 +85,7 @@ pub use extensions::Extensions;
 pub use limits::Limits;
 pub use log::{Batch, Entries, Entry, Log, Position};
 pub use machine::StateMachine;
+pub use membership::{ChangeError, Members, Membership, Stage};
 pub use messages::Message;
 pub use reads::PendingReads;
 pub use records::{Durable, Record};
@@ -91,6 +96,7 @@ pub use sessions::{ClientId, Origin, Outcome, Proposal, SESSIONS_MAX, Session, S
 pub use snapshot::{Installing, SentSnapshot};
 pub use state::{Applied, Chunk, Follower, Leader, Progress, Role, Sending, Snapshot, State};
 pub use transfer::Transfer;
+pub use with_members::{OrMembership, WithMembers};
 
 /// A term: numbered from 1; 0 before the first.
 pub type Term = u64;
@@ -108,7 +114,7 @@ pub type Ticket = u64;
 pub enum Timer {
     /// A follower or candidate has not heard from a leader: it campaigns. Of random length.
     Election,
-    /// A leader sends heartbeats.
+    /// A leader sends heartbeats. With [`Raft::with_minimum_timeout`], followers have it too.
     Heartbeat,
 }
 
@@ -116,7 +122,11 @@ pub enum Timer {
 #[derive_where(Clone, Debug; R)]
 pub struct Raft<M, R: Rules = Published> {
     servers: usize,
-    configuration: Configuration,
+    /// The ids below `servers`.
+    ids: ProcessSet,
+    first_voters: ProcessSet,
+    lag_max: u64,
+    has_minimum_timeout: bool,
     limits: Limits,
     extensions: Extensions,
     rules: R,
@@ -154,10 +164,13 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         if let Some(limit) = limits.without_room() {
             return Err(ConfigurationError::NothingFits { limit });
         }
-        let voters = (0..).map(ProcessId).take(servers).collect();
+        let ids = (0..).map(ProcessId).take(servers).collect();
         Ok(Self {
             servers,
-            configuration: Configuration { voters },
+            ids,
+            first_voters: ids,
+            lag_max: 0,
+            has_minimum_timeout: false,
             limits,
             extensions: Extensions::default(),
             rules,
@@ -169,6 +182,44 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
     #[must_use]
     pub fn with_extensions(self, extensions: Extensions) -> Self {
         Self { extensions, ..self }
+    }
+
+    /// Starts the cluster with only these voters. The other servers wait until a
+    /// [change](WithMembers) adds them. All servers must be given the same first voters.
+    ///
+    /// # Errors
+    ///
+    /// If the set is empty, or has an id that is not below the number of servers.
+    pub fn with_voters(self, first_voters: ProcessSet) -> Result<Self, ConfigurationError> {
+        if first_voters.is_empty() || !first_voters.without(self.ids).is_empty() {
+            let servers = self.servers;
+            return Err(ConfigurationError::NotServers { servers });
+        }
+        Ok(Self {
+            first_voters,
+            ..self
+        })
+    }
+
+    /// Promotes a learner once it lacks at most this many committed entries. The default is 0,
+    /// which a learner may never reach while clients keep writing.
+    #[must_use]
+    pub fn with_lag_max(self, lag_max: u64) -> Self {
+        Self { lag_max, ..self }
+    }
+
+    /// Makes a follower ignore candidates only for the *minimum* election timeout after it last
+    /// heard from its leader (thesis §4.2.3). Otherwise it does so until its own random timeout,
+    /// and a failover waits for the slowest server of a majority.
+    ///
+    /// A follower that has a leader then sets [`Timer::Heartbeat`], which must run for the minimum
+    /// election timeout.
+    #[must_use]
+    pub fn with_minimum_timeout(self) -> Self {
+        Self {
+            has_minimum_timeout: true,
+            ..self
+        }
     }
 
     /// The limits.
@@ -198,12 +249,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     fn on_message(&mut self, from: ProcessId, message: Message<M>) {
-        // Messages of strangers, and messages in this server's own name, have no effect.
-        let is_peer = from != self.me && self.configuration().voters.contains(from);
+        // A sender need not be in this server's membership, which may be outdated (thesis §4.1).
+        let is_peer = from != self.me && self.protocol.ids.contains(from);
         if !is_peer || !message.is_possible() {
             return;
         }
-        if self.ignores(&message) {
+        if self.ignores(from, &message) {
             return self.refuse_vote(from, &message);
         }
         let is_new_term = self.adopt_term(message.term());
@@ -269,6 +320,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// A server responds to a message of this leader, or of an earlier leader's term.
     fn on_response(&mut self, from: ProcessId, term: Term, round: u64, response: Message<M>) {
+        if M::CHANGES_MEMBERS && !self.members().replicas().contains(from) {
+            return;
+        }
         let rules = &self.protocol.rules;
         let confirms = rules.confirms(self.state.term, term);
         if rules.counts_answer(self.state.term, term) {
@@ -331,7 +385,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
-        let timers = |state: &State<M>| [state.timer()];
+        let timers = |state: &State<M>| state.timers(self.has_minimum_timeout);
         with_timers(state, timers, input, effects, |state, input, effects| {
             debug_assert!(state.is_consistent(), "before {input:?}: {state:?}");
             let mut server = Step::new(self, me, &mut *state, effects);
@@ -347,20 +401,26 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
                     }
                 }
             }
+            if M::CHANGES_MEMBERS {
+                server.reconfigure();
+            }
             debug_assert!(state.is_consistent(), "after the step: {state:?}");
         });
     }
 
     fn timers(&self, state: &State<M>) -> Vec<Timer> {
-        vec![state.timer()]
+        state.timers(self.has_minimum_timeout).to_vec()
     }
 
     /// Heartbeats of a leader restart the election timers of its term, and those of earlier terms (§5.2).
     fn timer_kind(&self, state: &State<M>, timer: &Timer) -> TimerKind {
         let epoch = state.term;
-        match timer {
-            Timer::Election => TimerKind::Campaigns { epoch },
-            Timer::Heartbeat => TimerKind::Heartbeat { epoch },
+        match (timer, &state.role) {
+            (Timer::Election, _) => TimerKind::Campaigns { epoch },
+            (Timer::Heartbeat, Role::Follower(Follower { leader: Some(id) })) => {
+                TimerKind::Suspects(*id)
+            }
+            (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
     }
 

@@ -23,6 +23,7 @@
 
 use alloc::vec::Vec;
 
+use super::reconfiguration::change_in;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
     Batch, Entries, Entry, Index, Message, Position, Progress, Proposal, Record, Refusal, Request,
@@ -33,8 +34,12 @@ use crate::protocol::ProcessId;
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Clients propose commands: the leader appends them to its log, and replicates them.
     pub(super) fn on_propose(&mut self, proposals: Vec<Proposal<M::Command>>) {
-        if self.state.role.transfer.is_some() {
+        let is_removed = !self.members().latest.voting().contains(self.me);
+        if self.state.role.transfer.is_some() || is_removed {
             return self.reject(Request::Propose(proposals), Refusal::Transferring);
+        }
+        if let Some(proposed) = proposals.iter().find_map(change_in::<M>) {
+            return self.on_change(proposed, proposals);
         }
         let count = proposals.len() as u64;
         let (commit, last) = (*self.state.commit, self.state.log.last().index);
@@ -243,6 +248,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
         self.become_follower(Some(from));
         self.set_timer(Timer::Election);
+        if self.protocol.has_minimum_timeout {
+            self.set_timer(Timer::Heartbeat);
+        }
         self.as_follower()
     }
 }

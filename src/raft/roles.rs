@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 
 use super::{
-    Applied, Configuration, Follower, Index, Installing, Leader, Log, Output, Purpose, Raft,
+    Applied, Follower, Index, Installing, Leader, Log, Members, Membership, Output, Purpose, Raft,
     Refusal, Request, Role, Rules, Snapshot, State, StateMachine, Term,
 };
 use crate::protocol::{ProcessId, ProcessSet, Step};
@@ -71,23 +71,59 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 }
 
-impl<M: StateMachine, R: Rules, S> Step<'_, Raft<M, R>, S> {
-    /// The servers that vote.
-    pub(super) fn configuration(&self) -> &Configuration {
-        &self.protocol.configuration
+/// The state of a step, in any role.
+pub(crate) trait HasMembers {
+    /// See [`State::members`].
+    fn members(&self, first_voters: ProcessSet) -> Members;
+}
+
+impl<M: StateMachine> HasMembers for &mut State<M> {
+    #[inline]
+    fn members(&self, first_voters: ProcessSet) -> Members {
+        State::members(self, first_voters)
+    }
+}
+
+impl<M: StateMachine, T> HasMembers for InRole<'_, M, T> {
+    #[inline]
+    fn members(&self, first_voters: ProcessSet) -> Members {
+        Members::of(first_voters, self.log, *self.commit, &self.applied.machine)
+    }
+}
+
+impl<M: StateMachine, R: Rules, S: HasMembers> Step<'_, Raft<M, R>, S> {
+    /// The memberships that this server knows.
+    #[inline]
+    pub(super) fn members(&self) -> Members {
+        self.state.members(self.protocol.first_voters)
     }
 
-    /// All servers that vote but this one.
+    /// The membership that this server uses.
+    #[inline]
+    pub(super) fn membership(&self) -> Membership {
+        self.protocol.rules.in_effect(&self.members())
+    }
+
+    /// The other servers to which a leader replicates.
     pub(super) fn peers(&self) -> impl Iterator<Item = ProcessId> + use<M, R, S> {
-        let me = self.me;
-        let voters = self.configuration().voters;
-        voters.iter().filter(move |server| *server != me)
+        self.others(self.members().replicas()).iter()
+    }
+
+    /// The other servers that vote.
+    pub(super) fn other_voters(&self) -> ProcessSet {
+        self.others(self.membership().voting())
+    }
+
+    /// These servers without this one, and without ids that the protocol does not have.
+    fn others(&self, servers: ProcessSet) -> ProcessSet {
+        let mut others = servers.both(self.protocol.ids);
+        others.remove(self.me);
+        others
     }
 
     /// Whether `servers` are a quorum for `purpose`.
     pub(super) fn is_quorum(&self, purpose: Purpose, servers: ProcessSet) -> bool {
-        let rules = &self.protocol.rules;
-        rules.is_quorum(self.configuration(), purpose, servers)
+        (self.protocol.rules).has_quorum(self.membership(), purpose, servers)
     }
 
     /// Rejects a request, which has no effect.

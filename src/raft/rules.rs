@@ -3,7 +3,7 @@
 //! The default methods are the published protocol. Whoever overrides one has another protocol: the
 //! model checker does so on purpose, to show that it would notice.
 
-use super::{ClientId, Configuration, Index, Position, Term};
+use super::{ClientId, Configuration, Index, Members, Membership, Position, Stage, Term};
 use crate::protocol::{ProcessId, ProcessSet, RAISE_MAX};
 use auto_impl::auto_impl;
 
@@ -197,6 +197,62 @@ pub trait Rules: Send + Sync {
     /// Whether a session's command `sequence` was applied before, when `applied` was the last (§8; thesis §6.3).
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
         sequence <= applied
+    }
+
+    /// The membership that a server uses (§6): the last one in its log, committed or not.
+    fn in_effect(&self, members: &Members) -> Membership {
+        members.latest
+    }
+
+    /// Whether `servers` are a quorum of a membership (§6). Joint consensus needs quorums of both
+    /// the old and the new voters. Learners do not count (thesis §4.2.1).
+    #[inline]
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        let is_quorum_of = |voters| self.is_quorum(&Configuration { voters }, purpose, servers);
+        is_quorum_of(membership.voters)
+            && (membership.stage != Stage::Joint || is_quorum_of(membership.next))
+    }
+
+    /// Whether a leader accepts a proposed change (thesis §4.1): only if its latest membership is
+    /// committed, and [`Membership::change_to`] derives the proposal from it.
+    fn may_change(&self, members: &Members, proposed: Membership) -> bool {
+        members.is_committed && members.latest.change_to(proposed.next) == Ok(proposed)
+    }
+
+    /// Whether a learner whose log matches up to `matched` may become a voter (thesis §4.2.1): once
+    /// it has responded, and lacks at most `lag_max` committed entries. A voter that is far behind
+    /// could stall commitment.
+    fn is_caught_up(&self, matched: Index, commit: Index, lag_max: u64) -> bool {
+        matched > 0 && commit.saturating_sub(matched) <= lag_max
+    }
+
+    /// The membership that follows once no learner has to catch up (§6): the joint one. A direct
+    /// switch would let the old and the new voters form disjoint majorities.
+    fn after_catch_up(&self, membership: Membership) -> Membership {
+        let stage = Stage::Joint;
+        Membership {
+            stage,
+            ..membership
+        }
+    }
+
+    /// Whether a leader may begin the next stage of a change (§6): once the current stage is
+    /// committed. That includes a new leader, which has appended only its no-op.
+    fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
+        let _ = is_new_leader;
+        members.is_committed
+    }
+
+    /// Whether a server may campaign (thesis §4.2.2): if it votes, or its removal is not known to
+    /// be committed. Until then it may have the only log that can win an election.
+    fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
+        members.latest.voting().contains(server) || members.previous.voting().contains(server)
+    }
+
+    /// Whether a leader resigns (thesis §4.2.2): once its removal is committed. Until then it
+    /// replicates, but does not count itself.
+    fn resigns(&self, leader: ProcessId, members: &Members) -> bool {
+        members.is_committed && !members.latest.voting().contains(leader)
     }
 }
 

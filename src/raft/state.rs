@@ -58,13 +58,16 @@ impl<M: StateMachine> State<M> {
         }
     }
 
-    /// The timer that is set: a function of the role (§5.2).
-    pub(super) fn timer(&self) -> Timer {
+    /// The timers that are set: a function of the role (§5.2).
+    pub(super) fn timers(&self, has_minimum_timeout: bool) -> &'static [Timer] {
         match self.role {
-            Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => {
-                Timer::Election
+            Role::Follower(Follower { leader: Some(_) }) if has_minimum_timeout => {
+                &[Timer::Election, Timer::Heartbeat]
             }
-            Role::Leader(_) => Timer::Heartbeat,
+            Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => {
+                &[Timer::Election]
+            }
+            Role::Leader(_) => &[Timer::Heartbeat],
         }
     }
 

@@ -31,7 +31,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             return self.reject(request, Refusal::Transferring);
         }
         let may_take_over = |server: ProcessId| to.is_none_or(|to| to == server);
-        if self.protocol.extensions.transfer.is_none() || !self.peers().any(may_take_over) {
+        let has_target = self.other_voters().iter().any(may_take_over);
+        if self.protocol.extensions.transfer.is_none() || !has_target {
             return self.reject(request, Refusal::NotTransferred);
         }
         self.state.role.transfer = Some(Transfer { to, heartbeats: 0 });
@@ -40,14 +41,16 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 
     /// A server has acknowledged entries. If it is the target and has the whole log, the leader sends it `TimeoutNow`.
     pub(super) fn hand_over(&mut self, server: ProcessId) {
-        let matched = self.state.role.progress[server].matched;
-        let last = self.state.log.last().index;
-        let Some(transfer) = &mut self.state.role.transfer else {
+        let Some(transfer) = self.state.role.transfer else {
             return;
         };
-        let may_take_over = transfer.to.is_none_or(|to| to == server);
-        if may_take_over && self.protocol.rules.may_take_over(matched, last) {
-            transfer.to = Some(server);
+        let matched = self.state.role.progress[server].matched;
+        let last = self.state.log.last().index;
+        let is_target =
+            transfer.to.is_none_or(|to| to == server) && self.other_voters().contains(server);
+        if is_target && self.protocol.rules.may_take_over(matched, last) {
+            let to = Some(server);
+            self.state.role.transfer = Some(Transfer { to, ..transfer });
             let term = self.state.term;
             self.send(server, Message::TimeoutNow { term });
         }
@@ -71,7 +74,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// The leader of `term` transfers leadership to this server, which campaigns without pre-vote.
     pub(super) fn on_timeout_now(&mut self, term: Term) {
-        if term == self.state.term && !matches!(self.state.role, Role::Leader(_)) {
+        let is_leader = matches!(self.state.role, Role::Leader(_));
+        if term == self.state.term && !is_leader && self.may_campaign() {
             self.set_timer(Timer::Election);
             self.become_candidate(ProcessSet::default(), |term, last| {
                 Message::RequestVoteInTransfer { term, last }

@@ -1,0 +1,138 @@
+//! Membership changes: the leader takes the cluster through the stages of a [`Membership`] (§6).
+//!
+//! ```text
+//! client      leader                                          learner
+//! Propose  →  appends CatchingUp, replicates               →  receives the log or a snapshot
+//!             the entry is committed, the learner has it:  ←
+//!             appends Joint
+//!             both majorities have it: appends Stable
+//!             the new majority has it: the change is done
+//! ```
+//!
+//! A server uses the last membership in its log, committed or not. The leader decides the next
+//! stage from its log alone, so a new leader finishes a change that its predecessor began.
+//!
+//! Joint consensus needs no entry of the leader's own term before a change, unlike a direct change
+//! of a single server. Two changes from the same voters both need a majority of those voters, and a
+//! committed joint membership has only one successor.
+
+use alloc::vec;
+use alloc::vec::Vec;
+
+use super::roles::{LeaderStep, ServerStep};
+use super::{
+    Entry, Members, Membership, Message, Progress, Proposal, Refusal, Request, Rules, Stage,
+    StateMachine,
+};
+use crate::protocol::ProcessId;
+
+/// The membership that a client proposes, if the proposal is a change.
+pub(super) fn change_in<M: StateMachine>(proposal: &Proposal<M::Command>) -> Option<Membership> {
+    match proposal {
+        Proposal::Command { command, .. } => M::membership_in(command),
+        Proposal::OpenSession { .. } => None,
+    }
+}
+
+impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
+    /// A client proposes a change. It must be the only proposal of its request.
+    pub(super) fn on_change(&mut self, proposed: Membership, request: Vec<Proposal<M::Command>>) {
+        if request.len() > 1 {
+            return self.reject(Request::Propose(request), Refusal::TooMuch { max: 1 });
+        }
+        let (rules, members) = (&self.protocol.rules, self.members());
+        let unknown = proposed.servers().without(self.protocol.ids);
+        if !unknown.is_empty() || !rules.may_change(&members, proposed) {
+            return self.reject(Request::Propose(request), Refusal::Full);
+        }
+        match proposed.stage {
+            _ if proposed == members.latest => {}
+            Stage::CatchingUp if proposed.learners().is_empty() => {
+                self.append_membership(rules.after_catch_up(proposed));
+            }
+            _ => self.append_membership(proposed),
+        }
+    }
+
+    /// Begins the next stage of a change, if the current one is complete.
+    fn continue_change(&mut self, members: &Members) {
+        let (rules, leader) = (&self.protocol.rules, &*self.state.role);
+        let is_new_leader = self.state.log.last().index == leader.first;
+        // The target of a transfer must be able to receive the whole log.
+        if leader.transfer.is_some() || !rules.continues_change(members, is_new_leader) {
+            return;
+        }
+        let is_caught_up = |learner: ProcessId| {
+            let matched = leader.progress.get(learner).map_or(0, |its| its.matched);
+            rules.is_caught_up(matched, *self.state.commit, self.protocol.lag_max)
+        };
+        let latest = members.latest;
+        match latest.stage {
+            Stage::CatchingUp if latest.learners().iter().all(is_caught_up) => {
+                self.append_membership(rules.after_catch_up(latest));
+            }
+            Stage::Joint => self.append_membership(latest.finished()),
+            Stage::CatchingUp | Stage::Stable => {}
+        }
+    }
+
+    /// Appends a configuration entry, which takes effect at once.
+    ///
+    /// The entry has no origin. Otherwise an expired session could keep the state machine from
+    /// applying a membership that was already in effect.
+    fn append_membership(&mut self, membership: Membership) {
+        let command = M::membership_command(membership);
+        let command = command.expect("a state machine that changes members has such commands");
+        let known = self.members().replicas();
+        let origin = None;
+        self.append_to_own_log(vec![Entry::Command { origin, command }]);
+        for follower in self.peers() {
+            match known.contains(follower) {
+                true => self.send_ahead(follower),
+                false => self.send_entries(follower),
+            }
+        }
+    }
+
+    /// Forgets the progress of removed servers, and with it any snapshot that was being sent.
+    fn forget_removed(&mut self, members: &Members) {
+        let leader = &mut *self.state.role;
+        let removed = members.latest.used.without(members.replicas());
+        for server in removed.both(self.protocol.ids).iter() {
+            leader.progress[server] = Progress::unknown(leader.first);
+        }
+    }
+
+    /// Makes a voter campaign at once (thesis §4.2.2). A removed leader accepts no proposals, so
+    /// the majority that committed its removal has the whole log.
+    fn name_successor(&mut self, members: &Members) {
+        let last = self.state.log.last().index;
+        let has_log = |server: &ProcessId| {
+            let matched = self.state.role.progress[*server].matched;
+            members.latest.voters.contains(*server)
+                && self.protocol.rules.may_take_over(matched, last)
+        };
+        let successor = self.peers().find(has_log);
+        if let Some(to) = successor.filter(|_| self.protocol.extensions.transfer.is_some()) {
+            let term = self.state.term;
+            self.send(to, Message::TimeoutNow { term });
+        }
+    }
+}
+
+impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
+    /// Ends each step: a leader continues the change that is under way, or resigns if a change
+    /// has removed it.
+    pub(super) fn reconfigure(&mut self) {
+        let Some(mut leader) = self.as_leader() else {
+            return;
+        };
+        let members = leader.members();
+        if leader.protocol.rules.resigns(leader.me, &members) {
+            leader.name_successor(&members);
+            return self.become_follower(None);
+        }
+        leader.forget_removed(&members);
+        leader.continue_change(&members);
+    }
+}
