@@ -353,6 +353,7 @@ impl<P: Protocol> Cluster<P> {
         });
     }
 
+    #[inline]
     fn step(&mut self, process: ProcessId, input: Input<P>) {
         self.drive(process, |protocol, driver, around| {
             if let Some(driver) = driver {
@@ -362,6 +363,7 @@ impl<P: Protocol> Cluster<P> {
     }
 
     /// Does something with a process. Afterwards all its records are durable, unless disks are slow.
+    #[inline(always)]
     fn drive(
         &mut self,
         process: ProcessId,

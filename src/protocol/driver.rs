@@ -104,6 +104,7 @@ impl<P: Protocol> Driver<P> {
     }
 
     /// Steps the process with an input, and then with each report of durability that this released.
+    #[inline(always)]
     pub fn step(
         &mut self,
         protocol: &P,
@@ -113,7 +114,7 @@ impl<P: Protocol> Driver<P> {
     ) {
         let mut reports = Reports::new();
         self.step_once(protocol, me, input, &mut reports, outside);
-        self.step_reports(protocol, me, reports, outside);
+        self.step_reports(protocol, me, &mut reports, outside);
     }
 
     /// The `count` oldest pending records have become durable: releases what waited for them, and then steps the process with
@@ -134,17 +135,20 @@ impl<P: Protocol> Driver<P> {
             outside: &mut *outside,
             reports: &mut reports,
         };
-        for pending in self.hold_back.durable(count) {
+        for mut pending in self.hold_back.durable(count) {
             releasing.outside.record_durable(pending.record);
-            for release in pending.releases {
+            // Most records release one effect, and `pop` moves it fewer times than an iterator.
+            pending.releases.reverse();
+            while let Some(release) = pending.releases.pop() {
                 release.carry_out(&mut releasing);
             }
         }
-        self.step_reports(protocol, me, reports, outside);
+        self.step_reports(protocol, me, &mut reports, outside);
     }
 
     /// Every pending record has become durable, and every record that the process writes thereupon: for a disk that takes no
     /// time.
+    #[inline]
     pub fn all_durable(&mut self, protocol: &P, me: ProcessId, outside: &mut impl Outside<P>) {
         while !self.hold_back.is_empty() {
             self.durable(protocol, me, self.hold_back.len(), outside);
@@ -156,18 +160,19 @@ impl<P: Protocol> Driver<P> {
         self.hold_back.pending().map(|pending| &pending.record)
     }
 
+    #[inline]
     fn step_reports(
         &mut self,
         protocol: &P,
         me: ProcessId,
-        mut reports: Reports,
+        reports: &mut Reports,
         outside: &mut impl Outside<P>,
     ) {
         let mut next = 0;
         while let Some(&position) = reports.get(next) {
             next += 1;
             let input = Input::Durable(position);
-            self.step_once(protocol, me, input, &mut reports, outside);
+            self.step_once(protocol, me, input, reports, outside);
         }
     }
 

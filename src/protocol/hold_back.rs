@@ -154,8 +154,10 @@ impl<P: Protocol + ?Sized> HoldBack<P> {
     }
 
     /// The last forced record that is pending: sends and outputs wait for it.
+    #[inline]
     fn last_forced(&mut self) -> Option<&mut Pending<P>> {
-        self.pending.iter_mut().rfind(|pending| pending.forced)
+        let place = (0..self.pending.len()).rfind(|place| self.pending[*place].forced)?;
+        Some(&mut self.pending[place])
     }
 }
 

@@ -31,7 +31,7 @@ pub fn with_timers<P: Protocol + ?Sized, S, T: AsRef<[P::Timer]>>(
     let after = timers(state);
     let after = after.as_ref();
     // Most steps change no timer.
-    if expired.is_none() && before == after {
+    if expired.is_none() && (core::ptr::eq(before, after) || before == after) {
         return;
     }
     for timer in before {

@@ -7,7 +7,12 @@ use crate::protocol::{ProcessId, Step};
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// *If a majority has replicated an entry of the current term: advance the commit index to it* (Figure 2, rules for
     /// leaders). `replicated` is the index that some server has just reached. Returns whether the commit index has advanced.
+    #[inline]
     pub(super) fn advance_commit_index(&mut self, replicated: Index) -> bool {
+        replicated > *self.state.commit && self.commit_by_quorum()
+    }
+
+    fn commit_by_quorum(&mut self) -> bool {
         let InRole {
             term,
             log,
@@ -15,9 +20,6 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             role,
             ..
         } = &self.state;
-        if replicated <= **commit {
-            return false;
-        }
         let has_up_to = |server: ProcessId| match server == self.me {
             true => role.durable,
             false => role.progress[server].matched,
@@ -49,15 +51,19 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     ) -> Option<u64> {
         let (rules, membership) = (&self.protocol.rules, self.membership());
         let servers = membership.servers().both(self.protocol.ids);
-        let mut highest = None;
+        let mut highest = above;
         for number in servers.iter().map(&reached) {
-            let has_reached = |server: &ProcessId| reached(*server) >= number;
-            let those = || servers.iter().filter(has_reached).collect();
-            if number > highest.unwrap_or(above) && rules.has_quorum(membership, purpose, those()) {
-                highest = Some(number);
+            if number <= highest {
+                continue;
+            }
+            let mut ahead = servers;
+            (servers.iter().filter(|server| reached(*server) < number))
+                .for_each(|behind| ahead.remove(behind));
+            if rules.has_quorum(membership, purpose, ahead) {
+                highest = number;
             }
         }
-        highest
+        (highest > above).then_some(highest)
     }
 }
 
@@ -104,7 +110,7 @@ impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
 impl<M: StateMachine> Applied<M> {
     /// Applies one committed entry. Returns the response to its client.
     // A call for each entry costs a fifth of all instructions in large batches of small commands.
-    #[inline]
+    #[inline(always)]
     fn apply(
         &mut self,
         rules: &impl Rules,

@@ -134,6 +134,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 
     /// Whether the message requests a vote or pre-vote that this server rejects because it has a leader (thesis §4.2.3, §9.6).
     /// It always rejects a candidate that is no voter: that may be a removed server.
+    #[inline]
     pub(super) fn ignores(&self, from: ProcessId, message: &Message<M>) -> bool {
         let may_ignore = match message {
             Message::RequestPreVote { .. } => true,

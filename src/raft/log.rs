@@ -182,17 +182,27 @@ impl<C> Log<C> {
     }
 
     /// The place of the batch that has this index.
+    #[inline(always)]
     fn place(&self, index: Index) -> Option<usize> {
         if index <= self.begin.index || index > self.last.index {
             return None;
         }
+        // Most entries that are needed are in the last batch.
+        match self.batches.back() {
+            Some((first, _)) if *first <= index => Some(self.batches.len() - 1),
+            _ => Some(self.earlier_place(index)),
+        }
+    }
+
+    /// The place of a batch that is not the last.
+    #[inline(never)]
+    fn earlier_place(&self, index: Index) -> usize {
         let starts_before = |(first, _): &(Index, Batch<C>)| *first <= index;
-        let is_behind = |place: &usize| starts_before(&self.batches[*place]);
-        // Mostly it is about the end.
-        let last = self.batches.len() - 1;
-        let at_end = Some(last).filter(is_behind);
-        let at_end = at_end.or_else(|| last.checked_sub(1).filter(is_behind));
-        Some(at_end.unwrap_or_else(|| self.batches.partition_point(starts_before) - 1))
+        let before_last = self.batches.len() - 2;
+        match starts_before(&self.batches[before_last]) {
+            true => before_last,
+            false => self.batches.partition_point(starts_before) - 1,
+        }
     }
 
     /// The batches from this place on.
@@ -233,6 +243,9 @@ impl<C> Log<C> {
     /// The first index at which this log and these entries, the first of which comes at `first`, have entries of
     /// different terms.
     pub fn conflict(&self, first: Index, entries: &Entries<C>) -> Option<Index> {
+        if first > self.last.index {
+            return None;
+        }
         let mut index = first;
         for batch in &entries.0 {
             let next = index + batch.len() as Index;
@@ -248,6 +261,7 @@ impl<C> Log<C> {
     }
 
     /// Puts a batch at the end.
+    #[inline]
     pub fn append(&mut self, batch: Batch<C>) {
         if batch.is_empty() {
             return;
@@ -426,6 +440,7 @@ impl<C> Entries<C> {
     }
 
     /// All but the first so many.
+    #[inline]
     pub fn skip(mut self, mut count: usize) -> Self {
         if count == 0 {
             return self;

@@ -34,7 +34,7 @@ use crate::protocol::ProcessId;
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Clients propose commands: the leader appends them to its log, and replicates them.
     pub(super) fn on_propose(&mut self, proposals: Vec<Proposal<M::Command>>) {
-        let is_removed = !self.members().latest.voting().contains(self.me);
+        let is_removed = M::CHANGES_MEMBERS && !self.members().latest.voting().contains(self.me);
         if self.state.role.transfer.is_some() || is_removed {
             return self.reject(Request::Propose(proposals), Refusal::Transferring);
         }
@@ -98,6 +98,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     }
 
     /// Sends a follower all entries that it lacks, as far as flow control allows.
+    #[inline(always)]
     pub(super) fn send_ahead(&mut self, to: ProcessId) {
         loop {
             let progress = &self.state.role.progress[to];
@@ -137,6 +138,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
+    #[inline(always)]
     fn send_behind(&mut self, previous: Index, entries: Entries<M::Command>, to: ProcessId) {
         let term = self.state.log.term(previous);
         let message = Message::AppendEntries {
@@ -236,6 +238,7 @@ impl<M: StateMachine> State<M> {
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Accepts `from` as the leader of this term and restarts the election timer, or rejects a leader whose term is stale.
+    #[inline(always)]
     pub(super) fn follow(&mut self, from: ProcessId, term: Term) -> Option<FollowerStep<'_, M, R>> {
         if term != self.state.term {
             let term = self.state.term;
@@ -246,7 +249,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if let Role::Leader(_) = self.state.role {
             return None;
         }
-        self.become_follower(Some(from));
+        if self.state.leader(self.me) != Some(from) {
+            self.become_follower(Some(from));
+        }
         self.set_timer(Timer::Election);
         if self.protocol.has_minimum_timeout {
             self.set_timer(Timer::Heartbeat);
@@ -260,8 +265,8 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
     pub(super) fn on_append_entries(
         &mut self,
         leader: ProcessId,
-        previous: Position,
-        entries: Entries<M::Command>,
+        mut previous: Position,
+        mut entries: Entries<M::Command>,
         commit: Index,
         round: u64,
     ) {
@@ -270,10 +275,9 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         let last_new = previous.index + entries.len() as Index;
         // The leader has the entries that this server's snapshot covers, because they are committed: the rest counts.
         let covered = log.before().index.saturating_sub(previous.index);
-        let (previous, entries) = match covered {
-            0 => (previous, entries),
-            _ => (log.before(), entries.skip(covered as usize)),
-        };
+        if covered > 0 {
+            (previous, entries) = (log.before(), entries.skip(covered as usize));
+        }
         if !rules.matches(log.term(previous.index), previous.term) {
             return self.reject_entries(leader, previous.index, round);
         }
@@ -283,7 +287,9 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
             log.truncate(index - 1);
         }
         let after = log.last().index;
-        let entries = entries.skip(after.saturating_sub(previous.index) as usize);
+        if after > previous.index {
+            entries = entries.skip((after - previous.index) as usize);
+        }
         if replaced.is_some() || !entries.is_empty() {
             log.extend(&entries);
             self.persist(Record::Append { after, entries });
