@@ -16,6 +16,7 @@ mod output;
 mod programs;
 #[path = "../cluster/promises.rs"]
 mod promises;
+mod recover;
 mod registers;
 mod status;
 mod surroundings;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use quorate_command::links::{Condition, Link};
 use quorate_command::load::free_ports;
+use quorate_node::key_value::Survivor;
 use quorate_node::storage;
 use toml::{Table, Value};
 
@@ -265,6 +266,9 @@ async fn write_sample(site: &Site<'_>, sample: &Sample) {
 /// Runs the current program on the samples of a release, twice, and restores their backup.
 fn open_samples(directory: &Path, version: u8) {
     let program = Path::new(CURRENT);
+    // Before any node has run, and so before any migration.
+    let survivor = Survivor::read(&directory.join("raft/node-0")).unwrap();
+    assert_eq!(survivor.backup.summary.keys, 3);
     for sample in samples(version) {
         println!("{}", sample.name);
         let directory = directory.join(sample.name);

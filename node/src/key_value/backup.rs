@@ -78,6 +78,18 @@ pub enum BackupError {
 }
 
 impl Backup {
+    /// The applied state of a server of this cluster.
+    pub(super) fn of(cluster: String, state: &State<Map>) -> Self {
+        let BackupSource {
+            summary, chunks, ..
+        } = BackupSource::new(0, state);
+        Self {
+            cluster,
+            summary,
+            chunks,
+        }
+    }
+
     /// Whether the parts are those that the summary describes.
     fn is_whole(&self) -> bool {
         let map = Map::restore(&self.chunks);

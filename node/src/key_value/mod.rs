@@ -19,12 +19,14 @@ mod operations;
 mod packed;
 mod page;
 mod reclaim;
+mod recovery;
 mod service;
 
 pub use backup::{Backup, BackupError, Summary};
 pub use client::{Client, Session};
 pub use map::{Chunk, Map};
 pub use operations::{Answer, Operation, Refusal, Role, Status};
+pub use recovery::Survivor;
 pub use service::{KeyValue, KeyValueSettings};
 
 /// The protocol that the nodes run.

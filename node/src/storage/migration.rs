@@ -64,7 +64,7 @@ impl Store {
         Ok(true)
     }
 
-    fn version_1_log(&self, process: ProcessId) -> Result<Option<Version1Log>, Error> {
+    pub(crate) fn version_1_log(&self, process: ProcessId) -> Result<Option<Version1Log>, Error> {
         let database = shared(&self.database);
         let reader = Reader::new(database.begin_read()?, process)?;
         if reader.first_version()? != Some(VERSION) {

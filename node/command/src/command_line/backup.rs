@@ -18,45 +18,49 @@ use tokio::time::{Instant, sleep};
 use super::data::STANDARD;
 use super::output::{Exit, Format, Rows, note};
 use super::services::keys::ask;
-use super::{ClientArguments, cluster};
+use super::{ClientArguments, cluster, recover};
 
 /// The pause before nodes that have no index in common are asked again.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Writes the keys and values of a running cluster to a file, as they are at one index.
-pub(crate) fn backup(arguments: &ClientArguments, to: &Path) -> Result<Exit> {
-    if to == Path::new(STANDARD) {
-        return backup_to_output(arguments);
-    }
+/// Writes the keys and values to a file, as they are at one index. They come from the running
+/// cluster, or `from` a stopped node's directory.
+pub(crate) fn backup(arguments: &ClientArguments, from: Option<&Path>, to: &Path) -> Result<Exit> {
+    let is_output = to == Path::new(STANDARD);
     let cannot = || format!("cannot write {}", to.display());
     // Before the copy, which may take minutes.
-    check_vacant(to).with_context(cannot)?;
-    Unfinished::beside(to).with_context(cannot)?;
-    ask(arguments, async |client| {
-        let backup = client.backup().await?;
-        write(&backup, to).with_context(cannot)?;
-        print(arguments.format, &backup)?;
+    if !is_output {
+        check_vacant(to).with_context(cannot)?;
+        Unfinished::beside(to).with_context(cannot)?;
+    } else if io::stdout().is_terminal() {
+        bail!("a backup is binary: redirect standard output, or use --to FILE");
+    }
+    let save = |backup: Backup| {
+        if is_output {
+            write_to_output(arguments.format, &backup)?;
+        } else {
+            write(&backup, to).with_context(cannot)?;
+            print(arguments.format, &backup)?;
+        }
         Ok(Exit::Done)
-    })
+    };
+    match from {
+        Some(directory) => save(recover::read(directory)?.backup),
+        None => ask(arguments, async |client| save(client.backup().await?)),
+    }
 }
 
 /// Writes a backup to standard output, and its summary to standard error.
-fn backup_to_output(arguments: &ClientArguments) -> Result<Exit> {
-    if io::stdout().is_terminal() {
-        bail!("a backup is binary: redirect standard output, or use --to FILE");
+fn write_to_output(format: Format, backup: &Backup) -> Result<()> {
+    let mut output = BufWriter::new(io::stdout().lock());
+    let written = backup.write(&mut output).and_then(|()| Ok(output.flush()?));
+    written.context("cannot write to standard output")?;
+    let (text, json) = summary(backup);
+    match format {
+        Format::Text => note(text),
+        Format::Json => note(json),
     }
-    ask(arguments, async |client| {
-        let backup = client.backup().await?;
-        let mut output = BufWriter::new(io::stdout().lock());
-        let written = backup.write(&mut output).and_then(|()| Ok(output.flush()?));
-        written.context("cannot write to standard output")?;
-        let (text, json) = summary(&backup);
-        match arguments.format {
-            Format::Text => note(text),
-            Format::Json => note(json),
-        }
-        Ok(Exit::Done)
-    })
+    Ok(())
 }
 
 /// Fails if a backup at this path would replace anything but an empty file.
@@ -142,7 +146,7 @@ fn print(format: Format, backup: &Backup) -> Result<()> {
 }
 
 /// The summary of a backup, as text and as JSON.
-fn summary(backup: &Backup) -> (String, Value) {
+pub(super) fn summary(backup: &Backup) -> (String, Value) {
     let Summary { index, keys, hash } = backup.summary;
     let (cluster, hash) = (&backup.cluster, hex(hash));
     let text = format!("keys: {keys}; index: {index}; hash: {hash}; cluster: {cluster}");

@@ -26,6 +26,7 @@ mod metrics;
 mod output;
 mod prometheus;
 mod recording;
+mod recover;
 mod running;
 mod runtime;
 mod serve;
@@ -205,6 +206,9 @@ enum Command {
         /// A new or empty file (`-` is standard output).
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
+        /// Read this stopped node's data directory instead of a running cluster.
+        #[arg(long, value_name = "DIR", conflicts_with_all = ["config", "timeout"])]
+        from: Option<PathBuf>,
         #[command(flatten)]
         client: ClientArguments,
     },
@@ -214,6 +218,16 @@ enum Command {
     Restore {
         /// The backup file (`-` is standard input).
         #[arg(long, value_name = "FILE")]
+        from: PathBuf,
+        #[command(flatten)]
+        cluster: cluster::Arguments,
+    },
+    /// Create a Raft cluster from one surviving node's data.
+    ///
+    /// Use this only if a majority is lost. Writes that never reached the node are lost too.
+    Recover {
+        /// The data directory of a stopped node.
+        #[arg(long, value_name = "DIR")]
         from: PathBuf,
         #[command(flatten)]
         cluster: cluster::Arguments,
@@ -321,6 +335,7 @@ fn parser() -> clap::Command {
     Arguments::command()
         .mut_subcommands(allow_boolean_values)
         .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_raft))
+        .mut_subcommand("recover", |recover| recover.mut_args(hide_unless_of_raft))
 }
 
 /// Parses the command line, or exits with the help or a usage error.
@@ -346,7 +361,7 @@ fn allow_boolean_values(command: clap::Command) -> clap::Command {
     })
 }
 
-/// `restore` shares the flags of `cluster`, but creates only Raft clusters.
+/// `restore` and `recover` share the flags of `cluster`, but create only Raft clusters.
 fn hide_unless_of_raft(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
         "protocol" | "assume_synchronous" | "reads" | "replication" | "quorums" | "objects" => {
@@ -377,7 +392,8 @@ pub(crate) fn run() -> ExitCode {
             limit,
             client,
         } => keys::range(&client, from, to, limit),
-        Command::Backup { to, client } => backup::backup(&client, &to),
+        Command::Backup { to, from, client } => backup::backup(&client, from.as_deref(), &to),
+        Command::Recover { from, cluster } => recover::recover(&cluster, &from),
         Command::Restore { from, cluster } => backup::restore(&cluster, &from),
         Command::Check { client } => backup::check(&client),
         Command::Bench(arguments) => bench::run(&arguments),

@@ -1,0 +1,70 @@
+//! Makes a new cluster from the data directory of one stopped node.
+
+use std::path::Path;
+
+use anyhow::{Result, anyhow};
+use quorate_node::key_value::Survivor;
+use quorate_node::storage::{self, MARK_FILE_NAME};
+use serde_json::json;
+
+use super::output::{Exit, note};
+use super::{backup, cluster};
+
+/// Reads a stopped node's directory, and says which writes may be missing from it.
+pub(crate) fn read(directory: &Path) -> Result<Survivor> {
+    let survivor = Survivor::read(directory);
+    let survivor = survivor.map_err(|error| {
+        let cause = explain(&error, directory);
+        anyhow!("cannot read {}: {cause}", directory.display())
+    })?;
+    let (node, last) = (survivor.node.0, survivor.last);
+    note(format_args!(
+        "node {node}'s log ends at index {} of term {}. Later writes are missing, even if the \
+         cluster acknowledged them. If other nodes survive, use the one with the highest term, \
+         and then the highest index.",
+        last.index, last.term
+    ));
+    if survivor.committed < last.index {
+        note(format_args!(
+            "all entries are kept, although those after index {} may include writes that were \
+             never acknowledged",
+            survivor.committed
+        ));
+    }
+    Ok(survivor)
+}
+
+/// The store's own texts advise an operator who starts a node, which does not apply here.
+fn explain(error: &storage::Error, directory: &Path) -> String {
+    match error {
+        storage::Error::Empty | storage::Error::Unfinished => {
+            "it has no node's data: name a node's own directory, such as quorate-data/node-0".into()
+        }
+        storage::Error::InUse => "the node is running: stop it first".into(),
+        storage::Error::Foreign { found, .. } => {
+            format!("it belongs to a {:?} cluster, not to Raft", found.protocol)
+        }
+        storage::Error::LostCommit => format!(
+            "{error}. To read it without that commit, delete {}",
+            directory.join(MARK_FILE_NAME).display()
+        ),
+        error => error.to_string(),
+    }
+}
+
+/// Creates the cluster. It gets a new name, so it refuses the old nodes and their clients.
+pub(crate) fn recover(arguments: &cluster::Arguments, from: &Path) -> Result<Exit> {
+    let survivor = read(from)?;
+    cluster::restore(arguments, &survivor.backup)?;
+    let (text, mut json) = backup::summary(&survivor.backup);
+    json["node"] = json!(survivor.node.0);
+    json["term"] = json!(survivor.last.term);
+    json["committed"] = json!(survivor.committed);
+    arguments.format.print(text, json)?;
+    note(format_args!(
+        "stop all old nodes, start the new cluster with `quorate cluster --directory {}`, and give \
+         clients its cluster.toml",
+        arguments.directory.display()
+    ));
+    Ok(Exit::Done)
+}

@@ -1,0 +1,123 @@
+//! `quorate recover`, and backups of a stopped node's directory.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use quorate::protocol::ProcessId;
+use quorate::raft::{Batch, ClientId, Entry, Origin, Record};
+use quorate_node::key_value::{self, PROTOCOL, Protocol};
+use quorate_node::storage::{self, Identity, Store};
+use serde_json::Value;
+
+use crate::cluster::Cluster;
+use crate::programs::{Running, fails, quorate, serve};
+
+pub fn recover(from: &Path, to: &Path) -> Command {
+    let mut command = quorate(["recover", "--room-bytes", "0", "--port", "0", "--from"]);
+    command.arg(from).arg("--directory").arg(to);
+    command
+}
+
+fn run(directory: &Path) -> Running {
+    let mut command = quorate(["cluster", "--directory"]);
+    command.arg(directory);
+    let mut running = Running::start(command);
+    running.says("nodes serve");
+    running
+}
+
+fn prints(arguments: &[&str], directory: &Path) -> String {
+    let mut command = quorate(arguments);
+    command.arg("--config").arg(directory.join("cluster.toml"));
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn one_disk_of_three_makes_a_new_cluster_that_refuses_the_old_nodes() {
+    let old = Cluster::made(&[]);
+    // Without node 2, every acknowledged write has reached both other nodes.
+    let nodes = [0, 1].map(|node| old.start(node));
+    old.prints(0, ["put", "a", "1"]);
+    old.prints(0, ["put", "b", "2"]);
+    let new = old.data().join("new");
+    fails(recover(&old.node(0), &new), "the node is running");
+    drop(nodes);
+    fs::remove_dir_all(old.node(1)).unwrap();
+
+    let recovered = recover(&old.node(0), &new).arg("--format=json").output();
+    let recovered = recovered.unwrap();
+    let said = String::from_utf8_lossy(&recovered.stderr);
+    assert!(said.contains("Later writes are missing"), "{recovered:?}");
+    let summary: Value = serde_json::from_slice(&recovered.stdout).unwrap();
+    assert_eq!((&summary["keys"], &summary["node"]), (&2.into(), &0.into()));
+    fails(
+        serve(&new.join("cluster.toml"), 2, &old.node(2)),
+        "the data belongs to node 2 of cluster",
+    );
+    let _running = run(&new);
+    prints(&["put", "c", "3"], &new);
+    assert_eq!(prints(&["range"], &new), "a\t1\nb\t2\nc\t3\n");
+}
+
+#[test]
+fn a_retried_command_in_the_uncommitted_log_is_applied_once() {
+    let directory = tempfile::tempdir().unwrap();
+    let [node, file, new] = ["node", "backup", "new"].map(|name| directory.path().join(name));
+    let client = ClientId([1; 16]);
+    let put = |sequence, value: &'static str| Entry::Command {
+        origin: Some(Origin {
+            client,
+            session: 1,
+            sequence,
+        }),
+        command: key_value::Command::Put {
+            key: "key".into(),
+            value: value.into(),
+        },
+    };
+    let open = Entry::OpenSession {
+        client,
+        ticket: 0,
+        sessions_max: 8,
+    };
+    let entries = vec![open, put(1, "old"), put(2, "new"), put(1, "old")];
+    let entries = Batch::new(1, entries).into();
+    let mut batch = storage::Batch::new();
+    (batch.append::<Protocol>(ProcessId(5), &Record::Append { after: 0, entries })).unwrap();
+    let identity = Identity {
+        cluster: "lost".into(),
+        node: 5,
+        protocol: PROTOCOL.into(),
+    };
+    let mut store = Store::create(&node, &identity, 0).unwrap();
+    store.write(batch).unwrap();
+    drop(store);
+
+    let mut backup = quorate(["backup", "--from"]);
+    let backup = backup.arg(&node).arg("--to").arg(&file).output().unwrap();
+    let said = String::from_utf8_lossy(&backup.stderr);
+    assert!(said.contains("index 4 of term 1"), "{backup:?}");
+    assert!(said.contains("after index 0 may include"), "{backup:?}");
+    let mut restore = quorate(["restore", "--nodes=1", "--room-bytes=0", "--port=0"]);
+    restore
+        .arg("--from")
+        .arg(&file)
+        .arg("--directory")
+        .arg(&new);
+    assert!(restore.status().unwrap().success());
+    let _running = run(&new);
+    assert_eq!(prints(&["get", "key"], &new), "new\n");
+}
+
+#[test]
+fn a_directory_without_the_data_of_a_raft_node_is_refused_and_nothing_is_created() {
+    let paxos = Cluster::made(&["--protocol", "paxos", "--nodes", "1"]);
+    let new = paxos.data().join("new");
+    fails(recover(&paxos.node(0), &new), "not to Raft");
+    fails(recover(&paxos.data(), &new), "name a node's own directory");
+    fails(recover(&new, &new), "name a node's own directory");
+    assert!(!new.exists());
+}
