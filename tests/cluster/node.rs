@@ -152,6 +152,10 @@ impl Service<Mutated<Server>> for MutatedService {
     fn duration(&mut self, timer: &raft::Timer) -> Duration {
         self.service.duration(timer)
     }
+
+    fn duration_in(&mut self, state: &State<Map>, timer: &raft::Timer) -> Duration {
+        self.service.duration_in(state, timer)
+    }
 }
 
 fn protocol(bug: Bug, servers: usize, extensions: Extensions) -> Mutated<Server> {

@@ -170,7 +170,9 @@ impl Backup {
             term: 1,
             index: self.summary.index.max(1),
         };
-        let machine = self.chunks.iter().cloned().map(raft::Chunk::Machine);
+        // The new cluster has members of its own.
+        let chunks = self.chunks.iter().filter(|chunk| chunk.changes().is_none());
+        let machine = chunks.cloned().map(raft::Chunk::Machine);
         let sessions = raft::Chunk::Sessions(Sessions::default());
         let snapshot = Snapshot {
             last,
@@ -219,7 +221,7 @@ impl BackupSource {
                 keys: map.len() as u64,
                 hash: map.pairs_hash(),
             },
-            chunks: map.snapshot(),
+            chunks: map.pair_chunks(),
             requested: Instant::now(),
             is_complete: false,
         }

@@ -6,13 +6,16 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::join_all;
 use tokio::time::Instant;
 
+use super::extension::{Call, Change, Overview, Response};
 use super::operations::{Answer, Operation, Refusal, Status};
-use super::{Backup, Chunk, Command, PROTOCOL, Query, Reply};
+use super::routing::Router;
+use super::{Backup, Chunk, Command, Query, Reply};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::pending::FULL;
-use crate::transport::{Address, CallError, Calls, NoAnswer};
+use crate::transport::{Address, CallError, NoAnswer, Roster, Speaker};
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
 
@@ -20,11 +23,13 @@ use quorate::raft::{ClientId, Index, Origin};
 const TURN: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It has one connection to each node that it has asked something.
+///
+/// The client follows membership changes, as long as it can reach one current member.
 #[derive(Debug)]
 pub struct Client {
     id: ClientId,
     cluster: String,
-    calls: Calls<Result<Answer, Refusal>>,
+    router: Router,
     /// How long it goes on asking.
     patience: Duration,
     /// How long one node is given to answer at first, before another is asked.
@@ -52,16 +57,15 @@ impl Client {
         nodes: impl IntoIterator<Item: Into<Address>>,
         patience: Duration,
     ) -> Self {
-        let calls = Calls::new(cluster, PROTOCOL, nodes);
-        assert!(calls.count() > 0, "a cluster has nodes");
+        let router = Router::new(cluster, nodes);
         let mut id = [0; 16];
         getrandom::fill(&mut id).expect("the operating system has random numbers");
         // Anybody: a cluster's first node may be down.
-        let next = AtomicU16::new(fastrand::u16(..calls.count()));
+        let next = AtomicU16::new(fastrand::u16(..router.calls.count()));
         Self {
             id: ClientId(id),
             cluster: cluster.to_owned(),
-            calls,
+            router,
             patience,
             turn: TURN,
             next,
@@ -72,6 +76,57 @@ impl Client {
     #[must_use]
     pub fn with_turn(self, turn: Duration) -> Self {
         Self { turn, ..self }
+    }
+
+    /// Starts with the members in this roster, instead of the nodes given to [`Client::new`].
+    #[must_use]
+    pub fn with_roster(self, roster: &Roster) -> Self {
+        self.router.learn(roster);
+        self
+    }
+
+    /// Requests a membership change, and waits until it is committed. Returns the member that the
+    /// change concerns: for a replacement, the new one. [`Client::overview`] shows when a learner
+    /// has been promoted, or a voter removed.
+    ///
+    /// # Errors
+    ///
+    /// If the change is refused, or is not committed in time. Repeating it is safe.
+    pub async fn change(&self, change: Change) -> Result<ProcessId, CallError> {
+        match self.call(&Call::Change(change), self.deadline()).await? {
+            (_, Response::Accepted(node)) => Ok(node),
+            (_, Response::Rejected(why)) => Err(CallError::not_done(why)),
+            (_, other) => Err(CallError::senseless(&other)),
+        }
+    }
+
+    /// The leader's view of the members.
+    ///
+    /// # Errors
+    ///
+    /// If no leader responds in time.
+    pub async fn overview(&self) -> Result<Overview, CallError> {
+        match self.call(&Call::Overview, self.deadline()).await {
+            Ok((_, Response::Overview(overview))) => Ok(*overview),
+            Ok((_, other)) => Err(CallError::senseless(&other)),
+            Err(Failed { why, .. }) => Err(CallError::not_done(why)),
+        }
+    }
+
+    /// Runs a request, such as [`Client::status`], for each member at once. If the responses reveal
+    /// other members, runs it again for those.
+    pub async fn ask_members<T>(
+        &self,
+        ask: impl AsyncFn(ProcessId) -> T,
+    ) -> Vec<(ProcessId, Address, T)> {
+        loop {
+            let members = self.router.members();
+            let results = join_all(members.iter().map(|(node, _)| ask(*node))).await;
+            if members == self.router.members() {
+                let rows = members.into_iter().zip(results);
+                return (rows.map(|((node, address), result)| (node, address, result))).collect();
+            }
+        }
     }
 
     /// Opens a session.
@@ -85,7 +140,7 @@ impl Client {
 
     async fn session_by(self: &Arc<Self>, deadline: Instant) -> Result<Session, CallError> {
         let client = self.id;
-        match self.ask(&Operation::Open { client }, deadline).await {
+        match self.ask(Operation::Open { client }, deadline).await {
             Ok(Answer::Opened(session)) => Ok(Session {
                 client: Arc::clone(self),
                 session,
@@ -103,7 +158,7 @@ impl Client {
     ///
     /// If nobody answers in time.
     pub async fn read(&self, query: Query) -> Result<Reply, CallError> {
-        match self.ask(&Operation::Read(query), self.deadline()).await {
+        match self.ask(Operation::Read(query), self.deadline()).await {
             Ok(Answer::Replied(reply)) => Ok(reply),
             Ok(other) => Err(CallError::senseless(&other)),
             Err(Failed { why, .. }) => Err(CallError::not_done(why)),
@@ -128,7 +183,7 @@ impl Client {
     ///
     /// If it does not answer in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
-        match self.inspect(node, &Operation::Status).await? {
+        match self.inspect(node, Operation::Status).await? {
             Answer::Status(status) => Ok(status),
             other => Err(CallError::senseless(&other)),
         }
@@ -141,7 +196,7 @@ impl Client {
     /// If the transfer fails, or no node answers in time.
     pub async fn transfer_leadership(&self, to: Option<ProcessId>) -> Result<ProcessId, CallError> {
         let operation = Operation::TransferLeadership { to };
-        match self.ask(&operation, self.deadline()).await {
+        match self.ask(operation, self.deadline()).await {
             Ok(Answer::Leads(leader)) => Ok(leader),
             Ok(other) => Err(CallError::senseless(&other)),
             Err(failed) => Err(failed.into()),
@@ -156,7 +211,7 @@ impl Client {
     pub async fn backup(&self) -> Result<Backup, CallError> {
         let backup = fastrand::u64(..);
         let begin = Operation::BeginBackup { backup };
-        let (node, summary, parts) = match self.ask_leader(&begin, self.deadline()).await {
+        let (node, summary, parts) = match self.ask_leader(begin, self.deadline()).await {
             Ok((node, Answer::Backup { summary, parts })) => (node, summary, parts),
             Ok((_, other)) => return Err(CallError::senseless(&other)),
             Err(Failed { why, .. }) => return Err(CallError::not_done(why)),
@@ -174,14 +229,20 @@ impl Client {
 
     /// Copies a part of a backup. No other node has it, so that this one is given all the time.
     async fn copy_part(&self, node: ProcessId, backup: u64, part: u64) -> Result<Chunk, CallError> {
-        let copy = Operation::CopyPart { backup, part };
+        let copy = Call::Operation(Operation::CopyPart { backup, part });
         let deadline = self.deadline();
         let mut backoff = Backoff::until(deadline);
         loop {
-            match self.calls.ask(node, &copy, deadline).await {
-                Ok(Ok(Answer::Part(chunk))) => return Ok(chunk),
-                Ok(Ok(other)) => return Err(CallError::senseless(&other)),
-                Ok(Err(refusal)) => return Err(CallError::not_done(Trouble::Refused(refusal))),
+            match self
+                .router
+                .ask(Speaker::Client, node, &copy, deadline)
+                .await
+            {
+                Ok(Response::Answer(Answer::Part(chunk))) => return Ok(chunk),
+                Ok(Response::Refusal(refusal)) => {
+                    return Err(CallError::not_done(Trouble::Refused(refusal)));
+                }
+                Ok(other) => return Err(CallError::senseless(&other)),
                 // The connection may have broken.
                 Err(why) if has_time(deadline) => backoff.pause(why.is_overload()).await,
                 Err(why) => return Err(CallError::not_done(why)),
@@ -195,24 +256,31 @@ impl Client {
     ///
     /// If the node does not answer in time.
     pub async fn hashes(&self, node: ProcessId) -> Result<Vec<(Index, u64)>, CallError> {
-        match self.inspect(node, &Operation::Hashes).await? {
+        match self.inspect(node, Operation::Hashes).await? {
             Answer::Hashes(hashes) => Ok(hashes),
             other => Err(CallError::senseless(&other)),
         }
     }
 
     /// Asks a node how it is.
-    async fn inspect(&self, node: ProcessId, operation: &Operation) -> Result<Answer, CallError> {
+    async fn inspect(&self, node: ProcessId, operation: Operation) -> Result<Answer, CallError> {
         let deadline = self.deadline().min(Instant::now() + self.turn);
-        let answer = self.calls.inspect(node, operation, deadline).await;
-        let answer = answer.map_err(Trouble::NoAnswer);
-        let answer = answer.and_then(|answer| answer.map_err(Trouble::Refused));
-        answer.map_err(CallError::not_done)
+        let call = Call::Operation(operation);
+        match self
+            .router
+            .ask(Speaker::Operator, node, &call, deadline)
+            .await
+        {
+            Ok(Response::Answer(answer)) => Ok(answer),
+            Ok(Response::Refusal(refusal)) => Err(CallError::not_done(Trouble::Refused(refusal))),
+            Ok(other) => Err(CallError::senseless(&other)),
+            Err(why) => Err(CallError::not_done(why)),
+        }
     }
 
-    /// The nodes, by number.
+    /// The nodes that were given to [`Client::new`]. They may have been removed since.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
-        self.calls.nodes()
+        self.router.calls.nodes()
     }
 
     /// When a request that begins now is given up.
@@ -220,7 +288,7 @@ impl Client {
         Instant::now() + self.patience
     }
 
-    async fn ask(&self, operation: &Operation, deadline: Instant) -> Result<Answer, Failed> {
+    async fn ask(&self, operation: Operation, deadline: Instant) -> Result<Answer, Failed> {
         let answered = self.ask_leader(operation, deadline).await;
         answered.map(|(_, answer)| answer)
     }
@@ -228,18 +296,31 @@ impl Client {
     /// Asks the leader until the deadline. Returns the node that has answered, too.
     async fn ask_leader(
         &self,
-        operation: &Operation,
+        operation: Operation,
         deadline: Instant,
     ) -> Result<(ProcessId, Answer), Failed> {
+        match self.call(&Call::Operation(operation), deadline).await? {
+            (node, Response::Answer(answer)) => Ok((node, answer)),
+            (_, other) => Err(Failed {
+                is_unknown: true,
+                has_ended: false,
+                why: format!("unexpected response: {other:?}"),
+            }),
+        }
+    }
+
+    /// Repeats a call until the leader has a final response, or the deadline has passed.
+    async fn call(&self, call: &Call, deadline: Instant) -> Result<(ProcessId, Response), Failed> {
         let mut is_unknown = false;
         let mut failures = Failures::default();
         let mut backoff = Backoff::until(deadline);
         loop {
             let node = ProcessId(self.next.load(Ordering::Relaxed));
-            let ask = |deadline| self.calls.ask(node, operation, deadline);
+            let ask = |deadline| self.router.ask(Speaker::Client, node, call, deadline);
             let trouble = match backoff.attempt(node, self.turn, ask).await {
-                Ok(Ok(answer)) => return Ok((node, answer)),
-                Ok(Err(refusal)) => Trouble::Refused(refusal),
+                Ok(Response::Refusal(refusal)) => Trouble::Refused(refusal),
+                Ok(Response::Pending) => Trouble::Pending,
+                Ok(response) => return Ok((node, response)),
                 Err(why) => Trouble::NoAnswer(why),
             };
             is_unknown |= trouble.is_unknown();
@@ -268,12 +349,12 @@ impl Client {
             }
             let leader = match trouble {
                 Trouble::Refused(Refusal::NotLeader { leader } | Refusal::Deposed { leader }) => {
-                    leader.filter(|leader| leader.0 < self.calls.count())
+                    leader.filter(|leader| self.router.is_member(*leader))
                 }
-                Trouble::Refused(_) => Some(node),
+                Trouble::Refused(_) | Trouble::Pending => Some(node),
                 Trouble::NoAnswer(_) => None,
             };
-            let next = leader.unwrap_or(ProcessId((node.0 + 1) % self.calls.count()));
+            let next = leader.unwrap_or_else(|| self.router.after(node));
             // Others may have moved on already.
             let order = Ordering::Relaxed;
             let _ = self.next.compare_exchange(node.0, next.0, order, order);
@@ -307,7 +388,7 @@ impl Session {
                 },
                 command: command.clone(),
             };
-            match self.client.ask(&operation, deadline).await {
+            match self.client.ask(operation, deadline).await {
                 Ok(Answer::Replied(reply)) => return Ok(reply),
                 Ok(other) => return Err(CallError::senseless(&other)),
                 // It was not used for long. What was not done before is done in a new one.
@@ -387,6 +468,8 @@ impl From<Failed> for CallError {
 enum Trouble {
     NoAnswer(NoAnswer),
     Refused(Refusal),
+    /// The leader has not finished a membership change.
+    Pending,
 }
 
 impl Trouble {
@@ -394,7 +477,7 @@ impl Trouble {
         match self {
             Self::NoAnswer(why) => why.clue(),
             Self::Refused(Refusal::NotLeader { .. } | Refusal::Deposed { .. }) => Clue::Unanswered,
-            Self::Refused(_) => Clue::Reason,
+            Self::Refused(_) | Self::Pending => Clue::Reason,
         }
     }
 
@@ -403,6 +486,7 @@ impl Trouble {
         match self {
             Self::NoAnswer(why) => why.is_overload(),
             Self::Refused(refusal) => *refusal == Refusal::Full,
+            Self::Pending => false,
         }
     }
 
@@ -411,6 +495,7 @@ impl Trouble {
         match self {
             Self::NoAnswer(why) => why.is_unknown(),
             Self::Refused(refusal) => matches!(refusal, Refusal::Deposed { .. }),
+            Self::Pending => true,
         }
     }
 }
@@ -426,6 +511,10 @@ impl Display for Trouble {
                      a majority is up"
                 )
             }
+            Self::Pending => write!(
+                f,
+                "the leader waits for a majority: check `quorate status`, and repeat the command"
+            ),
             Self::Refused(Refusal::Full) => write!(f, "{FULL}"),
             Self::Refused(Refusal::Ended) => write!(f, "the session has expired"),
             Self::Refused(Refusal::TooLong { key_max, value_max }) => {

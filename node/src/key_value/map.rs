@@ -8,10 +8,11 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
+use super::changes::{self, Changes, RESERVED_KEY, Update};
 use super::page::{FREED_AT_ONCE_MAX, Page, Pages};
 use super::{Command, Query, Reply};
 use crate::cleaner::drop_in_background;
-use quorate::raft::StateMachine;
+use quorate::raft::{Membership, StateMachine};
 
 /// Bytes of pairs in a part of a snapshot, and in an answer to a range: at least one pair, and no more than reaches this.
 const CHUNK_BYTES: usize = 1 << 20;
@@ -21,6 +22,14 @@ const CHUNK_BYTES: usize = 1 << 20;
 pub struct Chunk {
     written: u64,
     pairs: Pages,
+}
+
+impl Chunk {
+    /// The membership changes, if this is the chunk that ends the snapshot of a changed cluster.
+    pub(super) fn changes(&self) -> Option<Changes> {
+        let (key, value) = self.pairs.0.first()?.pairs().next()?;
+        changes::decode(key, value)
+    }
 }
 
 /// The map: pages by the first key that belongs into each. The first page begins with the empty key, so that every key belongs into one.
@@ -33,6 +42,8 @@ pub struct Map {
     pairs_hash: u64,
     /// Bytes of all commands that were applied.
     written: u64,
+    /// `None` until the members of the cluster first change. Clients see it in no read or hash.
+    changes: Option<Box<Changes>>,
 }
 
 /// The first key of a page. Mostly the prefix decides a comparison, without a look elsewhere in memory.
@@ -66,7 +77,9 @@ impl Drop for Map {
 
 impl PartialEq for Map {
     fn eq(&self, other: &Self) -> bool {
-        (self.written, self.count) == (other.written, other.count) && self.pairs().eq(other.pairs())
+        (self.written, self.count) == (other.written, other.count)
+            && self.changes == other.changes
+            && self.pairs().eq(other.pairs())
     }
 }
 
@@ -76,6 +89,7 @@ impl Hash for Map {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.written.hash(state);
         self.count.hash(state);
+        self.changes.hash(state);
         self.pairs().for_each(|pair| pair.hash(state));
     }
 }
@@ -104,6 +118,27 @@ impl Map {
     /// The size of all keys and values, in bytes. This visits every page.
     pub(super) fn bytes(&self) -> u64 {
         self.pages.values().map(|page| page.bytes() as u64).sum()
+    }
+
+    pub(super) fn changes(&self) -> Option<&Changes> {
+        self.changes.as_deref()
+    }
+
+    /// A snapshot of the pairs alone, without the members of the cluster.
+    pub(super) fn pair_chunks(&self) -> Vec<Chunk> {
+        let written = self.written;
+        let (mut chunks, mut pairs, mut bytes) = (Vec::new(), Pages::default(), 0);
+        for page in self.pages.values().filter(|page| !page.is_empty()) {
+            bytes += page.bytes();
+            pairs.0.push(Arc::clone(page));
+            if bytes >= CHUNK_BYTES {
+                let pairs = std::mem::take(&mut pairs);
+                chunks.push(Chunk { written, pairs });
+                bytes = 0;
+            }
+        }
+        chunks.push(Chunk { written, pairs });
+        chunks
     }
 
     /// The page into which a key belongs.
@@ -207,7 +242,13 @@ impl StateMachine for Map {
     type Reply = Reply;
     type Chunk = Chunk;
 
+    const CHANGES_MEMBERS: bool = true;
+
     fn apply(&mut self, command: &Command) -> Reply {
+        if let Some(update) = Update::in_command(command) {
+            self.changes.get_or_insert_default().apply(update);
+            return Reply::Done;
+        }
         self.written += Self::size(command) as u64;
         match command {
             Command::Put { key, value } => {
@@ -237,22 +278,19 @@ impl StateMachine for Map {
     }
 
     fn snapshot(&self) -> Vec<Chunk> {
-        let written = self.written;
-        let (mut chunks, mut pairs, mut bytes) = (Vec::new(), Pages::default(), 0);
-        for page in self.pages.values().filter(|page| !page.is_empty()) {
-            bytes += page.bytes();
-            pairs.0.push(Arc::clone(page));
-            if bytes >= CHUNK_BYTES {
-                let pairs = std::mem::take(&mut pairs);
-                chunks.push(Chunk { written, pairs });
-                bytes = 0;
-            }
+        let mut chunks = self.pair_chunks();
+        if let Some(changes) = &self.changes {
+            let mut page = Page::default();
+            page.put(&RESERVED_KEY, &changes::encode(changes));
+            let (written, pairs) = (self.written, Pages(vec![Arc::new(page)]));
+            chunks.push(Chunk { written, pairs });
         }
-        chunks.push(Chunk { written, pairs });
         chunks
     }
 
     fn restore(chunks: &[Chunk]) -> Option<Self> {
+        let changes = chunks.last()?.changes().map(Box::new);
+        let chunks = &chunks[..chunks.len() - usize::from(changes.is_some())];
         let written = chunks.first()?.written;
         let pages = || chunks.iter().flat_map(|chunk| &chunk.pairs.0);
         if !pages().is_sorted_by(|page, next| page.last_key() < next.first_key()) {
@@ -266,7 +304,24 @@ impl StateMachine for Map {
             count: pages().map(|page| page.len()).sum(),
             pairs_hash: pages().fold(0, |sum, page| sum.wrapping_add(page.hash())),
             written,
+            changes,
         })
+    }
+
+    fn membership(&self) -> Option<Membership> {
+        self.changes.as_ref()?.membership
+    }
+
+    #[inline]
+    fn membership_in(command: &Command) -> Option<Membership> {
+        match Update::in_command(command)? {
+            Update::Membership(membership) => Some(membership),
+            Update::Members(_) => None,
+        }
+    }
+
+    fn membership_command(membership: Membership) -> Option<Command> {
+        Some(Update::Membership(membership).command())
     }
 
     fn chunk_size(chunk: &Chunk) -> usize {

@@ -5,6 +5,8 @@
 //! the other end: it finds the leader, asks again within its session, and says so when an outcome is unknown.
 //!
 //! Writes are applied once, however often they are asked, within a [`Session`]. Reads are linearizable.
+//!
+//! [`MemberService`] wraps [`KeyValue`] for a cluster that can [change](Client::change) its members.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -12,19 +14,27 @@ use serde::{Deserialize, Serialize};
 use quorate::raft::Raft;
 
 mod backup;
+mod changes;
 mod client;
+mod extension;
+mod forwarding;
 mod map;
+mod member_service;
 mod migration;
 mod operations;
 mod packed;
 mod page;
+mod planning;
 mod reclaim;
 mod recovery;
+mod routing;
 mod service;
 
 pub use backup::{Backup, BackupError, Summary};
 pub use client::{Client, Session};
+pub use extension::{Change, MemberRequest, Overview, Progress};
 pub use map::{Chunk, Map};
+pub use member_service::MemberService;
 pub use operations::{Answer, Operation, Refusal, Role, Status};
 pub use recovery::Survivor;
 pub use service::{KeyValue, KeyValueSettings};

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 
 use super::backup::BackupSource;
+use super::forwarding::naming_only;
 use super::reclaim::Reclaim;
 use super::{
     Answer, Command, KEY_MAX, Map, Operation, Query, Refusal, Role, Status, VALUE_MAX, migration,
@@ -16,7 +17,7 @@ use crate::cleaner::drop_in_background;
 use crate::runtime::Service;
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{self, Caller, Outbox};
-use quorate::protocol::{ProcessId, Protocol};
+use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
     self, Durable, Entry, Extensions, Index, Message, Origin, Output, Proposal, Record, Request,
     Role as RaftRole, State, StateMachine, Term, Ticket, Timer,
@@ -83,6 +84,8 @@ enum Purpose {
 #[derive(Clone, Debug)]
 struct WaitingClient {
     caller: Caller,
+    /// The nodes that the response may name. `None` allows all.
+    known: Option<ProcessSet>,
     purpose: Purpose,
     since: Instant,
     latency: Histogram,
@@ -91,7 +94,10 @@ struct WaitingClient {
 impl WaitingClient {
     fn answer(&self, result: Result<Answer, Refusal>) {
         self.latency.record(self.since.elapsed());
-        self.caller.answer(result);
+        self.caller.answer(match self.known {
+            Some(known) => naming_only(known, result),
+            None => result,
+        });
     }
 }
 
@@ -241,6 +247,89 @@ impl KeyValue {
     #[must_use]
     pub fn with_disk(self, disk: DiskSpace) -> Self {
         Self { disk, ..self }
+    }
+
+    pub(super) fn settings(&self) -> &KeyValueSettings {
+        &self.settings
+    }
+
+    /// Serves an operation. If the client knows only some nodes, the response names no others.
+    pub(super) fn serve(
+        &mut self,
+        state: &State<Map>,
+        caller: Caller,
+        operation: Operation,
+        known: Option<ProcessSet>,
+    ) {
+        let waiting = WaitingClient {
+            caller,
+            known,
+            purpose: Purpose::Reply,
+            since: Instant::now(),
+            latency: self.metrics.latency.clone(),
+        };
+        if !fits(&operation) {
+            let (key_max, value_max) = (KEY_MAX as u64, VALUE_MAX as u64);
+            return waiting.answer(Err(Refusal::TooLong { key_max, value_max }));
+        }
+        if stores_a_value(&operation) && self.disk.is_low() && self.leads.is_some() {
+            return waiting.answer(Err(Refusal::DiskNearlyFull));
+        }
+        match operation {
+            Operation::Open { client } => {
+                // By chance, so that none is another's: who replies may be another node than the one that was asked.
+                let ticket = fastrand::u64(..);
+                self.proposals
+                    .push(Proposal::OpenSession { client, ticket });
+                self.by_ticket.insert(ticket, waiting);
+            }
+            Operation::Execute { origin, command } => {
+                // A retry waits for the entry of the first attempt: a slow leader would otherwise get ever more to write.
+                if let Some((earlier, _)) = self.by_origin.get_mut(&origin) {
+                    (earlier.caller, earlier.known) = (waiting.caller, known);
+                    return;
+                }
+                self.proposals.push(Proposal::Command {
+                    origin: Some(origin),
+                    command,
+                });
+                let index = state.log.last().index + self.proposals.len() as Index;
+                self.by_origin.insert(origin, (waiting, index));
+            }
+            Operation::Read(query) => {
+                let ticket = fastrand::u64(..);
+                self.reads.push((ticket, query));
+                self.by_ticket.insert(ticket, waiting);
+            }
+            // The backup has all writes that were acknowledged before.
+            Operation::BeginBackup { backup } => self.read_for(Purpose::Backup(backup), waiting),
+            Operation::CopyPart { backup, part } => {
+                let source = self.backup.as_mut();
+                let source = source.filter(|source| source.number == backup);
+                waiting.answer(match source {
+                    Some(source) => source.part(part),
+                    None => Err(Refusal::NoBackup),
+                });
+            }
+            Operation::Hashes => {
+                let hashes = self.hashes.iter().copied().collect();
+                waiting.answer(Ok(Answer::Hashes(hashes)));
+            }
+            Operation::Status => waiting.answer(Ok(Answer::Status(self.status(state)))),
+            Operation::TransferLeadership { to } => match state.leader(self.me) {
+                // The server's own refusal may wait for a sync. Meanwhile `turned` would take the
+                // unchanged leader for the result of a transfer.
+                leader if leader != Some(self.me) => {
+                    waiting.answer(Err(Refusal::NotLeader { leader }));
+                }
+                // A deposed leader may not know yet that it is.
+                leader if leader == to => self.read_for(Purpose::Leadership, waiting),
+                _ => {
+                    self.transfers.push(to);
+                    self.by_transfer.push(waiting);
+                }
+            },
+        }
     }
 
     fn status(&self, state: &State<Map>) -> Status {
@@ -407,75 +496,12 @@ where
     type Request = transport::Request<Operation>;
 
     fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
-        let operation = request.query;
-        let waiting = WaitingClient {
-            caller: Caller::new(client, request.number),
-            purpose: Purpose::Reply,
-            since: Instant::now(),
-            latency: self.metrics.latency.clone(),
-        };
-        if !fits(&operation) {
-            let (key_max, value_max) = (KEY_MAX as u64, VALUE_MAX as u64);
-            return waiting.answer(Err(Refusal::TooLong { key_max, value_max }));
-        }
-        if stores_a_value(&operation) && self.disk.is_low() && self.leads.is_some() {
-            return waiting.answer(Err(Refusal::DiskNearlyFull));
-        }
-        match operation {
-            Operation::Open { client } => {
-                // By chance, so that none is another's: who replies may be another node than the one that was asked.
-                let ticket = fastrand::u64(..);
-                self.proposals
-                    .push(Proposal::OpenSession { client, ticket });
-                self.by_ticket.insert(ticket, waiting);
-            }
-            Operation::Execute { origin, command } => {
-                // A retry waits for the entry of the first attempt: a slow leader would otherwise get ever more to write.
-                if let Some((earlier, _)) = self.by_origin.get_mut(&origin) {
-                    earlier.caller = waiting.caller;
-                    return;
-                }
-                self.proposals.push(Proposal::Command {
-                    origin: Some(origin),
-                    command,
-                });
-                let index = state.log.last().index + self.proposals.len() as Index;
-                self.by_origin.insert(origin, (waiting, index));
-            }
-            Operation::Read(query) => {
-                let ticket = fastrand::u64(..);
-                self.reads.push((ticket, query));
-                self.by_ticket.insert(ticket, waiting);
-            }
-            // The backup has all writes that were acknowledged before.
-            Operation::BeginBackup { backup } => self.read_for(Purpose::Backup(backup), waiting),
-            Operation::CopyPart { backup, part } => {
-                let source = self.backup.as_mut();
-                let source = source.filter(|source| source.number == backup);
-                waiting.answer(match source {
-                    Some(source) => source.part(part),
-                    None => Err(Refusal::NoBackup),
-                });
-            }
-            Operation::Hashes => {
-                let hashes = self.hashes.iter().copied().collect();
-                waiting.answer(Ok(Answer::Hashes(hashes)));
-            }
-            Operation::Status => waiting.answer(Ok(Answer::Status(self.status(state)))),
-            Operation::TransferLeadership { to } => match state.leader(self.me) {
-                // The server's own refusal may wait for a sync. Meanwhile `turned` would take the
-                // unchanged leader for the result of a transfer.
-                leader if leader != Some(self.me) => {
-                    waiting.answer(Err(Refusal::NotLeader { leader }));
-                }
-                // A deposed leader may not know yet that it is.
-                leader if leader == to => self.read_for(Purpose::Leadership, waiting),
-                _ => {
-                    self.transfers.push(to);
-                    self.by_transfer.push(waiting);
-                }
-            },
-        }
+        self.serve(
+            state,
+            Caller::new(client, request.number),
+            request.query,
+            None,
+        );
     }
 
     fn arrived(&mut self, state: &State<Map>, from: ProcessId, message: &Message<Map>) {
@@ -489,7 +515,7 @@ where
                     node = from.0,
                     "a follower has lost entries that it had acknowledged: its disk is an older \
                      copy. Stop the follower, because it could help elect a leader that lacks \
-                     these entries"
+                     these entries. Then run `quorate member replace`"
                 );
             }
         }

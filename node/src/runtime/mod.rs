@@ -94,4 +94,9 @@ pub trait Service<P: Protocol>: Send + 'static {
 
     /// How long a timer runs that is set now. With chance, where the protocol wants it.
     fn duration(&mut self, timer: &P::Timer) -> Duration;
+
+    /// Like [`Service::duration`], for timers whose length depends on the state after the step.
+    fn duration_in(&mut self, _state: &P::State, timer: &P::Timer) -> Duration {
+        self.duration(timer)
+    }
 }

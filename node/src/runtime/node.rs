@@ -13,7 +13,7 @@ use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Readiness, Service, Trace};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
-use crate::transport::{Address, Hello, Inboxes, ReplyTo, Transport, TransportSettings};
+use crate::transport::{Address, Hello, Inboxes, Peers, ReplyTo, Transport, TransportSettings};
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
 
 /// Batches that wait for the disk, each the work of a turn.
@@ -124,10 +124,25 @@ where
         stop: CancellationToken,
         readiness: &Readiness,
     ) -> Result<(), Error> {
+        self.run_with_peers(stop, readiness, None).await
+    }
+
+    /// Like [`Node::run_reporting`]. If there are `peers`, the node connects to the members in
+    /// their roster instead of [`Node::peers`], and stores the roster whenever it changes.
+    ///
+    /// # Errors
+    ///
+    /// If the disk fails, or the store is damaged or removed.
+    pub async fn run_with_peers(
+        self,
+        stop: CancellationToken,
+        readiness: &Readiness,
+        peers: Option<Peers>,
+    ) -> Result<(), Error> {
         let integrity = self.store.integrity();
         let result = tokio::select! {
             biased;
-            result = self.recover_and_run(stop, readiness) => result,
+            result = self.recover_and_run(stop, readiness, peers) => result,
             error = integrity.failure() => Err(error.into()),
         };
         readiness.set(false);
@@ -139,6 +154,7 @@ where
         mut self,
         stop: CancellationToken,
         readiness: &Readiness,
+        peers: Option<Peers>,
     ) -> Result<(), Error> {
         let service = &self.service;
         if (self.store).migrate::<P>(self.me, |log| service.migrate(log))? {
@@ -161,9 +177,14 @@ where
             messages: to_messages,
             requests: to_requests,
         };
-        let transport = &self.settings.transport;
-        let transport =
-            Transport::start(&self.hello, self.listener, &self.peers, transport, inboxes);
+        let transport = Transport::start_with(
+            &self.hello,
+            self.listener,
+            &self.peers,
+            peers.as_ref(),
+            &self.settings.transport,
+            inboxes,
+        );
         let mut surroundings = Surroundings {
             me: self.me,
             transport,
@@ -190,6 +211,7 @@ where
             obsolete: Vec::new(),
             replaced_by: None,
             shrinks: false,
+            peers,
             process,
             surroundings,
             writer: Writer::new(self.store, BATCHES_MAX),
@@ -228,6 +250,10 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<S> {
 
     fn duration(&mut self, timer: &P::Timer) -> Duration {
         self.service.duration(timer)
+    }
+
+    fn duration_in(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
+        self.service.duration_in(state, timer)
     }
 
     fn step(&mut self, input: &Input<P>, effects: &[Effect<P>]) {
@@ -270,6 +296,8 @@ struct Turns<P: Protocol, S> {
     replaced_by: Option<u64>,
     /// Whether the file is to shrink once the log has been replaced durably.
     shrinks: bool,
+    /// `None` if the members are fixed.
+    peers: Option<Peers>,
     writer: Writer,
     to_written: UnboundedSender<Written>,
     /// The number of records in the next batch.
@@ -343,8 +371,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         }
         if self.process.has_more() {
             self.give()?;
-            self.write()?;
         }
+        self.write()?;
         if let Some(trace) = &mut self.surroundings.trace {
             trace.flush().map_err(Error::Trace)?;
         }
@@ -461,6 +489,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
 
     /// Hands the batch to the writer, if there is anything in it, and if the blobs are durable to which it refers.
     fn write(&mut self) -> Result<(), Error> {
+        if let Some(roster) = self.peers.as_ref().and_then(Peers::take_unsaved) {
+            self.log.batch.keep_roster(self.process.me(), &roster)?;
+        }
         if !self.log.batch.is_empty() && self.log.is_ready() {
             let (batch, records) = (std::mem::take(&mut self.log.batch), self.batch_records);
             let (bytes, to_written) = (batch.bytes(), self.to_written.clone());

@@ -4,6 +4,7 @@
 use std::time::{Duration, Instant};
 
 use quorate::protocol::{DiskState, Driver, Effect, Input, Outside, ProcessId, Protocol, RecordOf};
+use smallvec::SmallVec;
 
 use super::Timers;
 
@@ -17,6 +18,11 @@ pub trait Host<P: Protocol> {
 
     /// How long a timer runs that is set now.
     fn duration(&mut self, timer: &P::Timer) -> Duration;
+
+    /// Like [`Host::duration`], for timers whose length depends on the state after the step.
+    fn duration_in(&mut self, _state: &P::State, timer: &P::Timer) -> Duration {
+        self.duration(timer)
+    }
 
     /// A step was taken, and these are its effects. None of them is carried out yet.
     fn step(&mut self, input: &Input<P>, effects: &[Effect<P>]);
@@ -77,7 +83,22 @@ pub struct Given {
 struct Clocked<'a, P: Protocol, H> {
     host: &'a mut H,
     timers: &'a mut Timers<P::Timer>,
-    now: Instant,
+    /// The timers that the step has set. They start when it has ended.
+    set: SmallVec<[P::Timer; 2]>,
+}
+
+impl<'a, P: Protocol, H: Host<P>> Clocked<'a, P, H> {
+    fn new(host: &'a mut H, timers: &'a mut Timers<P::Timer>) -> Self {
+        let set = SmallVec::new();
+        Self { host, timers, set }
+    }
+
+    fn start_timers(self, state: &P::State, now: Instant) {
+        for timer in self.set {
+            let after = self.host.duration_in(state, &timer);
+            self.timers.set(timer, now, after);
+        }
+    }
 }
 
 impl<P: Protocol, H: Host<P>> Outside<P> for Clocked<'_, P, H> {
@@ -90,11 +111,11 @@ impl<P: Protocol, H: Host<P>> Outside<P> for Clocked<'_, P, H> {
     }
 
     fn set_timer(&mut self, timer: P::Timer) {
-        let after = self.host.duration(&timer);
-        self.timers.set(timer, self.now, after);
+        self.set.push(timer);
     }
 
     fn cancel_timer(&mut self, timer: P::Timer) {
+        self.set.retain(|set| *set != timer);
         self.timers.cancel(&timer);
     }
 
@@ -117,12 +138,9 @@ impl<P: Protocol> Process<P> {
         host: &mut impl Host<P>,
     ) -> Self {
         let mut timers = Timers::default();
-        let outside = &mut Clocked {
-            host,
-            timers: &mut timers,
-            now,
-        };
-        let driver = Driver::start(&protocol, me, durable, outside);
+        let mut outside = Clocked::new(host, &mut timers);
+        let driver = Driver::start(&protocol, me, durable, &mut outside);
+        outside.start_timers(&driver.state, now);
         Self {
             protocol,
             me,
@@ -139,9 +157,9 @@ impl<P: Protocol> Process<P> {
 
     /// Takes a step.
     pub fn step(&mut self, input: Input<P>, now: Instant, host: &mut impl Host<P>) {
-        let timers = &mut self.timers;
-        let outside = &mut Clocked { host, timers, now };
-        self.driver.step(&self.protocol, self.me, input, outside);
+        let mut outside = Clocked::new(host, &mut self.timers);
+        (self.driver).step(&self.protocol, self.me, input, &mut outside);
+        outside.start_timers(&self.driver.state, now);
     }
 
     /// Steps the process with each timer that has expired by now.
@@ -164,9 +182,9 @@ impl<P: Protocol> Process<P> {
         );
         self.given -= count;
         host.durable(count);
-        let timers = &mut self.timers;
-        let outside = &mut Clocked { host, timers, now };
-        self.driver.durable(&self.protocol, self.me, count, outside);
+        let mut outside = Clocked::new(host, &mut self.timers);
+        (self.driver).durable(&self.protocol, self.me, count, &mut outside);
+        outside.start_timers(&self.driver.state, now);
     }
 
     /// Gives the log what it was not given; or, if a record among that sums the log up, replaces it by the fewest

@@ -21,6 +21,8 @@ pub(super) enum Write {
     Reserve(u64),
     /// These records take the reserved places, and replace all records before them, which stay in the store likewise.
     Fill(Vec<Vec<u8>>),
+    /// The encoded roster. It is no part of the log.
+    Roster(Vec<u8>),
 }
 
 impl Batch {
@@ -105,10 +107,21 @@ impl Batch {
         self.0.push((process, Write::Fill(vec![reference])));
     }
 
+    /// Stores the members of the cluster, and marks the store as one that older programs refuse.
+    pub(crate) fn keep_roster(
+        &mut self,
+        process: ProcessId,
+        roster: &impl Serialize,
+    ) -> Result<(), Error> {
+        let roster = postcard::to_stdvec(roster).map_err(Error::NotEncoded)?;
+        self.0.push((process, Write::Roster(roster)));
+        Ok(())
+    }
+
     /// Puts this write in the place of all others of the process.
     fn put_in_place(&mut self, process: ProcessId, write: Write) {
         // What the process has written in this batch goes with the rest.
-        self.0.retain(|(writer, _)| *writer != process);
+        (self.0).retain(|(writer, write)| *writer != process || matches!(write, Write::Roster(_)));
         self.0.push((process, write));
     }
 
@@ -121,7 +134,7 @@ impl Batch {
     pub fn bytes(&self) -> usize {
         let bytes = |write: &Write| match write {
             Write::Append(record) => record.len(),
-            Write::Reserve(_) => 0,
+            Write::Reserve(_) | Write::Roster(_) => 0,
             Write::Replace(records) | Write::Begin(records) | Write::Fill(records) => {
                 records.iter().map(Vec::len).sum()
             }

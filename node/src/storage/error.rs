@@ -45,7 +45,8 @@ pub enum Error {
     #[error(
         "this is not the store that the cluster file lists for node {}: use the node's original \
          directory. If that is lost, leave the node out, because it could help elect a leader \
-         that lacks acknowledged writes",
+         that lacks acknowledged writes. With Raft, run `quorate member replace {}`",
+        .node.0,
         .node.0
     )]
     Replaced {
@@ -72,9 +73,10 @@ pub enum Error {
     },
     /// Another version has laid it out.
     #[error(
-        "the store has format {found}, but this program supports only {}: run the version that \
-         wrote it",
-        super::FORMAT
+        "the store has format {found}, but this program supports only {} and {}: run the version \
+         that wrote it",
+        super::FORMAT,
+        super::FORMAT_WITH_ROSTER
     )]
     Format {
         /// The format of the store; 0 if the store names none.

@@ -80,6 +80,9 @@ pub use writer::{Refused, Writer};
 
 /// How the tables are laid out. Another is refused.
 const FORMAT: u64 = 2;
+/// The same layout, with a roster. The log may hold membership changes, which a program that knows
+/// only [`FORMAT`] would take for data.
+const FORMAT_WITH_ROSTER: u64 = 3;
 
 const IDENTITY: TableDefinition<&str, &[u8]> = TableDefinition::new("identity");
 const FORMAT_KEY: &str = "format";
@@ -90,6 +93,8 @@ const CLOSED_KEY: &str = "closed";
 const INCARNATION_KEY: &str = "incarnation";
 /// The incarnations of all nodes' stores, as they were when the node first ran.
 const DISKS_KEY: &str = "disks";
+/// The latest known members of a cluster that has begun to change them.
+const ROSTER_KEY: &str = "roster";
 /// How often it was opened since it was created.
 const OPENED_KEY: &str = "opened";
 /// By process, by the record's number in its log, and by the number of the piece.
@@ -133,6 +138,11 @@ pub struct Incarnation(String);
 pub type Disks = BTreeMap<ProcessId, Incarnation>;
 
 impl Incarnation {
+    /// A value that no store has, for entries of a hello that stand for no node.
+    pub(crate) fn none() -> Self {
+        Self(String::new())
+    }
+
     fn draw() -> Self {
         Self(format!("{:016x}", fastrand::u64(..)))
     }
@@ -421,6 +431,11 @@ impl Store {
         self.write_identity(DISKS_KEY, disks)
     }
 
+    /// The value that [`Batch::keep_roster`] has last stored.
+    pub(crate) fn roster<T: DeserializeOwned>(&self) -> Result<Option<T>, Error> {
+        self.read_identity(ROSTER_KEY)
+    }
+
     fn write_identity(&self, key: &str, value: &impl Serialize) -> Result<(), Error> {
         let database = shared(&self.database);
         let transaction = database.begin_write()?;
@@ -542,6 +557,12 @@ impl Store {
                         self.reserved.insert(process, *next);
                         (0..records).map(|_| record::RESERVED.to_vec()).collect()
                     }
+                    Write::Roster(roster) => {
+                        let mut identity = transaction.open_table(IDENTITY)?;
+                        identity.insert(FORMAT_KEY, &FORMAT_WITH_ROSTER.to_le_bytes()[..])?;
+                        identity.insert(ROSTER_KEY, &roster[..])?;
+                        continue;
+                    }
                     Write::Fill(records) => {
                         let first = self.reserved.remove(&process);
                         let first = first.expect("places were reserved");
@@ -638,7 +659,7 @@ fn check_identity(database: &Database, expected: &Identity) -> Result<(), Error>
         table => table?,
     };
     let format = number(&table, FORMAT_KEY)?;
-    if format != Some(FORMAT) {
+    if !matches!(format, Some(FORMAT | FORMAT_WITH_ROSTER)) {
         let found = format.unwrap_or_default();
         return Err(Error::Format { found });
     }

@@ -169,6 +169,8 @@ impl From<NoAnswer> for CallError {
 pub struct Calls<A> {
     hello: Hello,
     nodes: Vec<Address>,
+    /// The addresses that were learned later. They override `nodes`.
+    learned: Mutex<HashMap<ProcessId, Address>>,
     settings: TransportSettings,
     connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
     /// The latest attempt to connect to each node, while requests wait for it. They share it, so that they take one of the node's places.
@@ -179,7 +181,9 @@ type Dial<A> = BoxFuture<'static, Result<Arc<Calling<A>>, Arc<Error>>>;
 
 /// A connection to a node.
 #[derive(Debug)]
-struct Calling<A> {
+pub(crate) struct Calling<A> {
+    /// Whether the node keeps a [`Roster`](super::Roster).
+    pub(crate) has_rosters: bool,
     outbox: Arc<Outbox>,
     numbers: AtomicU64,
     /// The pending requests by number; `None` once the connection has ended.
@@ -204,6 +208,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
                 disks: Disks::new(),
             },
             nodes: nodes.into_iter().map(Into::into).collect(),
+            learned: Mutex::default(),
             dialling: Mutex::default(),
             settings: TransportSettings::default(),
             connections: Mutex::default(),
@@ -220,25 +225,44 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         u16::try_from(self.nodes.len()).unwrap_or(u16::MAX)
     }
 
+    pub(crate) fn address(&self, node: ProcessId) -> Option<Address> {
+        let learned = lock(&self.learned).get(&node).cloned();
+        learned.or_else(|| self.nodes.get(node.index()).cloned())
+    }
+
+    /// Sets the address of a node for its next connection.
+    pub(crate) fn set_address(&self, node: ProcessId, address: Address) {
+        lock(&self.learned).insert(node, address);
+    }
+
+    /// The shared connection of a client, or a new one of an operator.
+    pub(crate) async fn connection(
+        &self,
+        speaker: Speaker,
+        node: ProcessId,
+        deadline: Instant,
+    ) -> Result<Arc<Calling<A>>, NoAnswer> {
+        if speaker != Speaker::Client {
+            return connected(deadline, self.dial(node, speaker)).await;
+        }
+        match self.known(node) {
+            Some(connection) => Ok(connection),
+            None => connected(deadline, self.connect(node)).await,
+        }
+    }
+
     /// Asks a node.
     ///
     /// # Errors
     ///
-    /// If it has not answered by then.
-    ///
-    /// # Panics
-    ///
-    /// If there is no such node.
+    /// If there is no such node, or it has not answered by then.
     pub async fn ask(
         &self,
         node: ProcessId,
         query: impl Serialize,
         deadline: Instant,
     ) -> Result<A, NoAnswer> {
-        let connection = match self.known(node) {
-            Some(connection) => connection,
-            None => connected(deadline, self.connect(node)).await?,
-        };
+        let connection = self.connection(Speaker::Client, node, deadline).await?;
         connection.ask(query, deadline).await
     }
 
@@ -246,18 +270,14 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     ///
     /// # Errors
     ///
-    /// If it has not answered by then.
-    ///
-    /// # Panics
-    ///
-    /// If there is no such node.
+    /// If there is no such node, or it has not answered by then.
     pub async fn inspect(
         &self,
         node: ProcessId,
         query: impl Serialize,
         deadline: Instant,
     ) -> Result<A, NoAnswer> {
-        let connection = connected(deadline, self.dial(node, Speaker::Operator)).await?;
+        let connection = self.connection(Speaker::Operator, node, deadline).await?;
         connection.ask(query, deadline).await
     }
 
@@ -288,12 +308,13 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     }
 
     fn dial(&self, node: ProcessId, speaker: Speaker) -> Dial<A> {
-        let (address, settings) = (self.nodes[node.index()].clone(), self.settings.clone());
+        let (address, settings) = (self.address(node), self.settings.clone());
         let hello = Hello {
             speaker,
             ..self.hello.clone()
         };
         Box::pin(async move {
+            let address = address.ok_or(Error::Stranger { node })?;
             let connection = Connection::dial(&address, &hello, &settings).await?;
             match connection.hello.speaker {
                 Speaker::Node(found) if found == node => {
@@ -333,7 +354,11 @@ impl<A> Calling<A> {
 }
 
 impl<A: DeserializeOwned + Send + 'static> Calling<A> {
-    async fn ask(&self, query: impl Serialize, deadline: Instant) -> Result<A, NoAnswer> {
+    pub(crate) async fn ask(
+        &self,
+        query: impl Serialize,
+        deadline: Instant,
+    ) -> Result<A, NoAnswer> {
         let number = self.numbers.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = oneshot::channel();
         match lock(&self.waiting).as_mut() {
@@ -355,9 +380,9 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
 
     fn new(connection: Connection, settings: &TransportSettings) -> Self {
         let Connection {
+            hello,
             receiver,
             mut sender,
-            ..
         } = connection;
         let outbox = Arc::new(Outbox::new(settings));
         let waiting = Arc::new(Mutex::new(Some(PendingCalls::new())));
@@ -376,6 +401,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
         };
         tokio::spawn(stop.clone().run_until_cancelled_owned(exchange));
         Self {
+            has_rosters: hello.has_rosters(),
             outbox,
             numbers: AtomicU64::new(0),
             waiting,

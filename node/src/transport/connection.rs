@@ -10,7 +10,8 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::time::timeout;
 
-use super::hello::{Answer, HELLO_MAX, first, read};
+use super::hello::{Answer, HELLO_MAX, NAME, first, read};
+use super::peers::Greeting;
 use super::room::FREE;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
 
@@ -39,6 +40,13 @@ pub struct Receiver {
 #[derive(Debug)]
 pub struct Sender(OwnedWriteHalf);
 
+/// The first frame that a node sends after its hello.
+pub(super) enum Opening<Message> {
+    Greeting(Greeting),
+    /// The node does not support membership changes.
+    Message(Message),
+}
+
 impl Connection {
     /// Dials, and says who dials.
     ///
@@ -62,27 +70,26 @@ impl Connection {
         within(settings.hello_timeout, dial).await
     }
 
-    /// Answers whoever has dialled, unless `check` refuses it.
+    /// Answers whoever has dialled, unless `check` refuses it. `check` returns the answer.
     pub(super) async fn answer(
         stream: TcpStream,
         hello: &Hello,
         settings: &TransportSettings,
-        check: impl Fn(&Hello) -> Result<(), Error>,
+        check: impl Fn(&Hello) -> Result<Hello, Error>,
     ) -> Result<Self, Error> {
         let answer = async {
             let (mut receiver, mut sender) = ends(stream, settings)?;
             let frame = receiver.frame().await?.ok_or(Error::Closed)?;
             let found = read::<Hello>(frame).and_then(|found| {
                 hello.check(&found)?;
-                check(&found)?;
-                Ok(found)
+                Ok((check(&found)?, found))
             });
             let answer: Answer = match &found {
-                Ok(_) => Ok(hello.clone()),
+                Ok((answer, _)) => Ok(answer.clone()),
                 Err(error) => Err(error.to_string()),
             };
             sender.0.write_all(&first(&answer)?).await?;
-            Ok(Self::new(found?, (receiver, sender), settings))
+            Ok(Self::new(found?.1, (receiver, sender), settings))
         };
         within(settings.hello_timeout, answer).await
     }
@@ -112,6 +119,17 @@ impl Receiver {
             Some(frame) => frame::decode(frame).map(Some),
             None => Ok(None),
         }
+    }
+
+    /// Like [`Receiver::next`], for the first frame of a peer.
+    pub(super) async fn opening<T: DeserializeOwned>(
+        &mut self,
+    ) -> Result<Option<Opening<T>>, Error> {
+        let decode = |frame: &[u8]| match frame.strip_prefix(NAME) {
+            Some(greeting) => frame::decode(greeting).map(Opening::Greeting),
+            None => frame::decode(frame).map(Opening::Message),
+        };
+        self.frame().await?.map(decode).transpose()
     }
 
     /// The next request of the client with this outbox, and its length. A long one must arrive within `time`. It keeps room for its length, which the caller gives back.
@@ -179,6 +197,14 @@ async fn read_body(
 }
 
 impl Sender {
+    /// Sends a greeting. It begins with bytes with which no message of Raft begins.
+    pub(super) async fn greet(&mut self, greeting: &Greeting) -> Result<(), Error> {
+        let name = <[u8; NAME.len()]>::try_from(NAME).expect("the lengths are equal");
+        let mut bytes = Vec::new();
+        frame::put(&mut bytes, &(name, greeting), usize::MAX)?;
+        Ok(self.0.write_all(&bytes).await?)
+    }
+
     /// Sends all that is put into the outbox, until the connection breaks.
     ///
     /// # Errors
@@ -219,7 +245,7 @@ fn ends(stream: TcpStream, settings: &TransportSettings) -> Result<(Receiver, Se
     Ok((receiver, Sender(write)))
 }
 
-async fn within<T>(
+pub(super) async fn within<T>(
     time: Duration,
     future: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {

@@ -101,8 +101,9 @@ pub enum Error {
     /// The other side knows another disk of a node.
     #[error(
         "node {} previously had a different store: if its disk was replaced, leave the node out, \
-         because it could help elect a leader that lacks acknowledged writes; otherwise use the \
-         same cluster file on all nodes",
+         because it could help elect a leader that lacks acknowledged writes (with Raft, run \
+         `quorate member replace {}`); otherwise use the same cluster file on all nodes",
+        .node.0,
         .node.0
     )]
     OtherDisk {
@@ -135,6 +136,18 @@ pub enum Error {
     #[error("node {node:?} is not a known peer: use the same addresses on all nodes")]
     Stranger {
         /// The node that the other side says it is.
+        node: ProcessId,
+    },
+    /// The other side was removed from the cluster.
+    #[error("node {} was removed from the cluster: stop it", .node.0)]
+    Removed {
+        /// The removed node.
+        node: ProcessId,
+    },
+    /// The other side runs a program that does not support membership changes.
+    #[error("node {} runs a version that cannot change members: upgrade it", .node.0)]
+    OutdatedProgram {
+        /// The node.
         node: ProcessId,
     },
     /// Somebody else has answered.

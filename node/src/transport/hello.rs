@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
-use crate::storage::Disks;
+use crate::storage::{Disks, Incarnation};
 use quorate::protocol::ProcessId;
 
 /// The version of what follows. Others are refused. Since 2 an entry of Raft's log that opens a session carries the limit by
@@ -13,10 +13,14 @@ use quorate::protocol::ProcessId;
 pub const VERSION: u16 = 7;
 
 /// The first bytes of the first frame after its length, in every version.
-const NAME: &[u8] = b"quorate";
+pub(super) const NAME: &[u8] = b"quorate";
 
 /// Bytes of the longest first frame.
 pub(super) const HELLO_MAX: usize = 1 << 12;
+
+/// A node that keeps a [`Roster`](super::Roster) adds this id to the disks in its hello to a
+/// client. Older clients ignore the disks, but would reject any other addition.
+const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 
 /// The identity of a speaker: cluster, protocol, node or client.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -90,6 +94,16 @@ impl Hello {
             Some((node, _)) => Err(Error::OtherDisk { node: *node }),
             None => Ok(()),
         }
+    }
+
+    /// This hello, as a node that keeps a roster says it to a client.
+    pub(super) fn with_rosters(mut self) -> Self {
+        self.disks.insert(HAS_ROSTERS, Incarnation::none());
+        self
+    }
+
+    pub(super) fn has_rosters(&self) -> bool {
+        self.disks.contains_key(&HAS_ROSTERS)
     }
 
     /// The number of nodes, if the speaker is a running node that knows their disks.

@@ -165,7 +165,7 @@ async fn answer_all(
                 None => Error::New,
             })
         }
-        Speaker::NewNode(_) => Ok(()),
+        Speaker::NewNode(_) => Ok(hello()),
     };
     let (mut answers, failures) = (FuturesUnordered::new(), Limit::default());
     loop {

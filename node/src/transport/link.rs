@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
+use super::connection::{Opening, within};
 use super::{
-    Address, Connection, Counters, Error, Hello, Outbox, Speaker, TransportSettings, count,
+    Address, Connection, Counters, Error, Hello, Outbox, Peers, Program, Roster, Speaker,
+    TransportSettings, count,
 };
 use quorate::protocol::ProcessId;
 
@@ -14,26 +16,44 @@ use quorate::protocol::ProcessId;
 pub(super) struct Link {
     pub(super) hello: Hello,
     pub(super) peer: ProcessId,
-    pub(super) address: Address,
+    /// `None` if the members are fixed.
+    pub(super) peers: Option<Peers>,
     pub(super) outbox: Arc<Outbox>,
     pub(super) counters: Arc<Counters>,
     pub(super) settings: TransportSettings,
 }
 
 impl Link {
+    /// Keeps the connection up whenever the roster has the peer as a member that has joined.
+    pub(super) async fn follow(self, peers: Peers) {
+        let address = |roster: &Roster| {
+            let member = roster.member(self.peer)?;
+            member.disk.is_some().then(|| member.address.clone())
+        };
+        loop {
+            let roster = peers.until(|roster| address(roster).is_some()).await;
+            tokio::select! {
+                () = peers.until_gone(self.peer) => {}
+                () = self.keep_up(&roster.members[&self.peer].address) => {}
+            }
+            self.outbox.close();
+            peers.set_connected(self.peer, None);
+        }
+    }
+
     /// Sends what is in the outbox, for ever.
-    pub(super) async fn keep_up(self) {
-        let (peer, address) = (self.peer.0, self.address.clone());
+    pub(super) async fn keep_up(&self, address: &Address) {
+        let peer = self.peer.0;
         let mut wait = self.settings.redial_min;
         let mut told = String::new();
         loop {
-            let error = match self.dial().await {
-                Ok(connection) => {
+            let error = match self.connect(address).await {
+                Ok((connection, program)) => {
                     count(&self.counters.dialled);
                     tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
                     self.outbox.open();
-                    let error = send_until_it_breaks(connection, &self.outbox).await;
+                    let error = self.send(connection, program).await;
                     self.outbox.close();
                     error
                 }
@@ -50,8 +70,48 @@ impl Link {
         }
     }
 
-    async fn dial(&self) -> Result<Connection, Error> {
-        let connection = Connection::dial(&self.address, &self.hello, &self.settings).await?;
+    /// Sends until the connection breaks, or the peer's program is no longer supported.
+    async fn send(&self, connection: Connection, program: Program) -> Error {
+        let sending = send_until_it_breaks(connection, &self.outbox);
+        let Some(peers) = &self.peers else {
+            return sending.await;
+        };
+        peers.set_connected(self.peer, Some(program));
+        let error = tokio::select! {
+            biased;
+            error = peers.until_unsupported(self.peer, program) => error,
+            error = sending => error,
+        };
+        peers.set_connected(self.peer, None);
+        error
+    }
+
+    /// Dials, and exchanges greetings if the members can change.
+    async fn connect(&self, address: &Address) -> Result<(Connection, Program), Error> {
+        let Some(peers) = &self.peers else {
+            return Ok((self.dial(address).await?, Program::Outdated));
+        };
+        if !address.is_local() && !peers.allows_remote {
+            let address = address.clone();
+            return Err(Error::NotLoopback { address });
+        }
+        let mut connection = self.dial(address).await?;
+        connection.sender.greet(&peers.greeting()).await?;
+        let response = connection.receiver.opening::<()>();
+        match within(self.settings.hello_timeout, response).await? {
+            Some(Opening::Greeting(greeting)) => {
+                Ok((connection, peers.admit(self.peer, Some(greeting))?))
+            }
+            Some(Opening::Message(())) => Err(Error::Foreign),
+            None => {
+                let connection = self.dial(address).await?;
+                Ok((connection, peers.admit(self.peer, None)?))
+            }
+        }
+    }
+
+    async fn dial(&self, address: &Address) -> Result<Connection, Error> {
+        let connection = Connection::dial(address, &self.hello, &self.settings).await?;
         match connection.hello.speaker {
             Speaker::Node(found) if found == self.peer => Ok(connection),
             Speaker::NewNode(found) if found == self.peer => Err(Error::New),

@@ -13,10 +13,11 @@ use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::connection::Opening;
 use super::room::FREE;
 use super::{
-    Address, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Receiver, ReplyTo, Room,
-    Sender, Speaker, TransportSettings, count, lock,
+    Address, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Peers, Receiver, ReplyTo,
+    Room, Roster, Sender, Speaker, TransportSettings, count, lock,
 };
 use quorate::protocol::ProcessId;
 
@@ -68,6 +69,8 @@ pub(super) struct Reception<Message, Request> {
     pub(super) hello: Hello,
     /// The connections of each peer. They take no places of clients.
     pub(super) peers: BTreeMap<ProcessId, Mutex<Tasks>>,
+    /// `None` if the members are fixed. Otherwise `peers` has every possible id.
+    pub(super) members: Option<Peers>,
     /// The connections of operators. They take no places of clients either.
     pub(super) operators: Mutex<Tasks>,
     /// The places for clients.
@@ -90,11 +93,42 @@ where
     Request: DeserializeOwned + Send + 'static,
 {
     /// Receives whoever dials, for ever.
-    pub(super) async fn receive_all(self: Arc<Self>, listener: TcpListener) {
+    pub(super) async fn receive_all(self: Arc<Self>, mut listener: TcpListener) {
+        let Some((peers, mut address)) =
+            (self.members.as_ref()).and_then(|peers| Some((peers, peers.listens_at.clone()?)))
+        else {
+            return self.receive_at(&listener).await;
+        };
+        loop {
+            let has_moved = |roster: &Roster| {
+                let me = roster.member(peers.me);
+                me.is_some_and(|me| me.address != address)
+            };
+            let roster = tokio::select! {
+                roster = peers.until(has_moved) => roster,
+                () = self.receive_at(&listener) => return,
+            };
+            address = roster.members[&peers.me].address.clone();
+            match bind(&address, peers.allows_remote).await {
+                Ok(moved) => {
+                    listener = moved;
+                    tracing::info!(%address, "listening on the new address");
+                }
+                Err(error) => tracing::error!(
+                    %address,
+                    %error,
+                    "cannot listen on this node's new address: start the node there, or correct \
+                     the address with `quorate member set-address`"
+                ),
+            }
+        }
+    }
+
+    async fn receive_at(self: &Arc<Self>, listener: &TcpListener) {
         let (mut greetings, failures) = (Tasks::new(), Limit::default());
         loop {
-            let (stream, from) = accept(&listener, &failures).await;
-            let greeting = self.spawn(Arc::clone(&self).greet(stream, from));
+            let (stream, from) = accept(listener, &failures).await;
+            let greeting = self.spawn(Arc::clone(self).greet(stream, from));
             self.keep_newest(
                 &mut greetings,
                 self.settings.greetings_max,
@@ -149,18 +183,20 @@ where
             Speaker::Node(node) | Speaker::NewNode(node) if !self.peers.contains_key(&node) => {
                 Err(Error::Stranger { node })
             }
-            Speaker::Node(_) | Speaker::NewNode(_) | Speaker::Operator => Ok(()),
+            Speaker::Node(_) | Speaker::NewNode(_) => Ok(self.hello.clone()),
+            Speaker::Operator => Ok(self.hello_to_client()),
             Speaker::Client => {
                 let max = self.settings.connections_max;
                 let free = Arc::clone(&self.clients).try_acquire_owned();
                 let free = free.map_err(|_| Error::TooManyConnections { max })?;
-                place.set(free).map_err(|_| Error::Closed)
+                place.set(free).map_err(|_| Error::Closed)?;
+                Ok(self.hello_to_client())
             }
         };
         let Connection {
             hello,
             receiver,
-            sender,
+            mut sender,
         } = match Connection::answer(stream, &self.hello, &self.settings, check).await {
             Ok(connection) => connection,
             // A TCP probe connects, and closes or resets the connection without a hello.
@@ -174,7 +210,7 @@ where
         match hello.speaker {
             Speaker::Node(peer) => {
                 let task = self.spawn(async move {
-                    let end = reception.receive_messages(peer, receiver).await;
+                    let end = reception.receive_peer(peer, receiver, &mut sender).await;
                     reception.end(from, end);
                     // Until then, the peer must not take the connection for closed.
                     drop(sender);
@@ -197,6 +233,42 @@ where
         }
     }
 
+    fn hello_to_client(&self) -> Hello {
+        match self.members {
+            Some(_) => self.hello.clone().with_rosters(),
+            None => self.hello.clone(),
+        }
+    }
+
+    /// Receives the messages of a peer, for as long as it is a member.
+    async fn receive_peer(
+        &self,
+        peer: ProcessId,
+        mut receiver: Receiver,
+        sender: &mut Sender,
+    ) -> Result<(), Error> {
+        let Some(peers) = &self.members else {
+            return self.receive_messages(peer, None, receiver).await;
+        };
+        let (greeting, first) = match receiver.opening().await? {
+            Some(Opening::Greeting(greeting)) => {
+                // Even a peer that is refused gets the roster, which tells it the reason.
+                sender.greet(&peers.greeting()).await?;
+                (Some(greeting), None)
+            }
+            Some(Opening::Message(message)) => (None, Some(message)),
+            None => return Ok(()),
+        };
+        let program = peers.admit(peer, greeting)?;
+        tokio::select! {
+            biased;
+            error = peers.until_unsupported(peer, program) => Err(error),
+            // The peer dials again, and learns of its removal or its new address.
+            () = peers.until_gone(peer) => Ok(()),
+            ended = self.receive_messages(peer, first, receiver) => ended,
+        }
+    }
+
     /// Receives a client's requests, and sends it the answers.
     async fn serve(&self, receiver: Receiver, mut sender: Sender) -> Result<(), Error> {
         let outbox = Outbox::of_client(&self.settings, &self.room);
@@ -210,8 +282,16 @@ where
         ended
     }
 
-    async fn receive_messages(&self, from: ProcessId, mut receiver: Receiver) -> Result<(), Error> {
-        while let Some(message) = receiver.next().await? {
+    async fn receive_messages(
+        &self,
+        from: ProcessId,
+        mut first: Option<Message>,
+        mut receiver: Receiver,
+    ) -> Result<(), Error> {
+        while let Some(message) = match first.take() {
+            None => receiver.next().await?,
+            first => first,
+        } {
             count(&self.counters.received);
             if self.inboxes.messages.send((from, message)).await.is_err() {
                 break;

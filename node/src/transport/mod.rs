@@ -4,6 +4,8 @@
 //! goes by the connection that its sender has dialled. Messages may be lost, as the protocols allow: while a peer cannot be
 //! reached, or does not keep up, what does not fit into its [`Outbox`] is dropped and counted, and nothing grows.
 //!
+//! The peers are either fixed, or follow a [`Roster`]: see [`Peers`].
+//!
 //! # On the wire
 //!
 //! A *frame* is its length, four bytes, least significant first, and then so many bytes. The first frame of whoever dials is
@@ -26,7 +28,7 @@ use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use quorate::protocol::ProcessId;
+use quorate::protocol::{ProcessId, ProcessSet};
 
 mod address;
 mod calls;
@@ -39,7 +41,9 @@ mod limit;
 mod link;
 mod listener;
 mod outbox;
+mod peers;
 mod room;
+mod roster;
 
 pub use address::{Address, NotAnAddress};
 pub use calls::{CallError, Caller, Calls, NoAnswer, Request, Response};
@@ -49,6 +53,9 @@ pub use hello::{Hello, Speaker, VERSION};
 pub use introduction::{Introduction, introduce};
 pub use listener::bind;
 pub use outbox::Outbox;
+pub use peers::Peers;
+pub(crate) use peers::Program;
+pub use roster::{Member, Roster};
 
 use limit::Limit;
 use room::Room;
@@ -191,25 +198,59 @@ impl Transport {
         Message: DeserializeOwned + Send + 'static,
         Request: DeserializeOwned + Send + 'static,
     {
+        Self::start_with(hello, listener, peers, None, settings, inboxes)
+    }
+
+    /// Like [`Transport::start`]. If there are `members`, their roster replaces the `fixed` peers.
+    pub(crate) fn start_with<Message, Request>(
+        hello: &Hello,
+        listener: TcpListener,
+        fixed: &BTreeMap<ProcessId, Address>,
+        members: Option<&Peers>,
+        settings: &TransportSettings,
+        inboxes: Inboxes<Message, Request>,
+    ) -> Self
+    where
+        Message: DeserializeOwned + Send + 'static,
+        Request: DeserializeOwned + Send + 'static,
+    {
+        let peers: Vec<ProcessId> = match members {
+            Some(members) => {
+                let ids = (0..).map(ProcessId).take(ProcessSet::PROCESSES_MAX);
+                ids.filter(|id| *id != members.me).collect()
+            }
+            None => fixed.keys().copied().collect(),
+        };
         let counters = Arc::new(Counters::default());
         let stop = CancellationToken::new();
         let mut outboxes = BTreeMap::new();
-        for (&peer, address) in peers {
+        for &peer in &peers {
             let outbox = Arc::new(Outbox::closed(settings));
             outboxes.insert(peer, Arc::clone(&outbox));
             let link = link::Link {
                 hello: hello.clone(),
                 peer,
-                address: address.clone(),
+                peers: members.cloned(),
                 outbox,
                 counters: Arc::clone(&counters),
                 settings: settings.clone(),
             };
-            tokio::spawn(stop.clone().run_until_cancelled_owned(link.keep_up()));
+            let stop = stop.clone();
+            match members {
+                Some(members) => {
+                    tokio::spawn(stop.run_until_cancelled_owned(link.follow(members.clone())))
+                }
+                None => {
+                    let address = fixed[&peer].clone();
+                    let keep_up = async move { link.keep_up(&address).await };
+                    tokio::spawn(stop.run_until_cancelled_owned(keep_up))
+                }
+            };
         }
         let reception = listener::Reception {
             hello: hello.clone(),
-            peers: peers.keys().map(|peer| (*peer, Mutex::default())).collect(),
+            peers: peers.iter().map(|peer| (*peer, Mutex::default())).collect(),
+            members: members.cloned(),
             operators: Mutex::default(),
             clients: Arc::new(Semaphore::new(
                 settings.connections_max.min(Semaphore::MAX_PERMITS),

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use futures_util::future::join_all;
 use quorate::protocol::ProcessId;
 use quorate::raft::Index;
 use quorate_node::key_value::{Backup, Client, Summary};
@@ -180,13 +179,13 @@ pub(crate) fn check(arguments: &ClientArguments) -> Result<Exit> {
 type Hashes = Result<BTreeMap<Index, u64>, String>;
 
 async fn hashes(client: &Client) -> BTreeMap<ProcessId, Hashes> {
-    let nodes: Vec<_> = client.nodes().map(|(node, _)| node).collect();
-    let all = nodes.into_iter().map(async |node| {
+    let all = client.ask_members(async |node| {
         let hashes = client.hashes(node).await;
         let hashes = hashes.map(|hashes| hashes.into_iter().collect());
-        (node, hashes.map_err(|error| error.why().to_owned()))
+        hashes.map_err(|error| error.why().to_owned())
     });
-    join_all(all).await.into_iter().collect()
+    let all = all.await.into_iter();
+    all.map(|(node, _, hashes)| (node, hashes)).collect()
 }
 
 /// The highest index that all have.

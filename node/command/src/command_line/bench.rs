@@ -20,6 +20,7 @@ use crate::command_line::single_threaded;
 mod cut;
 mod failover;
 mod kinds;
+mod replacement;
 mod snapshots;
 
 /// The number of lines of the nodes' log that are shown after a failure.
@@ -44,10 +45,16 @@ pub(crate) struct Arguments {
         "metrics", "value_bytes", "connections", "seconds", "plot"])]
     failover: bool,
     /// Measure the effect of large Raft snapshots on clients.
-    #[arg(long, conflicts_with_all = ["kinds", "cut", "failover", "protocol", "reads", "replication", "quorums", "objects", "history", "plot"])]
+    #[arg(long, group = "many_keys", conflicts_with_all = ["kinds", "cut", "failover", "protocol", "reads", "replication", "quorums", "objects", "history", "plot"])]
     snapshots: bool,
-    /// With --snapshots: the number of keys.
-    #[arg(long, requires = "snapshots", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..))]
+    /// Measure how long clients wait while Raft members are replaced.
+    ///
+    /// Replaces a follower that was killed, and then the leader.
+    #[arg(long, group = "many_keys", conflicts_with_all = ["kinds", "cut", "failover", "protocol", "reads", "replication",
+        "quorums", "objects", "history", "metrics", "plot"])]
+    replacement: bool,
+    /// With --snapshots or --replacement: the number of keys.
+    #[arg(long, requires = "many_keys", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..))]
     keys: u64,
     /// With --cut: how to connect the nodes.
     ///
@@ -57,6 +64,8 @@ pub(crate) struct Arguments {
     /// The numbers of clients, each with one outstanding request.
     ///
     /// With --cut, --failover and --snapshots, the defaults are 4, 8 and 64.
+    ///
+    /// With --replacement, the default is 8.
     ///
     /// [default: 1,64,256,1000; with --kinds: 1,64]
     #[arg(long, value_delimiter = ',')]
@@ -151,6 +160,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         Arguments {
             snapshots: true, ..
         } => snapshots::run(arguments, &cluster),
+        Arguments {
+            replacement: true, ..
+        } => replacement::run(arguments, &cluster),
         _ => measure(arguments, &cluster, recorder.as_ref()),
     };
     if measured.is_err() {

@@ -16,11 +16,14 @@ use tokio::time::sleep;
 use super::config::{Cluster, ObjectArguments, Protocol};
 use super::host::Data;
 use super::output::{Exit, Format, note, print_json};
+use super::roster_file::RosterFile;
 use super::running::{Running, data};
 use super::{data_loss, host, single_threaded};
 
 /// The shortest time between two notes that the cluster does not serve yet.
 const NOTE_INTERVAL: Duration = Duration::from_secs(1);
+/// The time between two reads of the roster file.
+const ROSTER_INTERVAL: Duration = Duration::from_millis(100);
 /// The mark of a directory in which a cluster is being made; it becomes the cluster's file.
 const UNFINISHED: &str = "cluster.toml.unfinished";
 
@@ -64,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
 
 async fn run_all(arguments: &Arguments) -> Result<()> {
     let file = arguments.directory.join("cluster.toml");
-    let cluster = match file.exists() {
+    let mut cluster = match file.exists() {
         true => existing(arguments, &file)?,
         false => create(arguments, &file, None)?,
     };
@@ -75,28 +78,82 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
         signal(SignalKind::interrupt())?,
         signal(SignalKind::terminate())?,
     );
-    let mut running = Running::start(&arguments.directory, &file, cluster.numbers(), None)?;
+    let mut running = Running::default();
     let is_told = async {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
         }
     };
-    tokio::pin!(is_told);
-    let serves = tokio::select! {
-        biased;
-        () = &mut is_told => Ok(false),
-        started = start_up(&mut running, &cluster, &file, arguments) => started.map(|()| true),
+    let supervise = async {
+        start_up(&mut running, &mut cluster, &file, arguments).await?;
+        loop {
+            tokio::select! {
+                biased;
+                changed = with_other_members(&cluster, &file) => cluster = changed,
+                () = running.keep_up(&arguments.directory, &file) => {}
+            }
+            match_members(&mut running, &cluster, &arguments.directory, &file).await?;
+        }
     };
-    if let Ok(true) = serves {
-        tokio::select! {
-            biased;
-            () = is_told => {}
-            () = running.keep_up(&arguments.directory, &file) => {}
+    let result = tokio::select! {
+        biased;
+        () = is_told => Ok(()),
+        failed = supervise => failed,
+    };
+    running.stop().await;
+    result
+}
+
+/// The members that run on this machine. A member gives up its address to its replacement.
+fn local_members(cluster: &Cluster) -> Vec<u16> {
+    let members = cluster.members();
+    let local = members.iter().filter(|(node, address)| {
+        let is_taken = members.iter().any(|(it, its)| it > node && its == address);
+        !is_taken && (address.is_local() || cluster.numbers().contains(node))
+    });
+    local.map(|(node, _)| *node).collect()
+}
+
+/// The cluster with the latest contents of its roster file, which the nodes keep up to date.
+fn with_latest_roster(cluster: &Cluster, file: &Path) -> Cluster {
+    let roster = RosterFile::beside(file, &cluster.name).read();
+    Cluster {
+        roster: roster.or_else(|| cluster.roster.clone()),
+        ..cluster.clone()
+    }
+}
+
+/// Waits until other members are to run on this machine.
+async fn with_other_members(cluster: &Cluster, file: &Path) -> Cluster {
+    loop {
+        sleep(ROSTER_INTERVAL).await;
+        let latest = with_latest_roster(cluster, file);
+        if local_members(&latest) != local_members(cluster) {
+            return latest;
         }
     }
-    running.stop().await;
-    serves.map(drop)
+}
+
+/// Stops the processes of former members, and starts those of new ones.
+async fn match_members(
+    running: &mut Running,
+    cluster: &Cluster,
+    directory: &Path,
+    file: &Path,
+) -> Result<()> {
+    let (started, members) = (running.numbers(), local_members(cluster));
+    for &node in started.iter().filter(|node| !members.contains(node)) {
+        running.remove(node).await;
+        note(format_args!(
+            "node {node} was removed or is being replaced, and has stopped"
+        ));
+    }
+    for &node in members.iter().filter(|node| !started.contains(node)) {
+        let joins = !cluster.numbers().contains(&node);
+        running.add(node, joins, directory, file, None)?;
+    }
+    Ok(())
 }
 
 /// Fails if nodes would wait forever to be introduced to one that has lost its data.
@@ -117,22 +174,32 @@ fn check_introduction(cluster: &Cluster, directory: &Path) -> Result<()> {
 /// protocol allows that. Any other failure of a node is an error.
 async fn start_up(
     running: &mut Running,
-    cluster: &Cluster,
+    cluster: &mut Cluster,
     file: &Path,
     arguments: &Arguments,
 ) -> Result<()> {
     let mut lost = Vec::new();
     loop {
+        match_members(running, cluster, &arguments.directory, file).await?;
         let (node, error) = tokio::select! {
             biased;
+            changed = with_other_members(cluster, file) => {
+                *cluster = changed;
+                continue;
+            }
             ended = running.next_to_end(&lost) => ended,
             told = announce(cluster, file, arguments.format, &lost) => return told,
         };
+        *cluster = with_latest_roster(cluster, file);
+        if !local_members(cluster).contains(&node) {
+            continue;
+        }
         lost.push(node);
         if host::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost {
             return Err(error);
         }
-        if !data_loss::serves_without(cluster, lost.len()) {
+        let voters = cluster.voters().into_iter();
+        if !data_loss::serves_without(cluster, voters.filter(|it| lost.contains(it)).count()) {
             return Err(error.context("too few nodes have their data"));
         }
         note(format_args!(
@@ -340,8 +407,7 @@ async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) 
         } = cluster;
         print_json(&[serde_json::json!({"cluster": name, "nodes": nodes, "metrics": metrics})])?;
     }
-    let nodes = (0..).zip(&cluster.nodes);
-    let ports: Vec<String> = nodes
+    let ports: Vec<String> = (cluster.members().into_iter())
         .filter(|(node, _)| !lost.contains(node))
         .map(|(_, address)| address.port().to_string())
         .collect();

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
 use quorate::protocol::ProcessId;
 use quorate_node::storage::{Disks, FixedSettings, Incarnation};
-use quorate_node::transport::{Address, TransportSettings};
+use quorate_node::transport::{Address, Roster, TransportSettings};
 use serde::{Deserialize, Serialize};
 
 /// A cluster.
@@ -56,6 +56,9 @@ pub(crate) struct Cluster {
     /// The settings of replicated objects.
     #[serde(default)]
     pub(crate) objects: ObjectSettings,
+    /// The contents of the roster file, if the members have changed.
+    #[serde(skip)]
+    pub(crate) roster: Option<Roster>,
 }
 
 /// As much as a log has between two snapshots, and as much again.
@@ -396,6 +399,7 @@ impl Cluster {
             commit: CommitSettings::default(),
             paxos: PaxosSettings::default(),
             objects: ObjectSettings::default(),
+            roster: None,
         })
     }
 

@@ -9,7 +9,7 @@ use super::config::{Cluster, Protocol};
 
 /// Whether the cluster can still serve some requests after it has lost this many nodes.
 pub(crate) fn serves_without(cluster: &Cluster, lost: usize) -> bool {
-    let nodes = cluster.nodes.len();
+    let nodes = cluster.voters().len();
     let needed = match cluster.protocol {
         Protocol::Raft | Protocol::Paxos | Protocol::Abd => nodes / 2 + 1,
         Protocol::Quorum => usize::from(
@@ -39,7 +39,7 @@ pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Pat
         way_out(cluster)
     );
     // Without peers, no vote or promise can be broken by the loss.
-    if matches!(error, storage::Error::LostCommit) && cluster.nodes.len() == 1 {
+    if matches!(error, storage::Error::LostCommit) && cluster.members().len() == 1 {
         let mark = directory.join(MARK_FILE_NAME);
         text += &format!(
             " To accept the loss of the last commit, delete {}.",
@@ -53,11 +53,12 @@ fn way_out(cluster: &Cluster) -> &'static str {
     match (cluster.protocol, serves_without(cluster, 1)) {
         (Protocol::Raft, true) => {
             "If the data is lost, leave this node out. The other nodes keep serving while a \
-             majority is up. To get a complete cluster again, run `quorate backup` and then \
-             `quorate restore`."
+             majority is up. To get a complete cluster again, run `quorate member replace` with \
+             this node's id."
         }
         (Protocol::Raft, false) => {
-            "If the data is lost, run `quorate restore` on the latest backup. There is no other way to repair this cluster."
+            "If the data is lost, the cluster has no majority. Run `quorate recover` on the \
+             directory of another node, or `quorate restore` on the latest backup."
         }
         (_, true) => {
             "If the data is lost, leave this node out. The other nodes keep their data, but this protocol has no way to repair or replace a node."

@@ -11,14 +11,17 @@ use anyhow::{Context, Error, Result};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_node::runtime::{self, Node, NodeSettings, Readiness, Service, Trace};
 use quorate_node::storage::{self, DiskSpace, Disks, Identity, Store};
-use quorate_node::transport::{Address, Hello, Speaker, TransportSettings};
+use quorate_node::transport::{Address, Hello, Peers, Roster, Speaker, TransportSettings};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use super::config::Cluster;
 use super::data_loss;
+use super::join::{self, Joined};
+use super::roster_file::RosterFile;
 
 /// The place of a node: its flags, its cluster, and its socket.
 pub(crate) struct Host<'a> {
@@ -27,6 +30,14 @@ pub(crate) struct Host<'a> {
     /// The name of the protocol in the nodes' handshake.
     pub(crate) handshake: &'static str,
     pub(crate) listener: TcpListener,
+    /// The address of the listener.
+    pub(crate) address: Address,
+    /// Whether the listener stays there when the node's address changes.
+    pub(crate) has_fixed_listener: bool,
+    pub(crate) transport: TransportSettings,
+    pub(crate) roster_file: RosterFile,
+    /// The open store of a node that the cluster file does not list.
+    pub(crate) joined: Option<Joined>,
     pub(crate) directory: &'a Path,
     /// Whether the node has never run before.
     pub(crate) is_new: bool,
@@ -54,22 +65,54 @@ impl Host<'_> {
         P: Protocol,
         S: Service<P>,
     {
+        let disks = self.disks(&store).await?;
+        (self.serve(store, disks, None, protocol, service, settings)).await
+    }
+
+    /// Opens the store of a node whose cluster can change its members. Also returns its peers.
+    pub(crate) async fn open_member(&mut self) -> Result<(Store, Peers)> {
+        let (store, roster) = match self.joined.take() {
+            Some(Joined { store, roster }) => (store, roster),
+            None => {
+                let store = self.open()?;
+                let disks = self.disks(&store).await?;
+                let stored = Roster::stored(&store).map_err(|error| self.explain(&error))?;
+                let first = || Roster::new(&self.cluster.nodes, &disks);
+                (store, stored.unwrap_or_else(first))
+            }
+        };
+        if roster.is_removed(self.me) {
+            // `quorate cluster` then stops starting this node. The removal is the error to report.
+            let _ = self.roster_file.update(&roster);
+            return Err(join::removed(self.me));
+        }
+        self.roster_file.remove_unless_of(&roster.first_disks());
+        let peers = Peers::new(self.me, store.incarnation()?, roster);
+        let peers = peers.with_remote(self.cluster.allow_remote);
+        Ok(match self.has_fixed_listener {
+            true => (store, peers),
+            false => (store, peers.with_listener_at(self.address.clone())),
+        })
+    }
+
+    /// Like [`Host::run`], for a node that knows the disks of the cluster's first nodes. With
+    /// `members`, the node also stops when it is removed.
+    pub(crate) async fn serve<P: Protocol, S: Service<P>>(
+        self,
+        store: Store,
+        disks: Disks,
+        members: Option<Peers>,
+        protocol: P,
+        service: S,
+        settings: NodeSettings,
+    ) -> Result<()> {
         let Self { me, cluster, .. } = self;
         let settings = NodeSettings {
-            transport: transport(cluster),
+            transport: self.transport.clone(),
             ..settings
         };
-        let nodes = (0..).map(ProcessId).zip(cluster.nodes.iter().cloned());
-        let peers: BTreeMap<_, _> = nodes.filter(|(node, _)| *node != me).collect();
-        let hello = Hello {
-            cluster: cluster.name.clone(),
-            protocol: self.handshake.to_owned(),
-            speaker: Speaker::Node(me),
-            disks: Disks::new(),
-        };
-        let disks = self.disks(&store, &hello, &peers, &settings.transport);
+        let (hello, peers) = (self.hello(disks), self.listed_peers());
         let explain = |error: &storage::Error| data_loss::explain(error, cluster, self.directory);
-        let disks = disks.await.map_err(|error| explain(&error))?;
         // Only now: until the nodes have met, the operator may still correct the file.
         let kept = store.keep_settings(&cluster.fixed_settings());
         kept.map_err(|error| explain(&error))?;
@@ -85,7 +128,7 @@ impl Host<'_> {
             me,
             store,
             service,
-            hello: Hello { disks, ..hello },
+            hello,
             listener: self.listener,
             peers,
             settings,
@@ -101,8 +144,12 @@ impl Host<'_> {
             let started = thread.spawn(|| stop_at_end_of_input(stop));
             started.context("cannot start the thread that reads standard input")?;
         }
-        tracing::info!(node = me.0, address = %cluster.nodes[me.index()], "serving");
-        let ran = node.run_reporting(stop, &self.readiness).await;
+        if let Some(members) = &members {
+            tokio::spawn(keep_roster_file(members.clone(), self.roster_file));
+            tokio::spawn(stop_at_removal(members.clone(), me, stop.clone()));
+        }
+        tracing::info!(node = me.0, address = %self.address, "serving");
+        let ran = node.run_with_peers(stop, &self.readiness, members).await;
         ran.map_err(|error| match error {
             runtime::Error::Storage(error) => explain(&error),
             error => Error::from(error),
@@ -112,19 +159,42 @@ impl Host<'_> {
     }
 
     /// The disks of all nodes: as the cluster's file names them, or as the node knows them.
-    async fn disks(
-        &self,
-        store: &Store,
-        hello: &Hello,
-        peers: &BTreeMap<ProcessId, Address>,
-        settings: &TransportSettings,
-    ) -> Result<Disks, storage::Error> {
+    async fn disks(&self, store: &Store) -> Result<Disks> {
         let named = self.cluster.disks();
-        if !named.is_empty() {
-            store.keep_disks(self.me, &named)?;
-            return Ok(named);
+        let disks = if named.is_empty() {
+            let (hello, peers) = (self.hello(Disks::new()), self.listed_peers());
+            runtime::disks(
+                store,
+                self.me,
+                &hello,
+                &self.listener,
+                &peers,
+                &self.transport,
+            )
+            .await
+        } else {
+            store.keep_disks(self.me, &named).map(|()| named)
+        };
+        disks.map_err(|error| self.explain(&error))
+    }
+
+    fn hello(&self, disks: Disks) -> Hello {
+        Hello {
+            cluster: self.cluster.name.clone(),
+            protocol: self.handshake.to_owned(),
+            speaker: Speaker::Node(self.me),
+            disks,
         }
-        runtime::disks(store, self.me, hello, &self.listener, peers, settings).await
+    }
+
+    /// The other nodes in the cluster file.
+    fn listed_peers(&self) -> BTreeMap<ProcessId, Address> {
+        let nodes = (0..).map(ProcessId).zip(self.cluster.nodes.iter().cloned());
+        nodes.filter(|(node, _)| *node != self.me).collect()
+    }
+
+    fn explain(&self, error: &storage::Error) -> Error {
+        data_loss::explain(error, self.cluster, self.directory)
     }
 
     /// Opens the node's store, or creates that of a new one.
@@ -153,7 +223,7 @@ impl Host<'_> {
 }
 
 /// The settings of the transport, with as many places for clients as the system allows: they must not take the files that peers need.
-fn transport(cluster: &Cluster) -> TransportSettings {
+pub(crate) fn transport(cluster: &Cluster) -> TransportSettings {
     let maximum = getrlimit(Resource::Nofile).maximum;
     // If the limit cannot be raised, it holds as it is.
     let _ = setrlimit(
@@ -222,12 +292,35 @@ pub(crate) fn inspect(cluster: &Cluster, node: u16, directory: &Path) -> Data {
     })
 }
 
-fn identity(cluster: &Cluster, handshake: &str, node: ProcessId) -> Identity {
+pub(crate) fn identity(cluster: &Cluster, handshake: &str, node: ProcessId) -> Identity {
     Identity {
         cluster: cluster.name.clone(),
         node: u64::from(node.0),
         protocol: handshake.to_owned(),
     }
+}
+
+/// Copies each new roster to the roster file.
+async fn keep_roster_file(peers: Peers, file: RosterFile) {
+    let mut version = 0;
+    loop {
+        let roster = peers.until(|roster| roster.version > version).await;
+        version = roster.version;
+        let file = file.clone();
+        if let Ok(Err(error)) = spawn_blocking(move || file.update(&roster)).await {
+            let error = format!("{error:#}");
+            tracing::info!(
+                error,
+                "local clients will find new members through the old ones"
+            );
+        }
+    }
+}
+
+async fn stop_at_removal(peers: Peers, me: ProcessId, stop: CancellationToken) {
+    peers.until_removed(me).await;
+    tracing::warn!("this node was removed from the cluster, and stops: delete its directory");
+    stop.cancel();
 }
 
 /// Waits for a signal.

@@ -21,12 +21,15 @@ mod config;
 mod data;
 mod data_loss;
 mod host;
+mod join;
 mod measurement;
+mod member;
 mod metrics;
 mod output;
 mod prometheus;
 mod recording;
 mod recover;
+mod roster_file;
 mod running;
 mod runtime;
 mod serve;
@@ -251,6 +254,13 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
+    /// List, add, remove or replace the members of a Raft cluster.
+    ///
+    /// A change can be repeated safely. It exits with 4 if it is refused.
+    Member {
+        #[command(subcommand)]
+        command: member::Command,
+    },
     /// Print the status of each node.
     ///
     /// With Raft, exits with 4 if there is no leader or its disk is nearly full.
@@ -347,6 +357,7 @@ fn parse() -> Arguments {
 /// needs `--flag=true`, because `get --escaped true` reads the key `true`.
 fn allow_boolean_values(command: clap::Command) -> clap::Command {
     let has_positionals = command.get_positionals().next().is_some();
+    let command = command.mut_subcommands(allow_boolean_values);
     command.mut_args(|flag| match flag.get_action() {
         ArgAction::SetTrue => flag
             .action(ArgAction::Set)
@@ -432,6 +443,7 @@ pub(crate) fn run() -> ExitCode {
             client,
         } => objects::count(&client, name, number),
         Command::TransferLeadership { to, client } => keys::transfer_leadership(&client, to),
+        Command::Member { command } => member::run(command),
         Command::Status { client } => status(&client),
         Command::Completions { shell } => completions(shell),
     };

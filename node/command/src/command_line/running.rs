@@ -1,8 +1,9 @@
 //! The processes of a cluster on this machine: starts, restarts and stops them.
 
+use std::collections::BTreeMap;
 use std::env;
 use std::fs::File;
-use std::ops::Range;
+use std::future::pending;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::LazyLock;
@@ -23,11 +24,26 @@ const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// The processes of a cluster.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Running {
-    nodes: Vec<Child>,
+    nodes: BTreeMap<u16, Process>,
+}
+
+#[derive(Debug)]
+struct Process {
+    child: Child,
     /// A node stops when its standard input is closed.
-    inputs: Vec<Option<ChildStdin>>,
+    input: Option<ChildStdin>,
+    /// Whether the node was added to a running cluster.
+    joins: bool,
+}
+
+impl Process {
+    /// A process that does not stop in time is killed when it is dropped.
+    async fn stop(mut self) {
+        self.input = None;
+        let _ = timeout(STOP, self.child.wait()).await;
+    }
 }
 
 impl Running {
@@ -36,21 +52,45 @@ impl Running {
     pub(crate) fn start(
         directory: &Path,
         file: &Path,
-        numbers: Range<u16>,
+        numbers: impl IntoIterator<Item = u16>,
         log: Option<&Path>,
     ) -> Result<Self> {
-        let (mut nodes, mut inputs) = (Vec::new(), Vec::new());
+        let mut running = Self::default();
         for node in numbers {
-            let mut child = start(directory, file, node, log)?;
-            inputs.push(child.stdin.take());
-            nodes.push(child);
+            running.add(node, false, directory, file, log)?;
         }
-        Ok(Self { nodes, inputs })
+        Ok(running)
+    }
+
+    /// Starts a node. One that `joins` is not listed in the cluster file.
+    pub(crate) fn add(
+        &mut self,
+        node: u16,
+        joins: bool,
+        directory: &Path,
+        file: &Path,
+        log: Option<&Path>,
+    ) -> Result<()> {
+        let process = start(directory, file, node, joins, log)?;
+        self.nodes.insert(node, process);
+        Ok(())
+    }
+
+    /// Stops a node, and does not restart it.
+    pub(crate) async fn remove(&mut self, node: u16) {
+        if let Some(process) = self.nodes.remove(&node) {
+            process.stop().await;
+        }
+    }
+
+    /// The nodes that were started and not removed, in ascending order.
+    pub(crate) fn numbers(&self) -> Vec<u16> {
+        self.nodes.keys().copied().collect()
     }
 
     /// The process ids of the running nodes.
     pub(crate) fn processes(&self) -> Vec<u32> {
-        self.nodes.iter().filter_map(Child::id).collect()
+        self.nodes.values().filter_map(|it| it.child.id()).collect()
     }
 
     /// Waits until a node ends, which is an error.
@@ -58,12 +98,17 @@ impl Running {
         self.next_to_end(&[]).await.1
     }
 
-    /// Waits for the end of a node other than these, of which there must be one.
+    /// Waits for the end of a node other than these.
     pub(crate) async fn next_to_end(&mut self, ended: &[u16]) -> (u16, Error) {
-        let nodes = (0..).zip(&mut self.nodes);
-        let ends = nodes
+        let ends: Vec<_> = (self.nodes.iter_mut())
             .filter(|(node, _)| !ended.contains(node))
-            .map(|(node, child)| Box::pin(async move { (node, end_of(child).await) }));
+            .map(|(node, process)| {
+                Box::pin(async move { (*node, end_of(&mut process.child).await) })
+            })
+            .collect();
+        if ends.is_empty() {
+            return pending().await;
+        }
         let ((node, end), _, _) = select_all(ends).await;
         (
             node,
@@ -73,12 +118,11 @@ impl Running {
 
     /// Restarts each node that ends. The pause doubles with each restart, until a node has run for long.
     pub(crate) async fn keep_up(&mut self, directory: &Path, file: &Path) {
-        let nodes = self.nodes.iter_mut().zip(&mut self.inputs).zip(0..);
-        let nodes = nodes.map(|((child, input), node)| async move {
+        let nodes = self.nodes.iter_mut().map(|(&node, process)| async move {
             let mut pause = PAUSE_MIN;
             loop {
                 let begin = Instant::now();
-                let end = end_of(child).await;
+                let end = end_of(&mut process.child).await;
                 if begin.elapsed() > PAUSE_MAX {
                     pause = PAUSE_MIN;
                 }
@@ -87,26 +131,24 @@ impl Running {
                 ));
                 sleep(pause).await;
                 pause = (2 * pause).min(PAUSE_MAX);
-                match start(directory, file, node, None) {
-                    Ok(mut restarted) => {
-                        *input = restarted.stdin.take();
-                        *child = restarted;
-                    }
+                match start(directory, file, node, process.joins, None) {
+                    Ok(restarted) => *process = restarted,
                     Err(error) => note(format_args!("{error:#}")),
                 }
             }
         });
         join_all(nodes).await;
+        pending().await
     }
 
     /// Stops a node, or kills it, and waits for its end.
     pub(crate) async fn end(&mut self, node: u16, kills: bool) -> Result<()> {
-        let node = usize::from(node);
+        let process = self.nodes.get_mut(&node).context("there is no such node")?;
         match kills {
-            true => self.nodes[node].kill().await?,
+            true => process.child.kill().await?,
             false => {
-                drop(self.inputs[node].take());
-                self.nodes[node].wait().await?;
+                process.input = None;
+                process.child.wait().await?;
             }
         }
         Ok(())
@@ -120,19 +162,12 @@ impl Running {
         file: &Path,
         log: Option<&Path>,
     ) -> Result<()> {
-        let mut child = start(directory, file, node, log)?;
-        self.inputs[usize::from(node)] = child.stdin.take();
-        self.nodes[usize::from(node)] = child;
-        Ok(())
+        self.add(node, self.nodes[&node].joins, directory, file, log)
     }
 
     /// Ends their input, which tells them to stop, and waits until they have.
     pub(crate) async fn stop(self) {
-        drop(self.inputs);
-        for mut node in self.nodes {
-            // One that does not stop is killed when it is dropped.
-            let _ = timeout(STOP, node.wait()).await;
-        }
+        join_all(self.nodes.into_values().map(Process::stop)).await;
     }
 }
 
@@ -149,7 +184,13 @@ pub(crate) fn data(directory: &Path, node: u16) -> PathBuf {
     directory.join(format!("node-{node}"))
 }
 
-fn start(directory: &Path, file: &Path, node: u16, log: Option<&Path>) -> Result<Child> {
+fn start(
+    directory: &Path,
+    file: &Path,
+    node: u16,
+    joins: bool,
+    log: Option<&Path>,
+) -> Result<Process> {
     let mut command = Command::new(program());
     command
         .arg("serve")
@@ -159,15 +200,21 @@ fn start(directory: &Path, file: &Path, node: u16, log: Option<&Path>) -> Result
         .arg("--directory")
         .arg(data(directory, node))
         .arg("--stop-at-end-of-input")
+        .args(joins.then_some("--join"))
         .stdin(Stdio::piped())
         .kill_on_drop(true);
     if let Some(log) = log {
         let opened = File::options().create(true).append(true).open(log);
         command.stderr(opened.with_context(|| format!("cannot write {}", log.display()))?);
     }
-    command
-        .spawn()
-        .with_context(|| format!("cannot start node {node}"))
+    let spawned = command.spawn();
+    let mut child = spawned.with_context(|| format!("cannot start node {node}"))?;
+    let input = child.stdin.take();
+    Ok(Process {
+        child,
+        input,
+        joins,
+    })
 }
 
 /// The path by which this program was started. After an upgrade it leads to the new program, whether

@@ -16,10 +16,11 @@ use tokio::time::sleep;
 use tracing_appender::non_blocking::{ErrorCounter, NonBlockingBuilder};
 use tracing_subscriber::EnvFilter;
 
-use super::config::Cluster;
-use super::host::Host;
+use super::config::{Cluster, Protocol};
+use super::host::{self, Host};
 use super::output::Exit;
-use super::prometheus;
+use super::roster_file::RosterFile;
+use super::{join, prometheus};
 use crate::command_line::single_threaded;
 
 /// The lines of the log that may wait to be written. If there are more, they are dropped.
@@ -42,9 +43,14 @@ pub(crate) struct Arguments {
     /// A new cluster begins to serve when all its nodes are up.
     #[arg(long)]
     new: bool,
+    /// Join a Raft cluster, after `quorate member add` or `replace`.
+    ///
+    /// The directory must be empty at first. Later starts may omit the flag.
+    #[arg(long, conflicts_with = "new")]
+    join: bool,
     /// Listen on this address, such as 0.0.0.0:4100 in a container.
     ///
-    /// Peers and clients still dial the address in the cluster file.
+    /// Peers and clients still dial the node's usual address.
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<Address>,
     /// Serve /metrics, /health and /ready on this address.
@@ -88,7 +94,18 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         LogFormat::Json => log.json().init(),
     }
     let cluster = Cluster::read(&arguments.config)?;
-    if usize::from(arguments.node) >= cluster.nodes.len() {
+    let is_listed = usize::from(arguments.node) < cluster.nodes.len();
+    if arguments.join && cluster.protocol != Protocol::Raft {
+        bail!("--join applies to raft, not to {}", cluster.protocol);
+    }
+    if arguments.join && is_listed {
+        bail!(
+            "node {0} is one of the cluster's first nodes: omit --join, or run `quorate member \
+             replace {0}` if it has lost its data, and use the id that it prints",
+            arguments.node
+        );
+    }
+    if !is_listed && (cluster.protocol != Protocol::Raft || arguments.new) {
         bail!(
             "there is no node {}: {} has nodes 0 to {}",
             arguments.node,
@@ -153,8 +170,26 @@ fn ignore_hangups() -> io::Result<()> {
 async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     let me = ProcessId(arguments.node);
     ignore_hangups().context("cannot handle SIGHUP")?;
-    let address = (arguments.listen.as_ref()).unwrap_or(&cluster.nodes[me.index()]);
-    let bound = transport::bind(address, cluster.allow_remote).await;
+    // A new cluster may have the name of an earlier one, whose roster file is still there.
+    let hint = cluster.roster.as_ref().filter(|_| !arguments.new);
+    if hint.is_some_and(|roster| roster.is_removed(me)) {
+        return Err(join::removed(me));
+    }
+    let (joined, address) = match cluster.nodes.get(me.index()) {
+        Some(listed) => {
+            let member = hint.and_then(|roster| roster.member(me));
+            (None, member.map_or(listed, |it| &it.address).clone())
+        }
+        None => {
+            let joined = join::open(cluster, me, &arguments.directory, arguments.join).await?;
+            let newer = hint.filter(|hint| hint.version > joined.roster.version);
+            let member = newer.unwrap_or(&joined.roster).member(me);
+            let address = member.ok_or_else(|| join::removed(me))?.address.clone();
+            (Some(joined), address)
+        }
+    };
+    let address = arguments.listen.clone().unwrap_or(address);
+    let bound = transport::bind(&address, cluster.allow_remote).await;
     let listener = bound.with_context(|| format!("node {} cannot listen on {address}", me.0))?;
     if cluster.allow_remote {
         tracing::warn!(
@@ -173,6 +208,11 @@ async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         cluster,
         handshake: service.handshake(),
         listener,
+        address,
+        has_fixed_listener: arguments.listen.is_some(),
+        transport: host::transport(cluster),
+        roster_file: RosterFile::beside(&arguments.config, &cluster.name),
+        joined,
         directory: &arguments.directory,
         is_new: arguments.new,
         trace: arguments.trace.as_deref(),

@@ -1,6 +1,7 @@
 //! Snapshots of many keys under load: whether clients notice them, and what they cost.
 
 use std::fs;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
@@ -136,8 +137,25 @@ async fn measure(
     Ok(outcome)
 }
 
-fn key(number: u64) -> Bytes {
+pub(super) fn key(number: u64) -> Bytes {
     format!("key-{number:08}").into()
+}
+
+/// Writes the first `keys` keys.
+pub(super) async fn write_keys(
+    connections: &[Arc<Client>],
+    keys: u64,
+    value: &Bytes,
+) -> Result<()> {
+    let writers = (0..WRITERS).zip(connections.iter().cycle());
+    let writers = writers.map(async |(writer, client)| {
+        let mut session = client.session().await?;
+        for number in (writer..keys).step_by(WRITERS as usize) {
+            session.put(key(number), value.clone()).await?;
+        }
+        Ok(())
+    });
+    try_join_all(writers).await.map(drop)
 }
 
 async fn load(
@@ -159,15 +177,7 @@ async fn load(
     let keys = arguments.keys;
     let value = Bytes::from(vec![b'x'; arguments.value_bytes]);
     let connections = bench.shared(|| Client::new(&cluster.name, cluster.nodes.clone(), PATIENCE));
-    let writers = (0..WRITERS).zip(connections.iter().cycle());
-    let writers = writers.map(async |(writer, client)| {
-        let mut session = client.session().await?;
-        for number in (writer..keys).step_by(WRITERS as usize) {
-            session.put(key(number), value.clone()).await?;
-        }
-        Ok::<_, anyhow::Error>(())
-    });
-    try_join_all(writers).await?;
+    write_keys(&connections, keys, &value).await?;
 
     let mut sessions = try_join_all(connections.iter().map(Client::session)).await?;
     let put = async |session: &mut Session| {

@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use bytes::Bytes;
-use futures_util::future::{LocalBoxFuture, join_all, try_join_all};
+use futures_util::future::{LocalBoxFuture, try_join_all};
 use quorate::protocol::ProcessId;
-use quorate::raft::{Limits, Raft};
+use quorate::raft::Limits;
 use quorate_command::load::Measured;
 use quorate_node::key_value::{
-    Client, KeyValue, KeyValueSettings, PROTOCOL, Query, Reply, Role, Session, Status,
+    Client, KeyValue, KeyValueSettings, MemberService, PROTOCOL, Query, Reply, Role, Session,
+    Status,
 };
 use quorate_node::runtime::NodeSettings;
 use quorate_node::transport::CallError;
@@ -51,7 +52,7 @@ impl Service for Keys {
         Ok(())
     }
 
-    fn run<'a>(&self, host: Host<'a>) -> LocalBoxFuture<'a, Result<()>> {
+    fn run<'a>(&self, mut host: Host<'a>) -> LocalBoxFuture<'a, Result<()>> {
         let settings = &host.cluster.raft;
         let timing = KeyValueSettings {
             heartbeat: Duration::from_millis(settings.heartbeat_milliseconds),
@@ -71,18 +72,18 @@ impl Service for Keys {
             in_flight_bytes_max: 4 << 20,
             ..Limits::default()
         };
-        let extensions = timing.extensions();
         let service = KeyValue::new(host.me, timing).with_disk(host.disk());
         Box::pin(async move {
-            let protocol = Raft::new(host.cluster.nodes.len(), limits)?;
-            let protocol = protocol.with_extensions(extensions);
-            let store = host.open()?;
-            host.run(store, protocol, service, settings).await
+            let (store, peers) = host.open_member().await?;
+            let Cluster { name, nodes, .. } = host.cluster;
+            let service = MemberService::new(service, name, nodes.clone(), peers.clone());
+            let (protocol, disks) = (service.protocol(limits)?, peers.roster().first_disks());
+            (host.serve(store, disks, Some(peers), protocol, service, settings)).await
         })
     }
 
     fn serves<'a>(&self, cluster: &'a Cluster, _: &'a [u16]) -> LocalBoxFuture<'a, bool> {
-        let client = Client::new(&cluster.name, cluster.nodes.clone(), SERVES_WITHIN);
+        let client = cluster.key_client(SERVES_WITHIN);
         Box::pin(async move { Arc::new(client).session().await.is_ok() })
     }
 
@@ -104,7 +105,7 @@ impl Service for Keys {
         _: ProcessId,
         patience: Duration,
     ) -> Option<Box<dyn services::Client>> {
-        let client = Client::new(&cluster.name, cluster.nodes.clone(), patience);
+        let client = cluster.key_client(patience);
         Some(Box::new(KeyClient {
             client: Arc::new(client.with_turn(patience / 3)),
             session: None,
@@ -265,13 +266,12 @@ pub(crate) fn transfer_leadership(arguments: &ClientArguments, to: Option<u16>) 
 /// Prints the status of each node.
 fn status(arguments: &ClientArguments) -> Result<Exit> {
     ask(arguments, async |client| {
-        let nodes: Vec<_> = client.nodes().collect();
-        let all = nodes.iter().map(|(node, _)| client.status(*node));
-        let all = join_all(all).await;
+        let status = async |node| client.status(node).await;
+        let all = client.ask_members(status).await;
         let leads = |status: &&Status| status.role == Role::Leader;
         let leader = all
             .iter()
-            .flatten()
+            .flat_map(|(.., status)| status)
             .filter(leads)
             .max_by_key(|status| status.term);
         let forgetful = leader.map_or(&[][..], |leader| &leader.forgetful);
@@ -299,7 +299,7 @@ fn status(arguments: &ClientArguments) -> Result<Exit> {
             "lag",
             "disk",
         ]);
-        for ((node, address), status) in nodes.iter().zip(&all) {
+        for (node, address, status) in &all {
             let cells = status.as_ref().map(|status| {
                 // By the leader's own status: the nodes' statuses are of different moments.
                 let behind = leader.map(|leader| {
@@ -326,9 +326,9 @@ fn status(arguments: &ClientArguments) -> Result<Exit> {
         rows.print(arguments.format)?;
         for node in forgetful {
             let warning = format!(
-                "node {} has lost entries that it had acknowledged: its disk is an older \
+                "node {0} has lost entries that it had acknowledged: its disk is an older \
                  copy.\nStop the node, because it could help elect a leader that lacks these \
-                 entries.",
+                 entries.\nThen run `quorate member replace {0}`.",
                 node.0
             );
             match arguments.format {
@@ -365,7 +365,7 @@ pub(crate) fn ask(
 ) -> Result<Exit> {
     let cluster = Cluster::read_with(&arguments.config, &["keys"])?;
     let runtime = single_threaded()?;
-    let client = Client::new(&cluster.name, cluster.nodes, arguments.timeout);
+    let client = cluster.key_client(arguments.timeout);
     runtime.block_on(what(Arc::new(client)))
 }
 

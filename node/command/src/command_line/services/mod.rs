@@ -19,6 +19,7 @@ use super::config::{Cluster, ObjectKind, Protocol, RaftSettings};
 use super::data::read_at_most;
 use super::host::Host;
 use super::measurement::Bench;
+use super::roster_file::RosterFile;
 use super::setting::{WrongSetting, expect, expect_positive};
 use crate::command_line::data;
 use crate::command_line::output::{Exit, Format, note};
@@ -141,13 +142,16 @@ impl Cluster {
             )
         };
         let text = read_text(file).with_context(what)?;
-        let cluster: Self = toml::from_str(&text).with_context(what)?;
+        let mut cluster: Self = toml::from_str(&text).with_context(what)?;
         if let Err(wrong) = cluster.check() {
             let file = file.display();
             let place = wrong.line(&text);
             let place =
                 place.map_or_else(|| file.to_string(), |line| format!("{file}, line {line}"));
             return Err(wrong).context(place);
+        }
+        if cluster.protocol == Protocol::Raft {
+            cluster.roster = RosterFile::beside(file, &cluster.name).read();
         }
         Ok(cluster)
     }

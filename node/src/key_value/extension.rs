@@ -1,0 +1,136 @@
+//! The client wire of nodes that support membership changes. It appends variants to the encodings
+//! of [`Operation`] and of `Result<Answer, Refusal>`, so older clients keep working.
+
+use std::collections::BTreeMap;
+
+use quorate::protocol::ProcessId;
+use quorate::raft::{ClientId, Index, Origin};
+use serde::{Deserialize, Serialize};
+
+use super::{Answer, Command, Operation, Query, Refusal};
+use crate::storage::Incarnation;
+use crate::transport::{Address, Roster};
+
+/// A change of the members. Requesting a change again has no further effect.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Change {
+    /// Adds a learner, which becomes a voter once it has joined and caught up.
+    Add {
+        /// The address of the new member.
+        address: Address,
+    },
+    /// Removes a voter. Removing a learner cancels the change that added it.
+    Remove {
+        /// The member.
+        node: ProcessId,
+    },
+    /// Adds a learner, and removes a voter at the moment at which the learner is promoted.
+    Replace {
+        /// The voter.
+        node: ProcessId,
+        /// The address of the new member. `None` is the address of the voter.
+        address: Option<Address>,
+    },
+    /// Changes the address of a member.
+    SetAddress {
+        /// The member.
+        node: ProcessId,
+        /// Its new address.
+        address: Address,
+    },
+    /// Binds a new member permanently to its store. The member must not run before that.
+    Join {
+        /// The learner.
+        node: ProcessId,
+        /// The incarnation of its store.
+        disk: Incarnation,
+    },
+}
+
+/// The leader's view of the members.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Overview {
+    /// The leader.
+    pub leader: ProcessId,
+    /// The committed members.
+    pub roster: Roster,
+    /// The progress of each voter and learner.
+    pub progress: BTreeMap<ProcessId, Progress>,
+}
+
+/// How far a member has replicated the leader's log.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Progress {
+    /// Whether the member is connected, and has responded within two election timeouts.
+    pub is_up: bool,
+    /// The number of committed entries that the member has not acknowledged.
+    pub lag: Index,
+    /// While the member receives a snapshot: the chunks that it has, and the total.
+    pub snapshot: Option<(u64, u64)>,
+}
+
+/// A request that a [`MemberService`](super::MemberService) receives.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub struct MemberRequest(pub(super) Request);
+
+/// The variants of [`Operation`] in the same order, and one more.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Request<C = Call> {
+    Open(ClientId),
+    Execute(Origin, Command),
+    Read(Query),
+    Status,
+    TransferLeadership(Option<ProcessId>),
+    BeginBackup(u64),
+    CopyPart(u64, u64),
+    Hashes,
+    /// The version of the client's roster, and its call. A node with a newer roster responds with
+    /// that instead.
+    Versioned(u64, C),
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Call {
+    Operation(Operation),
+    Overview,
+    Change(Change),
+}
+
+impl Request {
+    /// The version of the client's roster, if the client keeps one, and the call.
+    pub(super) fn into_parts(self) -> (Option<u64>, Call) {
+        let operation = match self {
+            Self::Versioned(version, call) => return (Some(version), call),
+            Self::Open(client) => Operation::Open { client },
+            Self::Execute(origin, command) => Operation::Execute { origin, command },
+            Self::Read(query) => Operation::Read(query),
+            Self::Status => Operation::Status,
+            Self::TransferLeadership(to) => Operation::TransferLeadership { to },
+            Self::BeginBackup(backup) => Operation::BeginBackup { backup },
+            Self::CopyPart(backup, part) => Operation::CopyPart { backup, part },
+            Self::Hashes => Operation::Hashes,
+        };
+        (None, Call::Operation(operation))
+    }
+}
+
+/// The variants of `Result<Answer, Refusal>` in the same order, and those that respond only to
+/// [`Request::Versioned`].
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Response {
+    Answer(Answer),
+    Refusal(Refusal),
+    /// The node has a newer roster than the client, and has ignored the call.
+    Outdated(Box<Roster>),
+    Overview(Box<Overview>),
+    /// The change is committed for this member. A learner may still have to catch up.
+    Accepted(ProcessId),
+    /// The leader waits for an entry to be committed. The client repeats the change.
+    Pending,
+    /// The change is refused for this reason.
+    Rejected(String),
+}

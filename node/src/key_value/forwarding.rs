@@ -1,0 +1,78 @@
+//! Forwards the requests of clients that cannot reach the leader, because they know only the
+//! addresses in their cluster file.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+use super::extension::{Call, Request};
+use super::{Answer, Operation, PROTOCOL, Refusal};
+use crate::transport::{Address, Caller, Calls};
+
+/// The most requests that wait for the leader.
+const PENDING_MAX: usize = 1 << 10;
+/// The time after which a forwarded request has an unknown outcome.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Debug)]
+pub(super) struct Forwarder {
+    calls: Arc<Calls<Result<Answer, Refusal>>>,
+    slots: Arc<Semaphore>,
+}
+
+impl Forwarder {
+    pub(super) fn new(cluster: &str) -> Self {
+        Self {
+            calls: Arc::new(Calls::new(cluster, PROTOCOL, Vec::<Address>::new())),
+            slots: Arc::new(Semaphore::new(PENDING_MAX)),
+        }
+    }
+
+    /// Answers `caller` with the leader's response, in which only the nodes `listed` are named.
+    pub(super) fn forward(
+        &self,
+        (leader, address): (ProcessId, &Address),
+        operation: Operation,
+        caller: Caller,
+        listed: ProcessSet,
+    ) {
+        let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() else {
+            return caller.answer(Err::<Answer, _>(Refusal::Full));
+        };
+        let calls = Arc::clone(&self.calls);
+        calls.set_address(leader, address.clone());
+        // No node forwards a versioned request again, and no node has a higher version.
+        let request = Request::Versioned(u64::MAX, Call::Operation(operation));
+        tokio::spawn(async move {
+            let response = calls.ask(leader, request, Instant::now() + TIMEOUT).await;
+            let response = response.unwrap_or_else(|why| match why.is_unknown() {
+                true => Err(Refusal::Deposed { leader: None }),
+                false => Err(Refusal::NotLeader { leader: None }),
+            });
+            caller.answer(naming_only(listed, response));
+            drop(slot);
+        });
+    }
+}
+
+/// Removes from a response the nodes that a client would look up in vain.
+pub(super) fn naming_only(
+    known: ProcessSet,
+    mut response: Result<Answer, Refusal>,
+) -> Result<Answer, Refusal> {
+    match &mut response {
+        Err(Refusal::NotLeader { leader } | Refusal::Deposed { leader }) => {
+            leader.take_if(|leader| !known.contains(*leader));
+        }
+        Ok(Answer::Status(status)) => {
+            status.leader.take_if(|leader| !known.contains(*leader));
+            status.matched.retain(|(node, _)| known.contains(*node));
+            status.forgetful.retain(|node| known.contains(*node));
+        }
+        Ok(_) | Err(_) => {}
+    }
+    response
+}

@@ -1,0 +1,307 @@
+//! The key-value service of a cluster that can change its members.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{
+    ConfigurationError, Durable, Limits, Message, Output, Proposal, Raft, Record, Request, Role,
+    Sending, State, Timer,
+};
+
+use super::changes::Update;
+use super::extension::{Call, MemberRequest, Overview, Progress, Response};
+use super::forwarding::Forwarder;
+use super::planning::{Objection, Planner, Step};
+use super::{Change, KeyValue, Map, Operation, Protocol, Refusal};
+use crate::runtime::Service;
+use crate::storage::{self, Version1Log};
+use crate::transport::{self, Address, Caller, Outbox, Peers, Program, Roster};
+
+/// The most committed entries that a learner may lack when it is promoted.
+const LAG_MAX: u64 = 1 << 10;
+/// How long a leader waits for members to come up or go down before it refuses a change.
+const SETTLING: Duration = Duration::from_secs(1);
+
+/// [`KeyValue`] with membership changes. Run it with [`MemberService::protocol`] and
+/// [`Node::run_with_peers`](crate::runtime::Node::run_with_peers).
+#[derive(Debug)]
+pub struct MemberService {
+    store: KeyValue,
+    peers: Peers,
+    roster: Arc<Roster>,
+    /// The addresses in the cluster file.
+    file: Vec<Address>,
+    /// The members that are still at those addresses. Clients without a roster know no others.
+    listed: ProcessSet,
+    forwarder: Forwarder,
+    /// The update that is proposed at the end of this iteration of the event loop.
+    proposal: Option<Update>,
+    /// Whether the store is known to be marked as one that may hold updates.
+    is_marked: bool,
+    /// The time of each peer's latest message.
+    heard: BTreeMap<ProcessId, Instant>,
+    /// Since when a change has been waiting for that.
+    settling_since: Option<Instant>,
+}
+
+impl MemberService {
+    /// Wraps the service of a node. `file` has the addresses in the cluster file.
+    pub fn new(store: KeyValue, cluster: &str, file: Vec<Address>, peers: Peers) -> Self {
+        let roster = peers.roster();
+        Self {
+            store,
+            listed: listed(&roster, &file),
+            roster,
+            peers,
+            file,
+            forwarder: Forwarder::new(cluster),
+            proposal: None,
+            is_marked: false,
+            heard: BTreeMap::new(),
+            settling_since: None,
+        }
+    }
+
+    /// The protocol for this service.
+    ///
+    /// # Errors
+    ///
+    /// If the roster has no nodes, or a limit is zero.
+    pub fn protocol(&self, limits: Limits) -> Result<Protocol, ConfigurationError> {
+        let raft = Raft::new(ProcessSet::PROCESSES_MAX, limits)?.with_voters(self.roster.first)?;
+        let raft = raft.with_extensions(self.store.settings().extensions());
+        Ok(raft.with_lag_max(LAG_MAX).with_minimum_timeout())
+    }
+
+    fn inner(&mut self) -> &mut impl Service<Protocol> {
+        &mut self.store
+    }
+
+    /// Publishes the roster of the applied state, and adopts one that the transport has learned.
+    fn update_roster(&mut self, state: &State<Map>) {
+        let changes = state.applied.machine.changes();
+        if let Some(changes) = changes.filter(|changes| changes.count > self.roster.version) {
+            (self.peers).learn(Arc::new(changes.roster(self.roster.first)));
+        }
+        let roster = self.peers.roster();
+        if roster.version != self.roster.version {
+            if roster.membership != self.roster.membership {
+                let ids = |set: ProcessSet| Vec::from_iter(set.iter().map(|node| node.0));
+                let voters = ids(roster.membership.voting());
+                let learners = ids(roster.membership.learners());
+                tracing::info!(?voters, ?learners, "the members have changed");
+            }
+            self.listed = listed(&roster, &self.file);
+            self.roster = roster;
+        }
+    }
+
+    /// Marks the store before an update reaches it, because older programs would misread one.
+    fn mark_store(&mut self) {
+        self.is_marked = true;
+        self.peers.save();
+    }
+
+    /// The members that are connected and have responded lately, and this node.
+    fn up(&self) -> ProcessSet {
+        let silence_max = 2 * self.store.settings().election;
+        let heard = self.heard.iter();
+        let heard = heard.filter(|(_, at)| at.elapsed() <= silence_max);
+        let heard: ProcessSet = heard.map(|(peer, _)| *peer).collect();
+        let mut up = heard.both(self.peers.connected(Program::Current));
+        up.insert(self.peers.me);
+        up
+    }
+
+    /// Serves a client that knows only the nodes in its cluster file.
+    fn ask_by_file(&mut self, state: &State<Map>, caller: Caller, operation: Operation) {
+        let is_local = matches!(operation, Operation::Status | Operation::Hashes);
+        let leader = state.leader(self.peers.me);
+        let unlisted = leader.filter(|it| *it != self.peers.me && !self.listed.contains(*it));
+        match unlisted.and_then(|leader| Some((leader, &self.roster.member(leader)?.address))) {
+            Some(leader) if !is_local => {
+                (self.forwarder).forward(leader, operation, caller, self.listed);
+            }
+            _ => (self.store).serve(state, caller, operation, Some(self.listed)),
+        }
+    }
+
+    fn overview(&self, state: &State<Map>) -> Response {
+        let (me, up) = (self.peers.me, self.up());
+        let Role::Leader(leader) = &state.role else {
+            return self.redirect(state);
+        };
+        // Until then, a new leader may not have applied the latest change.
+        if state.commit < leader.first {
+            return Response::Pending;
+        }
+        let progress = self.roster.current().map(|(node, _)| {
+            let its = &leader.progress[node];
+            let matched = if node == me {
+                state.commit
+            } else {
+                its.matched
+            };
+            let progress = Progress {
+                is_up: up.contains(node),
+                lag: state.commit.saturating_sub(matched),
+                snapshot: match &its.sending {
+                    Sending::Snapshot(sent) => {
+                        Some((sent.received, sent.snapshot.chunks.len() as u64))
+                    }
+                    Sending::Probe | Sending::Pipeline { .. } => None,
+                },
+            };
+            (node, progress)
+        });
+        Response::Overview(Box::new(Overview {
+            leader: me,
+            roster: Roster::clone(&self.roster),
+            progress: progress.collect(),
+        }))
+    }
+
+    /// Takes the next step of a change, once all earlier updates are committed and applied.
+    fn change(&mut self, state: &State<Map>, change: Change) -> Response {
+        let Role::Leader(leader) = &state.role else {
+            return self.redirect(state);
+        };
+        let mut uncommitted = state.log.range(state.commit + 1, state.log.last().index);
+        if state.commit < leader.first
+            || self.proposal.is_some()
+            || uncommitted.any(|(_, _, entries)| entries.iter().any(Update::is_in))
+        {
+            return Response::Pending;
+        }
+        let planner = Planner {
+            roster: &self.roster,
+            up: self.up(),
+            outdated: self.peers.connected(Program::Outdated),
+            allows_remote: self.peers.allows_remote,
+        };
+        let since = self.settling_since.take().unwrap_or_else(Instant::now);
+        match planner.next_step(change) {
+            Ok(Step::Done(node)) => Response::Accepted(node),
+            Ok(Step::Propose(update)) => {
+                self.proposal = Some(update);
+                Response::Pending
+            }
+            Ok(Step::Wait) => Response::Pending,
+            Err(Objection::NoQuorum { .. } | Objection::StillUp(..))
+                if since.elapsed() < SETTLING =>
+            {
+                self.settling_since = Some(since);
+                Response::Pending
+            }
+            Err(objection) => Response::Rejected(objection.to_string()),
+        }
+    }
+
+    fn redirect(&self, state: &State<Map>) -> Response {
+        let leader = state.leader(self.peers.me);
+        Response::Refusal(Refusal::NotLeader { leader })
+    }
+}
+
+fn listed(roster: &Roster, file: &[Address]) -> ProcessSet {
+    let members = roster.current();
+    let members = members.filter(|(node, member)| file.get(node.index()) == Some(&member.address));
+    members.map(|(node, _)| node).collect()
+}
+
+#[deny(clippy::missing_trait_methods)]
+impl Service<Protocol> for MemberService {
+    type Request = transport::Request<MemberRequest>;
+
+    fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
+        let caller = Caller::new(client, request.number);
+        let (version, call) = request.query.0.into_parts();
+        if !matches!(call, Call::Operation(_)) {
+            self.update_roster(state);
+        }
+        match (version, call) {
+            (Some(version), _) if version < self.roster.version => {
+                caller.answer(Response::Outdated(Box::new(Roster::clone(&self.roster))));
+            }
+            (None, Call::Operation(operation)) => self.ask_by_file(state, caller, operation),
+            (Some(_), Call::Operation(operation)) => {
+                let members = self.roster.membership.servers();
+                self.store.serve(state, caller, operation, Some(members));
+            }
+            (_, Call::Overview) => caller.answer(self.overview(state)),
+            (_, Call::Change(change)) => caller.answer(self.change(state, change)),
+        }
+    }
+
+    fn arrived(&mut self, state: &State<Map>, from: ProcessId, message: &Message<Map>) {
+        self.heard.insert(from, Instant::now());
+        if !self.is_marked
+            && let Message::AppendEntries { entries, .. } = message
+            && (entries.batches()).any(|batch| batch.iter().any(Update::is_in))
+        {
+            self.mark_store();
+        }
+        self.inner().arrived(state, from, message);
+    }
+
+    fn submit(&mut self, state: &State<Map>) -> Vec<Request<Map>> {
+        // This precedes the write of the records that this iteration has produced.
+        self.update_roster(state);
+        let mut requests = self.inner().submit(state);
+        if let Some(update) = self.proposal.take() {
+            self.mark_store();
+            let (origin, command) = (None, update.command());
+            requests.push(Request::Propose(vec![Proposal::Command {
+                origin,
+                command,
+            }]));
+        }
+        requests
+    }
+
+    fn tell(&mut self, output: Output<Map>) {
+        self.inner().tell(output);
+    }
+
+    fn turned(&mut self, state: &State<Map>) {
+        self.inner().turned(state);
+    }
+
+    fn prepare(&mut self, state: &State<Map>) -> Option<(Record<Map>, Durable<Map>)> {
+        self.inner().prepare(state)
+    }
+
+    fn prepared(&mut self) {
+        self.inner().prepared();
+    }
+
+    fn requests_shrink(&mut self, state: &State<Map>) -> bool {
+        self.inner().requests_shrink(state)
+    }
+
+    fn is_ready(&self, state: &State<Map>) -> bool {
+        Service::<Protocol>::is_ready(&self.store, state)
+    }
+
+    fn migrate(&self, log: Version1Log) -> Result<Vec<Record<Map>>, storage::Error> {
+        Service::<Protocol>::migrate(&self.store, log)
+    }
+
+    fn leave(&mut self, state: &State<Map>) -> bool {
+        self.inner().leave(state)
+    }
+
+    fn duration(&mut self, timer: &Timer) -> Duration {
+        self.inner().duration(timer)
+    }
+
+    /// A follower's heartbeat timer is the minimum election timeout (thesis §4.2.3).
+    fn duration_in(&mut self, state: &State<Map>, timer: &Timer) -> Duration {
+        match (timer, &state.role) {
+            (Timer::Heartbeat, Role::Follower(_)) => self.store.settings().election,
+            _ => self.duration(timer),
+        }
+    }
+}

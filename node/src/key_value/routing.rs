@@ -1,0 +1,124 @@
+//! A client's connections to the members of a cluster, which it discovers as they change.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use quorate::protocol::ProcessId;
+use serde::{Serialize, Serializer};
+use tokio::time::Instant;
+
+use super::PROTOCOL;
+use super::extension::{Call, Request, Response};
+use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
+
+#[derive(Debug)]
+pub(super) struct Router {
+    pub(super) calls: Calls<Response>,
+    known: Mutex<Known>,
+}
+
+#[derive(Debug)]
+struct Known {
+    /// The version of the latest roster.
+    version: u64,
+    /// Never empty.
+    members: BTreeSet<ProcessId>,
+}
+
+/// A call in the encoding that a node understands.
+struct Encoded<'a> {
+    call: &'a Call,
+    /// `None` for a node that does not support membership changes.
+    version: Option<u64>,
+}
+
+impl Serialize for Encoded<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match (self.version, self.call) {
+            (None, Call::Operation(operation)) => operation.serialize(serializer),
+            (version, call) => Request::Versioned(version.unwrap_or(0), call).serialize(serializer),
+        }
+    }
+}
+
+impl Router {
+    pub(super) fn new(cluster: &str, nodes: impl IntoIterator<Item: Into<Address>>) -> Self {
+        let calls = Calls::new(cluster, PROTOCOL, nodes);
+        assert!(calls.count() > 0, "a cluster has nodes");
+        let known = Known {
+            version: 0,
+            members: calls.nodes().map(|(node, _)| node).collect(),
+        };
+        let known = Mutex::new(known);
+        Self { calls, known }
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Adopts a roster if it is newer. Returns whether the client now has at least its version.
+    pub(super) fn learn(&self, roster: &Roster) -> bool {
+        let mut known = self.known();
+        if roster.version > known.version && roster.current().next().is_some() {
+            for (node, member) in roster.current() {
+                self.calls.set_address(node, member.address.clone());
+            }
+            known.version = roster.version;
+            known.members = roster.current().map(|(node, _)| node).collect();
+        }
+        known.version >= roster.version
+    }
+
+    pub(super) fn members(&self) -> Vec<(ProcessId, Address)> {
+        let member = |node: &ProcessId| Some((*node, self.calls.address(*node)?));
+        self.known().members.iter().filter_map(member).collect()
+    }
+
+    pub(super) fn is_member(&self, node: ProcessId) -> bool {
+        self.known().members.contains(&node)
+    }
+
+    /// The member with the next higher id, or else the first.
+    pub(super) fn after(&self, node: ProcessId) -> ProcessId {
+        let members = &self.known().members;
+        let next = members.iter().find(|member| **member > node);
+        *next.or(members.first()).expect("a cluster has nodes")
+    }
+
+    /// Sends a call to a node. If the node has a newer roster, adopts that and sends it again.
+    pub(super) async fn ask(
+        &self,
+        speaker: Speaker,
+        node: ProcessId,
+        call: &Call,
+        deadline: Instant,
+    ) -> Result<Response, NoAnswer> {
+        let connection = self.calls.connection(speaker, node, deadline).await;
+        let connection = connection.inspect_err(|why| self.notice_newcomer(node, why))?;
+        if !connection.has_rosters && !matches!(call, Call::Operation(_)) {
+            let error = Error::OutdatedProgram { node };
+            return Err(NoAnswer::NotConnected(error.into()));
+        }
+        loop {
+            let version = connection.has_rosters.then(|| self.known().version);
+            match connection.ask(Encoded { call, version }, deadline).await? {
+                Response::Outdated(roster)
+                    if Some(roster.version) > version && self.learn(&roster) => {}
+                response => return Ok(response),
+            }
+        }
+    }
+
+    /// Remembers an unknown member that has responded at the address of `node`.
+    fn notice_newcomer(&self, node: ProcessId, why: &NoAnswer) {
+        if let NoAnswer::NotConnected(error) = why
+            && let Error::OtherNode { found, .. } = **error
+            && let Some(found) = found.filter(|found| self.calls.address(*found).is_none())
+            && let Some(address) = self.calls.address(node)
+        {
+            self.calls.set_address(found, address);
+            self.known().members.insert(found);
+        }
+    }
+}

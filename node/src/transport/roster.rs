@@ -1,0 +1,99 @@
+//! The members of a cluster, with their addresses and disks.
+
+use std::collections::BTreeMap;
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::Membership;
+use serde::{Deserialize, Serialize};
+
+use super::Address;
+use crate::storage::{self, Disks, Incarnation, Store};
+
+/// A node that is or was a member of a cluster.
+#[derive(Clone, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Member {
+    /// The address that peers and clients dial.
+    pub address: Address,
+    /// The only store on which the node may run. `None` until a new member has joined.
+    pub disk: Option<Incarnation>,
+    /// The member that this one was added to replace.
+    pub replaces: Option<ProcessId>,
+}
+
+/// The members of a cluster at one committed index of its log.
+///
+/// Committed states are totally ordered, so any node or client may adopt a roster with a higher
+/// version from any other. Rosters decide only who connects to whom. Raft takes its quorums from
+/// the log.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Roster {
+    /// The number of entries that have changed the roster. Version 0 comes from the cluster file.
+    pub version: u64,
+    /// The nodes with which the cluster was created.
+    pub first: ProcessSet,
+    /// The voters and the learners.
+    pub membership: Membership,
+    /// All members, including removed ones.
+    pub members: BTreeMap<ProcessId, Member>,
+}
+
+impl Roster {
+    /// The roster of a cluster that has never changed. `addresses` is in the order of the ids.
+    ///
+    /// # Panics
+    ///
+    /// If there are more than [`ProcessSet::PROCESSES_MAX`] addresses.
+    pub fn new(addresses: &[Address], disks: &Disks) -> Self {
+        let member = |(node, address): (ProcessId, &Address)| {
+            let member = Member {
+                address: address.clone(),
+                disk: disks.get(&node).cloned(),
+                replaces: None,
+            };
+            (node, member)
+        };
+        let nodes = (0..).map(ProcessId).zip(addresses);
+        let members: BTreeMap<_, _> = nodes.map(member).collect();
+        let first = members.keys().copied().collect();
+        Self {
+            version: 0,
+            first,
+            membership: Membership::new(first),
+            members,
+        }
+    }
+
+    /// The latest roster that a node has stored. `None` if it knows of no change.
+    ///
+    /// # Errors
+    ///
+    /// If the store cannot be read.
+    pub fn stored(store: &Store) -> Result<Option<Self>, storage::Error> {
+        Ok(store.roster::<Self>()?.filter(|roster| roster.version > 0))
+    }
+
+    /// The voters and the learners, in the order of their ids.
+    pub fn current(&self) -> impl Iterator<Item = (ProcessId, &Member)> {
+        let servers = self.membership.servers().iter();
+        servers.filter_map(|node| Some((node, self.members.get(&node)?)))
+    }
+
+    /// The voter or learner with this id.
+    pub fn member(&self, node: ProcessId) -> Option<&Member> {
+        let is_current = self.membership.servers().contains(node);
+        self.members.get(&node).filter(|_| is_current)
+    }
+
+    /// Whether the node was a member, and can never be one again.
+    pub fn is_removed(&self, node: ProcessId) -> bool {
+        self.membership.used.contains(node) && !self.membership.servers().contains(node)
+    }
+
+    /// The disks of the first nodes. Every member names these in its [`Hello`](super::Hello).
+    pub fn first_disks(&self) -> Disks {
+        let disk = |node| Some((node, self.members.get(&node)?.disk.clone()?));
+        self.first.iter().filter_map(disk).collect()
+    }
+}
