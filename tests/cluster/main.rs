@@ -7,7 +7,9 @@ mod acknowledged;
 mod clients;
 mod disk;
 mod faults;
+mod gate;
 mod history;
+mod membership;
 mod node;
 mod objects;
 mod output;
@@ -96,6 +98,13 @@ fn main() {
         Trial::test(
             "without the extensions of Raft a server votes once a term, too, and reads are linearizable",
             move || Ok(faults::withstands(rounds, Bug::LacksExtensions)?),
+        ),
+        Trial::test(
+            "membership changes under kills and partitions keep the history linearizable",
+            move || {
+                let round = |_| faults::run(membership::changes_under_faults());
+                Ok((0..rounds).try_for_each(round)?)
+            },
         ),
     ];
     for (name, bug) in [

@@ -10,6 +10,7 @@ mod examples;
 mod fixtures;
 mod ledger;
 mod load;
+mod members;
 mod objects;
 mod operations;
 mod output;

@@ -1,7 +1,36 @@
 //! The documentation's commands of `quorate`.
 
-use crate::examples::{QUORATE, in_directory, pages};
+use std::path::Path;
+use std::process::Command;
+
+use quorate_command::load::free_ports;
+
+use crate::examples::{Example, QUORATE, in_directory, pages};
 use crate::programs::{CURRENT, Running};
+
+/// Damages a node's data, if the example does so. The node then exits.
+fn inject_fault(example: &Example, directory: &Path, cluster: &mut Running) {
+    let is_fault = example.arguments_of(&["rm", "mv", "truncate"]).is_some();
+    if let Some((_, node)) = example.command.split_once("quorate-data/node-")
+        && is_fault
+    {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &example.command]).current_dir(directory);
+        assert!(shell.status().unwrap().success(), "{example:?}");
+        // A node finds damage to its file only when it reads or writes.
+        let mut write = in_directory(CURRENT, "put fault injected", directory);
+        assert!(write.status().unwrap().success());
+        cluster.says(&format!("node {} exited", &node[..1]));
+    }
+}
+
+/// Replaces the example's loopback ports from 4100 on by ten free ones.
+fn with_ports(arguments: &str, first: u16) -> String {
+    let address = |port| format!("127.0.0.1:{port}");
+    (0..10).fold(arguments.to_owned(), |arguments, offset| {
+        arguments.replace(&address(4100 + offset), &address(first + offset))
+    })
+}
 
 #[test]
 fn the_documented_commands_of_quorate_work_in_their_order() {
@@ -9,13 +38,17 @@ fn the_documented_commands_of_quorate_work_in_their_order() {
     for (_, examples) in pages() {
         let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         let mut clusters: Vec<(&str, Running)> = Vec::new();
+        let ports = free_ports(10);
         for example in &examples {
+            if let Some((_, cluster)) = clusters.last_mut() {
+                inject_fault(example, directory.path(), cluster);
+            }
             let Some(arguments) = example.arguments_of(&QUORATE) else {
                 continue;
             };
             count += 1;
             if !example.is_server() || example.is_skipped() {
-                example.assert_works(CURRENT, arguments, directory.path());
+                example.assert_works(CURRENT, &with_ports(arguments, ports), directory.path());
                 continue;
             }
             let mut words = arguments.split_whitespace();

@@ -13,6 +13,7 @@ use quorate_node::key_value::Survivor;
 use quorate_node::storage;
 use toml::{Table, Value};
 
+use crate::members::free_address;
 use crate::programs::{CURRENT, Running, command_of, eventually, serve_with};
 use crate::upgrade::old_program;
 
@@ -328,6 +329,61 @@ fn the_upgrade_of_a_cluster_with_a_lost_node_is_refused_with_the_way_out() {
     let (status, error) = Running::start(cluster).ends();
     assert_eq!(status.code(), Some(1), "{error}");
     assert!(error.contains("with the old program"), "{error}");
+}
+
+/// Runs a one-node cluster whose snapshot and log both have membership changes, and kills it.
+fn write_changed_cluster(site: &Site<'_>) {
+    site.run("--nodes 1 --room-bytes 0 --port 0").stop();
+    let mut settings = site.settings();
+    settings["raft"]["snapshot-bytes"] = 20_000.into();
+    fs::write(site.file(), settings.to_string()).unwrap();
+    let data = site.directory.join("node-0");
+    let mut node = Running::start(serve_with(site.program, &site.file(), 0, &data));
+    let add_and_cancel = |id| {
+        site.succeeds(&format!("member add {} --no-wait", free_address()));
+        site.succeeds(&format!("member remove {id}"));
+    };
+    add_and_cancel(1);
+    (0..8).for_each(|_| site.succeeds("put a LONG"));
+    site.succeeds("put a 1");
+    node.says("a snapshot has replaced the log");
+    add_and_cancel(2);
+}
+
+#[test]
+fn a_store_with_membership_changes_opens_whole() {
+    let root = tempfile::tempdir().unwrap();
+    let (program, directory) = (Path::new(CURRENT), root.path().to_owned());
+    let (site, archive) = (Site { program, directory }, archive("format-3"));
+    if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive.exists() {
+        let source = tempfile::tempdir().unwrap();
+        let directory = source.path().to_owned();
+        write_changed_cluster(&Site { program, directory });
+        let files = ["cluster.toml", "node-0"];
+        tar("--owner=0 --group=0 -czf", &archive, source.path(), &files);
+    }
+    tar("-xzf", &archive, root.path(), &[]);
+    // The address in the log may be taken, so the node listens elsewhere and is then moved there.
+    // This client has a copy of the file, beside which the node writes no roster.
+    site.move_ports();
+    let address = site.settings()["nodes"][0].as_str().unwrap().to_owned();
+    let copy = site.directory.join("copy.toml");
+    fs::copy(site.file(), &copy).unwrap();
+    let mut serve = serve_with(program, &site.file(), 0, &site.directory.join("node-0"));
+    serve.args(["--listen", &address]);
+    let _node = Running::start(serve);
+    let mut moved = command_of(
+        program,
+        ["member", "set-address", "0", &address, "--config"],
+    );
+    assert!(moved.arg(copy).output().unwrap().status.success());
+    eventually(|| {
+        let roster = fs::read_to_string(site.directory.join("cluster.members.json"));
+        roster.is_ok_and(|roster| roster.contains(&address))
+    });
+    assert_eq!(site.ask("range").stdout, b"a\t1\n");
+    let added = site.ask(&format!("member add {} --no-wait", free_address()));
+    assert!(added.stdout.starts_with(b"node 3 at"), "{added:?}");
 }
 
 #[test]

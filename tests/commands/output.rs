@@ -131,6 +131,17 @@ fn a_benchmark_prints_only_progress_and_rows_that_name_the_protocol() {
 }
 
 #[test]
+fn the_benchmark_of_replacements_counts_the_election_that_replaces_the_leader() {
+    let output = bench(&["--replacement", "--keys", "100"]);
+    assert!(output.status.success(), "{output:?}");
+    let results = String::from_utf8(output.stdout).unwrap();
+    assert_fits(&results);
+    assert_eq!(rows(&results, "dead").len(), 1, "{results}");
+    let terms: u64 = rows(&results, "leader")[0].last().unwrap().parse().unwrap();
+    assert!(terms >= 1, "{results}");
+}
+
+#[test]
 fn a_wide_table_is_split_and_keeps_every_number_whole() {
     let output = bench(&["--protocol", "primary-backup", "--metrics"]);
     assert!(output.status.success(), "{output:?}");

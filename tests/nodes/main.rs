@@ -11,6 +11,7 @@ mod introductions;
 mod key_value;
 mod lazy_records;
 mod map;
+mod members;
 mod migration;
 mod packed;
 mod pending;

@@ -195,6 +195,10 @@ async fn start_up(
             continue;
         }
         lost.push(node);
+        // A learner that cannot start must not keep the operator from removing it.
+        if !cluster.voters().contains(&node) {
+            continue;
+        }
         if host::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost {
             return Err(error);
         }
