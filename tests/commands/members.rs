@@ -243,16 +243,15 @@ fn cluster_runs_the_current_members_also_after_a_restart_and_a_backup_forgets_th
     let summary = cluster.rows(&format!("backup --to {}", backup.display()));
     assert_eq!(summary[0]["keys"], 1);
     running.stop();
-    let restored = Cluster::new();
-    let mut restore = quorate("restore --nodes 1 --port 0 --room-bytes 0 --from".split(' '));
-    restore.arg(backup).arg("--directory").arg(restored.data());
-    assert!(restore.output().unwrap().status.success());
-    let _node = restored.start(0);
-    assert_eq!(restored.members(), [0]);
-    assert_eq!(
-        restored.rows("range"),
-        [json!({"key": "key", "value": "value"})]
-    );
+    for (command, source) in [("restore", backup), ("recover", cluster.node(2))] {
+        let new = Cluster::new();
+        let mut create = quorate([command, "--nodes=1", "--port=0", "--room-bytes=0", "--from"]);
+        create.arg(source).arg("--directory").arg(new.data());
+        assert!(create.output().unwrap().status.success());
+        let _node = new.start(0);
+        assert_eq!(new.members(), [0]);
+        assert_eq!(new.rows("range"), [json!({"key": "key", "value": "value"})]);
+    }
 }
 
 #[test]

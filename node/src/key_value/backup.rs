@@ -170,9 +170,7 @@ impl Backup {
             term: 1,
             index: self.summary.index.max(1),
         };
-        // The new cluster has members of its own.
-        let chunks = self.chunks.iter().filter(|chunk| chunk.changes().is_none());
-        let machine = chunks.cloned().map(raft::Chunk::Machine);
+        let machine = self.chunks.iter().cloned().map(raft::Chunk::Machine);
         let sessions = raft::Chunk::Sessions(Sessions::default());
         let snapshot = Snapshot {
             last,

@@ -26,7 +26,7 @@ pub struct Chunk {
 
 impl Chunk {
     /// The membership changes, if this is the chunk that ends the snapshot of a changed cluster.
-    pub(super) fn changes(&self) -> Option<Changes> {
+    fn changes(&self) -> Option<Changes> {
         let (key, value) = self.pairs.0.first()?.pairs().next()?;
         changes::decode(key, value)
     }
