@@ -8,7 +8,7 @@ use quorate_command::load::free_ports;
 use crate::examples::{Example, QUORATE, in_directory, pages};
 use crate::programs::{CURRENT, Running};
 
-/// Damages a node's data, if the example does so. The node then exits.
+/// Damages a node's data, if the example does so, and waits until the node has exited.
 fn inject_fault(example: &Example, directory: &Path, cluster: &mut Running) {
     let is_fault = example.arguments_of(&["rm", "mv", "truncate"]).is_some();
     if let Some((_, node)) = example.command.split_once("quorate-data/node-")
@@ -17,9 +17,10 @@ fn inject_fault(example: &Example, directory: &Path, cluster: &mut Running) {
         let mut shell = Command::new("sh");
         shell.args(["-c", &example.command]).current_dir(directory);
         assert!(shell.status().unwrap().success(), "{example:?}");
-        // A node finds damage to its file only when it reads or writes.
-        let mut write = in_directory(CURRENT, "put fault injected", directory);
-        assert!(write.status().unwrap().success());
+        if example.command.starts_with("truncate") {
+            // The node finds the damage when the page restarts the cluster.
+            return;
+        }
         cluster.says(&format!("node {} exited", &node[..1]));
     }
 }

@@ -26,14 +26,15 @@ pub(super) struct Link {
 impl Link {
     /// Keeps the connection up whenever the roster has the peer as a member that has joined.
     pub(super) async fn follow(self, peers: Peers) {
-        let address = |roster: &Roster| {
-            let member = roster.member(self.peer)?;
-            member.disk.is_some().then(|| member.address.clone())
+        let is_reachable = |roster: &Roster| {
+            let has_joined = roster.member(self.peer).is_some_and(|it| it.disk.is_some());
+            has_joined && !roster.is_displaced(self.peer)
         };
         loop {
-            let roster = peers.until(|roster| address(roster).is_some()).await;
+            let roster = peers.until(is_reachable).await;
             tokio::select! {
                 () = peers.until_gone(self.peer) => {}
+                _ = peers.until(|roster| roster.is_displaced(self.peer)) => {}
                 () = self.keep_up(&roster.members[&self.peer].address) => {}
             }
             self.outbox.close();

@@ -91,6 +91,12 @@ impl Roster {
         self.membership.used.contains(node) && !self.membership.servers().contains(node)
     }
 
+    /// Whether a member that is being replaced has given up its address to its replacement.
+    pub fn is_displaced(&self, node: ProcessId) -> bool {
+        let address = self.member(node).map(|member| &member.address);
+        (self.current()).any(|(other, member)| other > node && Some(&member.address) == address)
+    }
+
     /// The disks of the first nodes. Every member names these in its [`Hello`](super::Hello).
     pub fn first_disks(&self) -> Disks {
         let disk = |node| Some((node, self.members.get(&node)?.disk.clone()?));

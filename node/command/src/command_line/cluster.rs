@@ -105,12 +105,12 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     result
 }
 
-/// The members that run on this machine. A member gives up its address to its replacement.
+/// The members that run on this machine.
 fn local_members(cluster: &Cluster) -> Vec<u16> {
     let members = cluster.members();
     let local = members.iter().filter(|(node, address)| {
-        let is_taken = members.iter().any(|(it, its)| it > node && its == address);
-        !is_taken && (address.is_local() || cluster.numbers().contains(node))
+        let is_displaced = (cluster.roster.iter()).any(|it| it.is_displaced(ProcessId(*node)));
+        !is_displaced && (address.is_local() || cluster.numbers().contains(node))
     });
     local.map(|(node, _)| *node).collect()
 }

@@ -227,7 +227,9 @@ enum Command {
     },
     /// Create a Raft cluster from one surviving node's data.
     ///
-    /// Use this only if a majority is lost. Writes that never reached the node are lost too.
+    /// Use this only if a majority is lost.
+    ///
+    /// Writes that never reached the node are lost too.
     Recover {
         /// The data directory of a stopped node.
         #[arg(long, value_name = "DIR")]
@@ -254,7 +256,7 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// List, add, remove or replace the members of a Raft cluster.
+    /// List or change the members of a Raft cluster.
     ///
     /// A change can be repeated safely. It exits with 4 if it is refused.
     Member {
