@@ -50,7 +50,9 @@ impl Reclaim {
         log_bytes_max: u64,
     ) {
         self.smallest_file = self.smallest_file.min(disk.occupied());
-        if self.goal.is_some() || Instant::now() < self.next_decision {
+        // After a restart, the map lacks data until the node has learned the commit index.
+        let is_applied = state.log.term(state.commit) == Some(state.term);
+        if self.goal.is_some() || !is_applied || Instant::now() < self.next_decision {
             return;
         }
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
