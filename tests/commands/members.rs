@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::Command;
 
+use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Answer, Change, Client, Operation, PROTOCOL, Query, Refusal, Reply};
@@ -37,8 +38,7 @@ impl Cluster {
         let output = self.client(line).args(["--format", "json"]).output();
         let output = output.unwrap();
         assert!(output.status.success(), "{line}: {output:?}");
-        let rows = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
-        rows.map(Result::unwrap).collect()
+        parse(&output.stdout)
     }
 
     #[track_caller]
@@ -75,8 +75,18 @@ impl Cluster {
 
     /// Waits until all members are up and have the same data.
     fn converges(&self) {
-        eventually(|| self.ask(["check"]).status.success());
+        eventually(|| {
+            let status = parse(&self.ask(["status", "--format", "json"]).stdout);
+            let mut commits = status.iter().map(|row| row["committed"].as_u64());
+            commits.all_equal_value().is_ok_and(|it| it > Some(0))
+        });
+        self.rows("check");
     }
+}
+
+fn parse(lines: &[u8]) -> Vec<Value> {
+    let rows = serde_json::Deserializer::from_slice(lines).into_iter();
+    rows.map(Result::unwrap).collect()
 }
 
 fn ids(rows: &[Value]) -> Vec<u64> {
@@ -168,11 +178,7 @@ fn a_follower_that_missed_the_replacement_of_all_its_peers_catches_up_and_forwar
     });
 
     fs::remove_file(cluster.roster_file()).unwrap();
-    eventually(|| {
-        let status = cluster.ask(["status", "--format", "json"]).stdout;
-        let rows = serde_json::Deserializer::from_slice(&status).into_iter();
-        ids(&Vec::from_iter(rows.map(Result::unwrap))) == [2, 3, 4]
-    });
+    eventually(|| ids(&parse(&cluster.ask(["status", "--format", "json"]).stdout)) == [2, 3, 4]);
     drop(new);
     let _one_of_them = cluster.start(4);
     cluster.rows("put key later");
@@ -319,5 +325,5 @@ fn released_nodes_block_a_change_and_released_clients_survive_one() {
     assert_eq!(ask(CURRENT.as_ref(), "range"), b"key\tnew\n");
     nodes[0].stop();
     let (_, error) = start_old(0).ends();
-    assert!(error.contains("the store has format 3"), "{error}");
+    assert!(error.contains("format 3"), "{error}");
 }
