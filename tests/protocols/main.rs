@@ -12,6 +12,7 @@ mod raft;
 mod raft_allocations;
 mod registers;
 mod replication;
+mod senders;
 mod strange_messages;
 mod three_phase_commit;
 mod two_phase_commit;

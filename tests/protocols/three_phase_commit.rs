@@ -499,3 +499,11 @@ fn a_process_reads_well() {
         Progress::Undecided(_)
     ));
 }
+
+#[test]
+fn the_application_can_abort_while_the_coordinator_waits_for_votes() {
+    let mut cluster = cluster(2);
+    let transaction = cluster.prepare([1, 2]);
+    let told = cluster.submit(COORDINATOR, Request::Abort(transaction));
+    assert_eq!(told, [Output::Decided(transaction, Decision::Abort)]);
+}
