@@ -78,7 +78,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     /// The election timeout has elapsed: the server campaigns, after a pre-vote if that is on.
-    /// A learner or a removed server only forgets its leader, so that it considers candidates.
+    /// A server that is no member only forgets its leader, so that it considers candidates.
     pub(super) fn campaign(&mut self) {
         if !self.may_campaign() {
             return self.become_follower(None);

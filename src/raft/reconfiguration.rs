@@ -10,7 +10,8 @@
 //! ```
 //!
 //! A server uses the last membership in its log, committed or not. The leader decides the next
-//! stage from its log alone, so a new leader finishes a change that its predecessor began.
+//! stage from its log alone, so a new leader finishes a change that its predecessor began. That
+//! leader can be a learner, which then promotes itself.
 //!
 //! Joint consensus needs no entry of the leader's own term before a change, unlike a direct change
 //! of a single server. Two changes from the same voters both need a majority of those voters, and a
@@ -64,7 +65,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
         let is_caught_up = |learner: ProcessId| {
             let matched = leader.progress.get(learner).map_or(0, |its| its.matched);
-            rules.is_caught_up(matched, *self.state.commit, self.protocol.lag_max)
+            learner == self.me
+                || rules.is_caught_up(matched, *self.state.commit, self.protocol.lag_max)
         };
         let latest = members.latest;
         match latest.stage {

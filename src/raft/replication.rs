@@ -34,7 +34,7 @@ use crate::protocol::ProcessId;
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Clients propose commands: the leader appends them to its log, and replicates them.
     pub(super) fn on_propose(&mut self, proposals: Vec<Proposal<M::Command>>) {
-        let is_removed = M::CHANGES_MEMBERS && !self.members().latest.voting().contains(self.me);
+        let is_removed = M::CHANGES_MEMBERS && !self.members().latest.servers().contains(self.me);
         if self.state.role.transfer.is_some() || is_removed {
             return self.reject(Request::Propose(proposals), Refusal::Transferring);
         }

@@ -243,16 +243,19 @@ pub trait Rules: Send + Sync {
         members.is_committed
     }
 
-    /// Whether a server may campaign (thesis §4.2.2): if it votes, or its removal is not known to
-    /// be committed. Until then it may have the only log that can win an election.
+    /// Whether a server may campaign (thesis §4.2.2): if it is a member, or its removal is not
+    /// known to be committed. Until then it may have the only log that can win an election.
+    ///
+    /// The same is true of a learner. A candidate that has the joint membership can need the vote
+    /// of a server that is a learner by its own, later log.
     fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
-        members.latest.voting().contains(server) || members.previous.voting().contains(server)
+        members.replicas().contains(server)
     }
 
     /// Whether a leader resigns (thesis §4.2.2): once its removal is committed. Until then it
     /// replicates, but does not count itself.
     fn resigns(&self, leader: ProcessId, members: &Members) -> bool {
-        members.is_committed && !members.latest.voting().contains(leader)
+        members.is_committed && !members.latest.servers().contains(leader)
     }
 }
 

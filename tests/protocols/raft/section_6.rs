@@ -252,15 +252,15 @@ fn a_server_that_missed_its_removal_does_not_depose_the_leader_even_without_exte
 }
 
 #[test]
-fn a_learner_neither_campaigns_nor_receives_leadership() {
+fn a_learner_is_no_target_of_a_transfer_and_does_not_depose_the_leader() {
     let mut servers = Servers::led(&[0], all_extensions());
     servers.change(0, &[0, 1, 2]);
     servers.settle_among(&[0, 1]);
     let refusal = servers.submit(0, Request::Transfer(Some(ProcessId(1))));
     assert_eq!(refusal, Some(Refusal::NotTransferred));
     servers.expire(1, Timer::Election);
-    assert!(servers.cluster.in_flight.is_empty());
-    assert_eq!(servers.state(1).leader(ProcessId(1)), None);
+    servers.settle_among(&[0, 1]);
+    assert!(servers.leads(0) && servers.state(1).term == 1);
 }
 
 #[test]
