@@ -13,6 +13,7 @@ use quorate_checker::shown::Fact;
 
 use super::other_terms::with_other_terms;
 use super::parameters::Parameters;
+use super::predicates::record;
 use super::shown;
 use super::spent::{is_late, is_rejected};
 use crate::framework::RequestOrder;
@@ -74,20 +75,8 @@ impl View {
         output: &Output<Register>,
     ) {
         match output {
-            Output::Leads { term } => {
-                self.leaders.entry(*term).or_default().insert(process);
-            }
-            Output::Committed {
-                by,
-                term,
-                first,
-                last,
-            } => {
-                for index in *first..=*last {
-                    let terms = self.committed.entry(index).or_default();
-                    let told = terms.entry(*term).or_insert(*by);
-                    *told = (*told).min(*by);
-                }
+            Output::Leads { .. } | Output::Committed { .. } => {
+                record(&mut self.leaders, &mut self.committed, process, output);
             }
             Output::Compacted { .. } => self.snapshots += 1,
             Output::Opened { ticket, session } => {

@@ -10,7 +10,8 @@ use quorate_checker::{Condition, Fairness, Property, Strength};
 
 use super::Model;
 use super::parameters::Parameters;
-use super::properties::{AnyRaft, ModelState, leading};
+use super::predicates::leading;
+use super::properties::{AnyRaft, ModelState};
 use crate::system::scoped::without_network;
 use crate::system::{Action, Disk, System};
 

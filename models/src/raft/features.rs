@@ -1,10 +1,26 @@
 //! The steps that exercise each feature of `features.txt`.
 
 use itertools::Itertools;
-use quorate::raft::{Entry, Leader, Register, Role, Sending, State};
+use quorate::raft::{Entry, Leader, Register, Role, Sending, State, StateMachine};
 
 /// Whether a step of a server, between these states, exercises the feature with this name.
 pub(super) fn is_exercised(feature: &str, before: &State<Register>, now: &State<Register>) -> bool {
+    let mut entries = now.log.entries().map(|(_, entry)| entry);
+    match feature {
+        "two-commands" => now.applied.machine.0.len() > 1,
+        "stranger" => entries.any(|entry| {
+            matches!(entry, Entry::Command { command, .. } if *command == super::application::FORGED)
+        }),
+        _ => is_exercised_with_any_machine(feature, before, now),
+    }
+}
+
+/// The same for the features that do not depend on the state machine.
+pub(crate) fn is_exercised_with_any_machine<M: StateMachine>(
+    feature: &str,
+    before: &State<M>,
+    now: &State<M>,
+) -> bool {
     let (led, leads) = (leader(before), leader(now));
     let sending = || {
         leads
@@ -13,14 +29,10 @@ pub(super) fn is_exercised(feature: &str, before: &State<Register>, now: &State<
             .map(|p| &p.sending)
     };
     let mut sessions = now.applied.sessions.iter().map(|(_, session)| session);
-    let mut entries = now.log.entries().map(|(_, entry)| entry);
+    let entries = now.log.entries().map(|(_, entry)| entry);
     match feature {
-        "two-commands" => now.applied.machine.0.len() > 1,
         "retries" => !entries.filter(|entry| **entry != Entry::NoOp).all_unique(),
         "sequence" => sessions.any(|session| session.sequence > 1),
-        "stranger" => entries.any(|entry| {
-            matches!(entry, Entry::Command { command, .. } if *command == super::application::FORGED)
-        }),
         "two-reads" => leads.is_some_and(|leader| leader.reads.len() > 1),
         "marks" => now.log.committed() > before.log.committed(),
         "compaction" => now.snapshot.is_some() && now.log.before() > before.log.before(),
@@ -49,7 +61,7 @@ pub(super) fn is_exercised(feature: &str, before: &State<Register>, now: &State<
     }
 }
 
-fn leader(state: &State<Register>) -> Option<&Leader<Register>> {
+fn leader<M: StateMachine>(state: &State<M>) -> Option<&Leader<M>> {
     match &state.role {
         Role::Leader(leader) => Some(leader),
         Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => None,

@@ -11,7 +11,8 @@ use quorate_checker::Property;
 use super::Model;
 use super::application::FORGED;
 use super::parameters::Parameters;
-use super::properties::{AnyRaft, both, leading};
+use super::predicates::{both, leading};
+use super::properties::AnyRaft;
 use crate::system::scoped::{self, All};
 use crate::system::{Envelope, Process};
 

@@ -5,12 +5,17 @@ use std::ops::Range;
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
-use quorate::raft::{Entry, Index, Leader, Log, Message, Raft, Register, Role, State, Term};
+use quorate::raft::{Entry, Log, Message, Raft, Register, Role, State};
 use quorate_checker::Property;
 
 use super::Model;
 use super::application::{Clients, FORGED, View};
 use super::parameters::Parameters;
+use super::predicates::{
+    an_entry_is_overwritten, answers_are_durable, commits_grow, entries, is_vote_split,
+    leaders_append, leaders_are_complete, leading, log, log_terms_grow, logs_match, replicas_agree,
+    terms_grow, two_lead,
+};
 use crate::mutant::Like;
 use crate::register::History;
 use crate::system::scoped::{self, All, Any};
@@ -110,7 +115,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             Property::holds(LOG_TERMS_GROW, scoped::processes(All, log_terms_grow)),
             Property::holds(
                 LEADER_COMPLETENESS,
-                scoped::processes_with_view(All, leaders_are_complete),
+                scoped::processes_with_view(All, |process, view: &View| {
+                    leaders_are_complete(process, &view.committed)
+                }),
             ),
             Property::holds(
                 STATE_MACHINE_SAFETY,
@@ -197,127 +204,9 @@ pub(super) fn leaders<P: AnyRaft>(
         .filter(|(_, knows)| matches!(knows.role, Role::Leader(_)))
 }
 
-/// A log's entries with their indexes and terms.
-fn entries(log: &Log<u8>) -> impl Iterator<Item = (Index, Term, &Entry<u8>)> {
-    (log.before().index + 1..)
-        .zip(log.entries())
-        .map(|(index, (term, entry))| (index, term, entry))
-}
-
-/// Whether one log has all that another has, as far as neither is compacted.
-fn extends(log: &Log<u8>, other: &Log<u8>) -> bool {
-    let mut known = entries(log);
-    let mut wanted = entries(other).filter(|(index, ..)| *index > log.before().index);
-    wanted.all(|wanted| known.any(|known| known == wanted))
-}
-
-/// The states of two processes, if both are up.
-pub(super) fn both<'a, P: AnyRaft>(
-    one: &'a Process<P>,
-    other: &'a Process<P>,
-) -> Option<(&'a State<Register>, &'a State<Register>)> {
-    one.state().zip(other.state())
-}
-
-/// The state of a server, if it is up and leads.
-pub(super) fn leading<P: AnyRaft>(
-    process: &Process<P>,
-) -> Option<(&State<Register>, &Leader<Register>)> {
-    let knows = process.state()?;
-    match &knows.role {
-        Role::Leader(leader) => Some((knows, leader)),
-        Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => None,
-    }
-}
-
-fn leaders_append<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    let both_lead = leading(before).zip(leading(now));
-    both_lead.is_none_or(|((before, _), (now, _))| {
-        before.term != now.term || extends(&now.log, &before.log)
-    })
-}
-
-/// The log of a server: in its memory, or on its disk if it is down.
-fn log<P: AnyRaft>(process: &Process<P>) -> &Log<u8> {
-    process
-        .state()
-        .map_or(&process.durable.log, |knows| &knows.log)
-}
-
 /// The log of each server.
 pub(super) fn logs<P: AnyRaft>(state: &ModelState<P>) -> impl Iterator<Item = &Log<u8>> {
     state.processes().map(|(_, process)| log(process))
-}
-
-fn logs_match<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
-    match_up(log(one), log(other))
-}
-
-fn log_terms_grow<P: AnyRaft>(process: &Process<P>) -> bool {
-    let log = log(process);
-    let terms = log.entries().map(|(term, _)| term);
-    std::iter::once(log.before().term).chain(terms).is_sorted()
-}
-
-/// Whether two logs have different terms at every index from their first difference on, as far as neither is compacted.
-fn match_up(one: &Log<u8>, other: &Log<u8>) -> bool {
-    let compacted = one.before().index.max(other.before().index);
-    let behind = |log| entries(log).skip_while(move |(index, ..)| *index <= compacted);
-    let common = behind(one).zip(behind(other));
-    let mut diverged = common.skip_while(|(one, other)| one == other);
-    diverged.all(|((_, one, _), (_, other, _))| one != other)
-}
-
-fn leaders_are_complete<P: AnyRaft>(process: &Process<P>, view: &View) -> bool {
-    leading(process).is_none_or(|(leader, _)| {
-        view.committed.iter().all(|(index, terms)| {
-            let mut earlier = terms.iter().filter(|(_, by)| **by < leader.term);
-            earlier.all(|(term, _)| {
-                *index < leader.log.before().index || leader.log.term(*index) == Some(*term)
-            })
-        })
-    })
-}
-
-fn replicas_agree<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
-    both(one, other)
-        .is_none_or(|(one, other)| one.commit != other.commit || one.applied == other.applied)
-}
-
-fn terms_grow<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    now.durable.term >= before.durable.term
-        && both(before, now).is_none_or(|(before, now)| now.term >= before.term)
-}
-
-fn commits_grow<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    both(before, now).is_none_or(|(before, now)| now.commit >= before.commit)
-}
-
-fn answers_are_durable<P: AnyRaft>(
-    envelope: &Envelope<Message<Register>>,
-    sender: &Process<P>,
-    _: &Process<P>,
-) -> bool {
-    let durable = &sender.durable;
-    match &envelope.message {
-        Message::Vote {
-            term,
-            granted: true,
-        } => {
-            durable.term > *term || durable.term == *term && durable.voted_for == Some(envelope.to)
-        }
-        // In a later term a leader may have replaced them.
-        Message::Appended { term, matched, .. } => {
-            durable.term > *term || durable.term == *term && durable.log.last().index >= *matched
-        }
-        message => durable.term >= message.term(),
-    }
-}
-
-fn is_vote_split<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
-    let campaigns = |knows: &State<Register>| matches!(knows.role, Role::Candidate { .. });
-    both(one, other)
-        .is_some_and(|(one, other)| campaigns(one) && campaigns(other) && one.term == other.term)
 }
 
 fn is_answered(view: &View, mut clients: Range<u16>) -> bool {
@@ -391,18 +280,6 @@ fn a_read_waits<P: AnyRaft>(process: &Process<P>) -> bool {
     })
 }
 
-fn two_lead<P: AnyRaft>(one: &Process<P>, other: &Process<P>) -> bool {
-    leading(one).is_some() && leading(other).is_some()
-}
-
 fn a_command_is_applied<P: AnyRaft>(process: &Process<P>) -> bool {
     !applied(process).is_empty()
-}
-
-fn an_entry_is_overwritten<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    both(before, now).is_some_and(|(before, now)| {
-        let common = before.log.last().index.min(now.log.last().index);
-        (before.log.before().index.max(now.log.before().index) + 1..=common)
-            .any(|index| before.log.term(index) != now.log.term(index))
-    })
 }
