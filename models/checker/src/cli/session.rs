@@ -129,7 +129,7 @@ impl<'a> Session<'a> {
             if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
                 summary::models(self.line, &checked);
             }
-            swarms.iter().for_each(ShortSwarm::print_summary);
+            super::swarm::print_summary(&swarms);
             cells.print_summary();
             if skipped > 0 {
                 print(&format!("Instances skipped by --fail-fast: {skipped}."));

@@ -1,5 +1,7 @@
 //! The short swarms that end the default run.
 
+use itertools::Itertools;
+
 use super::CommandLine;
 use super::json::{self, Seeds};
 use super::layout::{count, paragraph};
@@ -69,18 +71,28 @@ impl<'a> ShortSwarm<'a> {
             ));
         }
     }
+}
 
-    /// Prints the swarm's line of the summary.
-    pub fn print_summary(&self) {
-        let result = match self.outcome() {
+/// Prints the swarms' lines of the summary. Swarms with the same result share a line.
+pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
+    let result = |swarm: &ShortSwarm<'_>| (swarm.outcome(), swarm.seeds.last_seed);
+    for alike in swarms.chunk_by(|one, other| result(one) == result(other)) {
+        let (outcome, last_seed) = result(&alike[0]);
+        let result = match outcome {
             Outcome::AsExpected => "no violation",
             Outcome::NotExhausted => "UNFINISHED",
             Outcome::NotAsExpected => "a VIOLATION",
         };
-        let walks = count(self.seeds.last_seed as usize + 1);
+        let models = match alike {
+            [one] => format!("of {} with random features", one.entry.name()),
+            all => format!(
+                "each of {}",
+                all.iter().map(|it| it.entry.name()).join(" and ")
+            ),
+        };
+        let walks = count(last_seed as usize + 1);
         paragraph(&format!(
-            "Not exhaustive: {walks} random walks of {} with random features, {result}.",
-            self.entry.name()
+            "Not exhaustive: {walks} random walks {models}, {result}."
         ));
     }
 }
