@@ -3,6 +3,7 @@
 use quorate_checker::entry::{Entry, UsageError, find};
 
 use crate::ledger::entry::LedgerEntry;
+use crate::membership::entry::MembershipEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
 use crate::registers::entry::RegistersEntry;
@@ -24,6 +25,7 @@ pub static MODELS: &[&dyn Entry] = &[
     &ThreePhaseCommitEntry,
     &PaxosEntry,
     &RaftEntry,
+    &MembershipEntry,
     &RegistersEntry,
     &ReplicationEntry(PrimaryBackup),
     &ReplicationEntry(TConnected),

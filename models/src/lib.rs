@@ -17,6 +17,7 @@
 //! | modules | contents |
 //! | --- | --- |
 //! | [`two_phase_commit`], [`three_phase_commit`], [`paxos`], [`raft`] | the core protocols |
+//! | [`membership`] | Raft while it changes its members |
 //! | [`atomic_commit`] | the application and properties that the commit protocols share |
 //! | [`ledger`] | sharded accounts on a commit protocol |
 //! | [`registers`], [`register`] | write-once registers on Paxos, and their specification |
@@ -36,6 +37,7 @@ pub mod atomic_commit;
 pub mod catalogue;
 pub mod entry;
 pub mod ledger;
+pub mod membership;
 pub mod museum;
 pub mod mutant;
 pub mod paxos;

@@ -69,6 +69,18 @@ const fn of_raft(
     }
 }
 
+const fn of_membership(
+    mutant: &'static str,
+    harm: Harm,
+    found: Found,
+    seen: &'static [(&'static str, u32)],
+) -> Exhibit {
+    Exhibit {
+        model: "membership",
+        ..of_raft(mutant, harm, found, seen)
+    }
+}
+
 impl Exhibit {
     /// The same bug, which Quorate had, too.
     const fn and_here(self) -> Self {
@@ -253,6 +265,106 @@ pub const EXHIBITS: &[Exhibit] = &{
             Use,
             &[("camunda/camunda", 4451)],
         ),
+        of_membership(
+            "single-server-change",
+            Safety,
+            Reading,
+            &[("atomix/copycat", 23), ("AxonIQ/axon-server-se", 120)],
+        ),
+        of_membership(
+            "leaves-joint-early",
+            Safety,
+            Reading,
+            &[("camunda/camunda", 60086), ("camunda/camunda", 61854)],
+        ),
+        of_membership(
+            "old-majority-commits",
+            Safety,
+            Unsaid,
+            &[("databendlabs/openraft", 364)],
+        ),
+        of_membership(
+            "effective-when-committed",
+            Safety,
+            Reading,
+            &[
+                ("etcd-io/etcd", 7625),
+                ("etcd-io/etcd", 11284),
+                ("camunda/camunda", 57389),
+            ],
+        ),
+        of_membership(
+            "snapshot-has-uncommitted",
+            Safety,
+            Reading,
+            &[("canonical/raft", 250)],
+        ),
+        of_membership(
+            "restarts-with-first-voters",
+            Safety,
+            Unsaid,
+            &[("deventlab/d-engine", 431)],
+        ),
+        of_membership(
+            "wiped-member-returns",
+            Safety,
+            Unsaid,
+            &[
+                ("databendlabs/openraft", 2002),
+                ("cockroachdb/cockroach", 756),
+            ],
+        ),
+        of_membership("reuses-ids", Safety, Unsaid, &[("RedisLabs/redisraft", 2)]),
+        of_membership(
+            "removes-last-voter",
+            Liveness,
+            Unsaid,
+            &[("lni/dragonboat", 75), ("databendlabs/databend", 9780)],
+        ),
+        of_membership("stays-joint", Liveness, Reading, &[("etcd-io/etcd", 12136)]),
+        of_membership(
+            "drops-outgoing-votes",
+            Liveness,
+            Test,
+            &[("scylladb/scylladb", 10618)],
+        ),
+        of_membership(
+            "promotes-at-once",
+            Liveness,
+            Test,
+            &[("f-rustrated/EastGuard", 150)],
+        ),
+        of_membership(
+            "retires-early",
+            Liveness,
+            Unsaid,
+            &[("baidu/braft", 432), ("cowsql/raft", 150)],
+        ),
+        of_membership(
+            "never-retires",
+            Liveness,
+            Unsaid,
+            &[("logcabin/logcabin", 205)],
+        ),
+        of_membership(
+            "never-resigns",
+            Liveness,
+            Unsaid,
+            &[("etcd-io/etcd", 11038), ("canonical/raft", 234)],
+        ),
+        of_membership(
+            "hears-removed-servers",
+            Liveness,
+            Unsaid,
+            &[("logcabin/logcabin", 56)],
+        ),
+        of_membership(
+            "learner-never-campaigns",
+            Liveness,
+            Reading,
+            &[("etcd-io/etcd", 12359)],
+        )
+        .and_here(),
         Exhibit {
             mutant: "never-hands-off",
             model: "quorum-registers",

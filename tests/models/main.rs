@@ -15,6 +15,7 @@ mod forgetting;
 mod id_engine;
 mod interned;
 mod liveness;
+mod membership;
 mod mutants;
 mod nothing_is_lost;
 mod panics;

@@ -14,7 +14,7 @@ use quorate_models::framework::Framework;
 use quorate_models::museum::EXHIBITS;
 use quorate_models::mutant::{Bug, Mutant};
 use quorate_models::system::explore;
-use quorate_models::{paxos, raft, replication, three_phase_commit, two_phase_commit};
+use quorate_models::{membership, paxos, raft, replication, three_phase_commit, two_phase_commit};
 
 /// The names of the methods that a trait declares in a source file.
 fn methods_of_trait<'a>(source: &'a str, name: &str) -> BTreeSet<&'a str> {
@@ -141,14 +141,19 @@ fn without_what_an_instance_was_made_for_its_mutant_survives() {
     }
 }
 
-/// Asserts that each method of a protocol's `Rules` is overridden by a mutant.
-fn assert_every_rule_is_overridden<R: Copy, P: Protocol>(source: &str, mutants: &[Mutant<R, P>]) {
-    let rules = methods_of_trait(source, "pub trait Rules");
-    let overridden = mutants.iter().filter_map(|mutant| match mutant.bug {
+/// The names of the rules that these mutants override.
+fn overridden<R: Copy, P: Protocol>(mutants: &[Mutant<R, P>]) -> BTreeSet<&'static str> {
+    let names = mutants.iter().filter_map(|mutant| match mutant.bug {
         Bug::Rule(name, _) => Some(name),
         Bug::Effects(_) | Bug::Recovered(_) | Bug::Forgotten(_) => None,
     });
-    assert_eq!(rules, overridden.collect());
+    names.collect()
+}
+
+/// Asserts that each method of a protocol's `Rules` is overridden by a mutant.
+fn assert_every_rule_is_overridden<R: Copy, P: Protocol>(source: &str, mutants: &[Mutant<R, P>]) {
+    let rules = methods_of_trait(source, "pub trait Rules");
+    assert_eq!(rules, overridden(mutants));
     assert!(!rules.is_empty());
 }
 
@@ -189,5 +194,7 @@ fn every_rule_of_replicated_objects_has_a_mutant() {
 #[test]
 fn every_rule_of_raft_has_a_mutant() {
     let source = include_str!("../../src/raft/rules.rs");
-    assert_every_rule_is_overridden(source, raft::mutants::MUTANTS);
+    let mut names = overridden(raft::mutants::MUTANTS);
+    names.extend(overridden(membership::mutants::MUTANTS));
+    assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
 }

@@ -27,7 +27,7 @@ fn each_tour_walks_through_runs_that_the_models_have() {
             tours += 1;
         }
     }
-    assert_eq!(tours, 4);
+    assert_eq!(tours, 5);
 }
 
 /// A run that takes the first action, then the second, and so on: of each kind a few.

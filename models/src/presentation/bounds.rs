@@ -79,6 +79,22 @@ pub(super) fn of_instance(parameters: &Value) -> String {
     if let Some(protocol) = parameters["commitment"].as_str() {
         sizes.push(format!("{SHARDS} shards on {protocol}"));
     }
+    if let (Some(voters), Some(goals)) =
+        (parameters["voters"].as_str(), parameters["goals"].as_str())
+    {
+        let goals = goals
+            .split('/')
+            .map(|goal| format!("{{{goal}}}"))
+            .join(" or ");
+        sizes.insert(0, format!("voters {{{voters}}} change to {goals}"));
+        match parameters["start"].as_str() {
+            Some("elected") => sizes.push("from the first election on".to_owned()),
+            Some("joint") => sizes.push("from the joint entry on".to_owned()),
+            _ => {}
+        }
+        let early = parameters["early"].as_str().filter(|early| *early != "all");
+        sizes.extend(early.map(|early| format!("early timeouts only at {{{early}}}")));
+    }
     if parameters["ballots"] == 0 {
         sizes.push("any number of ballots".to_owned());
     }

@@ -17,6 +17,7 @@ static TITLES: LazyLock<String> = LazyLock::new(|| {
         include_str!("../three_phase_commit/titles.txt"),
         include_str!("../paxos/titles.txt"),
         include_str!("../raft/titles.txt"),
+        include_str!("../membership/titles.txt"),
         include_str!("../registers/titles.txt"),
         include_str!("../replication/titles.txt"),
         include_str!("../ledger/titles.txt"),
@@ -109,12 +110,9 @@ pub(crate) fn paxos() -> Presentation {
 
 pub(crate) fn raft() -> Presentation {
     use raft::liveness::{ELECTED, SPLIT_VOTES};
-    use raft::properties::{
-        ELECTION_SAFETY, LEADER_COMPLETENESS, LOG_MATCHING, STATE_MACHINE_SAFETY,
-    };
+    use raft::properties::{ELECTION_SAFETY, LEADER_COMPLETENESS, STATE_MACHINE_SAFETY};
     let mut presentation = with(vec![
         Headline::holds(ELECTION_SAFETY, "Election Safety"),
-        Headline::holds(LOG_MATCHING, "Log Matching"),
         Headline::holds(LEADER_COMPLETENESS, "Leader Completeness"),
         Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety"),
         Headline::holds(
@@ -130,6 +128,14 @@ pub(crate) fn raft() -> Presentation {
     presentation.heading = Some("Raft");
     presentation.actor_instance = Some("actor-crash");
     presentation
+}
+
+pub(crate) fn membership() -> Presentation {
+    let (property, text) = (
+        raft::properties::LEADER_COMPLETENESS,
+        "Raft keeps committed entries as members change",
+    );
+    with(vec![Headline::holds(property, text)])
 }
 
 pub(crate) fn registers() -> Presentation {

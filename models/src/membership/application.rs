@@ -1,0 +1,417 @@
+//! The application: an operator who changes the members, and the clients of a register.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::{self, Debug};
+use std::ops::Deref;
+
+use itertools::Itertools;
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{
+    ClientId, Index, Members, Membership, Message, OrMembership, Origin, Output, Proposal, Request,
+    Role, Rules, Stage, State, Term, Ticket, Timer,
+};
+use quorate_checker::shown::Fact;
+
+use super::liveness::has_quorums;
+use super::parameters::Parameters;
+use super::{Machine, ModelState, MutatedRaft};
+use crate::raft::features::is_exercised_with_any_machine;
+use crate::raft::predicates::record;
+use crate::raft::shown;
+use crate::raft::spent::{is_late, is_rejected};
+use crate::register::{History, Operation, Register};
+use crate::system::{Application, Envelope, Environment, Knowledge, Process, Timers};
+
+/// The number of the rule that forgets rejected requests. Rule 0 forgets late responses.
+const REJECTED: usize = 1;
+
+const CLIENT: ClientId = ClientId([0; 16]);
+
+/// The writer's number in the history. The number of a reader is its ticket, from 1.
+const WRITER: u16 = 0;
+
+type AnyProposal = Proposal<OrMembership<u8>>;
+
+/// The operator and the clients. The parameters say what they may do.
+pub struct Operator {
+    parameters: Parameters,
+    /// The servers' rules. The bounds and some properties ask them what a server would do.
+    pub(super) rules: &'static dyn Rules,
+}
+
+impl Deref for Operator {
+    type Target = Parameters;
+
+    fn deref(&self) -> &Parameters {
+        &self.parameters
+    }
+}
+
+impl Debug for Operator {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.parameters.fmt(f)
+    }
+}
+
+/// The application's requests, and the outputs that it has received. Refused requests do not count.
+#[derive(Clone, Default, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub struct View {
+    /// The leaders of each term.
+    pub leaders: BTreeMap<Term, ProcessSet>,
+    /// For each index, the terms of the entries that were reported as committed there, each with
+    /// the lowest term of a server that reported it.
+    pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
+    /// How often each change, command or session was proposed.
+    pub proposed: BTreeMap<AnyProposal, u8>,
+    session: Option<Index>,
+    /// The last command that the writer has a response to.
+    written: u8,
+    reads: BTreeSet<Ticket>,
+    snapshots: u8,
+    transfers: u8,
+    /// The register's history, if there are readers.
+    pub(super) history: Option<History>,
+}
+
+impl View {
+    fn times(&self, proposal: &AnyProposal) -> u8 {
+        self.proposed.get(proposal).copied().unwrap_or(0)
+    }
+
+    /// The changes that a leader has accepted.
+    pub fn changes(&self) -> impl Iterator<Item = Membership> {
+        self.proposed.keys().filter_map(|proposal| match proposal {
+            Proposal::Command {
+                command: OrMembership::Membership(membership),
+                ..
+            } => Some(*membership),
+            _ => None,
+        })
+    }
+
+    fn withdraw(&mut self, request: &Request<Machine>) {
+        match request {
+            Request::Propose(proposals) => {
+                for proposal in proposals {
+                    self.proposed
+                        .entry(proposal.clone())
+                        .and_modify(|times| *times -= 1);
+                }
+                self.proposed.retain(|_, times| *times > 0);
+            }
+            Request::Read(reads) => self.reads.retain(|ticket| !reads.contains(&(*ticket, ()))),
+            Request::TakeSnapshot | Request::Compact | Request::Transfer(_) => {}
+        }
+    }
+
+    fn answer(&mut self, client: u16, reply: &OrMembership<u8>) {
+        if let (Some(history), OrMembership::Machine(value)) = (&mut self.history, reply) {
+            history.answer(client, *value);
+        }
+    }
+}
+
+/// The proposal to change from `base` to `goal`. The operator is careless, and ignores errors.
+fn change(base: Membership, goal: ProcessSet) -> Membership {
+    base.change_to(goal).unwrap_or_else(|_| {
+        let mut invalid = base;
+        (invalid.stage, invalid.next, invalid.used) =
+            (Stage::CatchingUp, goal, base.used.either(goal));
+        invalid
+    })
+}
+
+fn proposal_of(membership: Membership) -> AnyProposal {
+    Proposal::Command {
+        origin: None,
+        command: OrMembership::Membership(membership),
+    }
+}
+
+fn reader(ticket: Ticket) -> u16 {
+    u16::try_from(ticket).expect("few readers")
+}
+
+impl Operator {
+    pub(super) fn new(parameters: Parameters, rules: &'static dyn Rules) -> Self {
+        Self { parameters, rules }
+    }
+
+    pub(super) fn members(&self, server: &State<Machine>) -> Members {
+        server.members(self.voters.0)
+    }
+
+    pub(super) fn may_campaign(&self, id: ProcessId, server: &State<Machine>) -> bool {
+        self.rules.may_campaign(id, &self.members(server))
+    }
+
+    /// Whether a campaign would only use up the terms, once timers are accurate. Either a majority
+    /// is down, or the server has campaigned already, and a leader's heartbeat to it is due first.
+    fn would_waste_a_term(
+        &self,
+        state: &ModelState,
+        id: ProcessId,
+        server: &State<Machine>,
+    ) -> bool {
+        let sends_heartbeats = |(_, other): (_, &State<Machine>)| {
+            matches!(other.role, Role::Leader(_)) && self.members(other).replicas().contains(id)
+        };
+        !has_quorums(self, state)
+            || matches!(server.role, Role::Candidate { .. }) && state.live().any(sends_heartbeats)
+    }
+
+    /// The request for the first goal.
+    pub(super) fn first_change(&self) -> Request<Machine> {
+        Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
+    }
+
+    /// The proposals for the remaining goals. Each is derived from the first membership, or from
+    /// the beginning or the end of an accepted change, so it may be outdated or premature.
+    fn changes(&self, view: &View) -> Vec<AnyProposal> {
+        let later = view
+            .changes()
+            .flat_map(|change| [change, change.finished()]);
+        let bases = later.chain([self.first()]).collect_vec();
+        let goals = self.goals.0.iter().map(|goal| goal.0);
+        let goals = goals.filter(|goal| view.changes().all(|change| change.next != *goal));
+        let pairs = goals.cartesian_product(bases);
+        let pairs = pairs.filter(|(goal, base)| base.next != *goal);
+        pairs
+            .map(|(goal, base)| change(base, goal))
+            .unique()
+            .map(proposal_of)
+            .collect()
+    }
+
+    /// The writer's next proposal.
+    fn write(&self, view: &View) -> Option<AnyProposal> {
+        let command = |origin, value| Proposal::Command {
+            origin,
+            command: OrMembership::Machine(value),
+        };
+        if self.proposals == 0 {
+            let mut commands = (1..=self.commands).map(|value| command(None, value));
+            return commands.find(|command| view.times(command) == 0);
+        }
+        let value = (view.written < self.commands).then(|| view.written + 1)?;
+        let (client, sequence) = (CLIENT, value.into());
+        let (proposal, attempts) = match view.session {
+            None => (Proposal::OpenSession { client, ticket: 0 }, 1),
+            Some(session) => {
+                let origin = Origin {
+                    client,
+                    session,
+                    sequence,
+                };
+                (command(Some(origin), value), self.proposals)
+            }
+        };
+        (view.times(&proposal) < attempts).then_some(proposal)
+    }
+}
+
+impl Application<MutatedRaft> for Operator {
+    type View = View;
+
+    fn initial(&self) -> View {
+        let register = Register {
+            holds: 0,
+            once: false,
+        };
+        View {
+            history: (self.reads > 0).then(|| History::new(register)),
+            ..View::default()
+        }
+    }
+
+    fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request<Machine>)>) {
+        let proposals = self.changes(view).into_iter().chain(self.write(view));
+        let mut to_leaders = proposals.map(|it| Request::Propose(vec![it])).collect_vec();
+        let read = (1..=self.reads.into()).find(|ticket| !view.reads.contains(ticket));
+        to_leaders.extend(read.map(|ticket| Request::Read(vec![(ticket, ())])));
+        if view.transfers < self.transfers {
+            to_leaders.push(Request::Transfer(None));
+        }
+        for server in (0..).map(ProcessId).take(self.servers()) {
+            if view
+                .leaders
+                .values()
+                .any(|leaders| leaders.contains(server))
+            {
+                requests.extend(to_leaders.iter().map(|request| (server, request.clone())));
+            }
+            if view.snapshots < self.snapshots {
+                requests.push((server, Request::Compact));
+            }
+        }
+    }
+
+    fn submitted(&self, view: &View, _: ProcessId, request: &Request<Machine>) -> Option<View> {
+        let mut next = view.clone();
+        match request {
+            Request::Propose(proposals) => {
+                for proposal in proposals {
+                    *next.proposed.entry(proposal.clone()).or_insert(0) += 1;
+                    if let Some(history) = &mut next.history
+                        && let Proposal::Command { command, .. } = proposal
+                        && let OrMembership::Machine(value) = command
+                    {
+                        history.invoke(WRITER, Operation::Write(*value));
+                    }
+                }
+            }
+            Request::Read(reads) => {
+                for (ticket, ()) in reads {
+                    next.reads.insert(*ticket);
+                    next.history
+                        .as_mut()?
+                        .invoke(reader(*ticket), Operation::Read);
+                }
+            }
+            Request::Transfer(_) => next.transfers += 1,
+            Request::TakeSnapshot | Request::Compact => return None,
+        }
+        Some(next)
+    }
+
+    fn told(&self, view: &View, server: ProcessId, output: &Output<Machine>) -> Option<View> {
+        let mut next = view.clone();
+        record(&mut next.leaders, &mut next.committed, server, output);
+        match output {
+            Output::Compacted { .. } => next.snapshots += 1,
+            Output::Opened { session, .. } => next.session = next.session.or(Some(*session)),
+            Output::Replied { origin, reply } if origin.sequence > view.written.into() => {
+                next.written += 1;
+                next.answer(WRITER, reply);
+            }
+            Output::Answered { ticket, reply } => next.answer(reader(*ticket), reply),
+            Output::Refused { request, .. } => next.withdraw(request),
+            _ => {}
+        }
+        (next != *view).then_some(next)
+    }
+
+    fn facts(
+        &self,
+        _: &MutatedRaft,
+        process: &Process<MutatedRaft>,
+        server: &State<Machine>,
+    ) -> Vec<Fact> {
+        let members = self.members(server);
+        let status = match members.is_committed {
+            true => "committed",
+            false => "not known to be committed",
+        };
+        let configuration = Fact::new("configuration", format!("{:?}, {status}", members.latest)).meaning(
+            "The last configuration in the log (§6). In a joint one, a quorum needs a majority of \
+             each set. Servers that are only in the set \u{201c}next\u{201d} are learners.",
+        );
+        let mut facts = shown::facts(process.id, server, &process.durable);
+        facts.insert(1, configuration);
+        facts
+    }
+
+    /// A feature counts only at a server that knows of a change.
+    fn exercises(&self, feature: &str, before: &State<Machine>, now: &State<Machine>) -> bool {
+        let (earlier, latest) = (self.members(before).latest, self.members(now).latest);
+        let leader = |server: &State<Machine>| match &server.role {
+            Role::Leader(leader) => Some((leader.transfer.is_some(), leader.round)),
+            _ => None,
+        };
+        latest != self.first()
+            && match feature {
+                "three-servers" => true,
+                "cancel" => {
+                    earlier.stage == Stage::CatchingUp
+                        && latest.next == earlier.voters
+                        && latest.used == earlier.used
+                }
+                "sessions" => !now.applied.machine.machine.0.is_empty(),
+                "read" => leader(now).is_some_and(|(_, round)| round > 0),
+                "transfer" => leader(now).is_some_and(|(is_transferring, _)| is_transferring),
+                _ => is_exercised_with_any_machine(feature, before, now),
+            }
+    }
+
+    fn forgets(&self) -> bool {
+        true
+    }
+
+    /// The receiver of `TimeoutNow` would campaign beyond the bound on terms.
+    fn is_lost(&self, envelope: &Envelope<Message<Machine>>) -> bool {
+        matches!(envelope.message, Message::TimeoutNow { term } if term >= self.last_term())
+    }
+
+    fn spent_rules(&self) -> usize {
+        match self.forgets_spent {
+            true => REJECTED + 1,
+            false => 0,
+        }
+    }
+
+    fn is_past_for_sender(
+        &self,
+        rule: usize,
+        _: &Envelope<Message<Machine>>,
+        sender: Knowledge<'_, MutatedRaft>,
+    ) -> bool {
+        rule != REJECTED || sender.durable.term >= self.last_term()
+    }
+
+    fn is_past_for_receiver(
+        &self,
+        rule: usize,
+        Envelope { from, message, .. }: &Envelope<Message<Machine>>,
+        receiver: Knowledge<'_, MutatedRaft>,
+    ) -> bool {
+        match rule {
+            REJECTED => is_rejected(message, *from, receiver.durable),
+            _ => is_late(message, receiver.state, receiver.durable.term),
+        }
+    }
+
+    fn permits(&self, id: ProcessId, server: &State<Machine>, timer: &Timer) -> bool {
+        match timer {
+            Timer::Election if self.may_campaign(id, server) => server.term < self.last_term(),
+            // The server only forgets its leader.
+            Timer::Election => server.leader(id).is_some(),
+            Timer::Heartbeat => self.heartbeats || !matches!(server.role, Role::Leader(_)),
+        }
+    }
+
+    fn may_withhold(&self, id: ProcessId, server: &State<Machine>, timer: &Timer) -> bool {
+        let is_limited = self.environment.stabilises || !self.early.0.contains(id);
+        // The first election is exempt, so that server 1 can win it for a prepared start.
+        *timer == Timer::Election && is_limited && server.term > 0
+    }
+
+    fn withholds(
+        &self,
+        environment: &Environment,
+        state: &ModelState,
+        id: ProcessId,
+        timer: &Timer,
+    ) -> bool {
+        let server = state.processes[id.index()].state();
+        server.is_some_and(|server| {
+            self.may_withhold(id, server, timer)
+                && match environment.timers {
+                    Timers::Accurate => false,
+                    _ if state.stable => self.would_waste_a_term(state, id, server),
+                    _ => server.term >= self.terms || !self.early.0.contains(id),
+                }
+        })
+    }
+}
+
+impl Debug for View {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let outcomes = crate::raft::application::View {
+            leaders: self.leaders.clone(),
+            committed: self.committed.clone(),
+            ..Default::default()
+        };
+        outcomes.fmt(f)
+    }
+}

@@ -1,0 +1,127 @@
+//! Liveness: once faults end, the members follow one leader, and no change is left half done.
+//!
+//! A crashed server need not recover. The properties demand progress whenever the servers that are
+//! up have the majorities that their own configurations require.
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{Membership, Role, Stage, State};
+use quorate_checker::{Condition, Fairness, Property, Strength};
+
+use super::application::Operator;
+use super::parameters::Parameters;
+use super::properties::has_majorities;
+use super::{Machine, Model, ModelState};
+use crate::raft::predicates::leading;
+use crate::system::scoped::without_network;
+use crate::system::{Disk, NetworkKind, Timers};
+
+pub(super) const FOLLOW_ONE: &str = "once faults end, the running members follow one of them";
+pub(super) const ENDS: &str = "once faults end, a change completes or is rolled back";
+const ANSWERS: &str = "once faults end, the leader of the members answers every read";
+
+/// Timers are eventually accurate. Without a bound on early campaigns, only Pre-Vote keeps a
+/// minority from using up the terms.
+fn is_guaranteed(parameters: &Parameters) -> bool {
+    let environment = &parameters.environment;
+    let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
+    // Replayed heartbeats of a removed leader would keep its followers from voting forever.
+    let is_replayed = environment.network == NetworkKind::Set
+        && (parameters.pre_vote || parameters.ignores_candidates);
+    parameters.heartbeats
+        && !is_replayed
+        && (environment.stabilises || is_synchronous && parameters.pre_vote)
+}
+
+/// Whether the leader and its latest membership are as a property demands.
+type Goal = fn(&ModelState, &State<Machine>, Membership) -> bool;
+
+pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
+    if !is_guaranteed(parameters) {
+        return Vec::new();
+    }
+    let mut goals: Vec<(_, Goal)> = vec![(FOLLOW_ONE, |_, _, _| true), (ENDS, has_ended)];
+    if parameters.reads > 0 {
+        goals.push((
+            ANSWERS,
+            |_, server, _| matches!(&server.role, Role::Leader(leader) if leader.reads.is_empty()),
+        ));
+    }
+    let property = |(name, goal): (_, Goal)| {
+        let condition = Condition::eventually_always(move |model: &Model, state: &ModelState| {
+            let operator = model.application();
+            let is_calm = model.has_accurate_timers(state) && state.cut.is_empty();
+            !(is_calm && has_quorums(operator, state))
+                || followed_leader(operator, state)
+                    .is_some_and(|(leader, latest)| goal(state, leader, latest))
+        });
+        without_network(Property::holds(name, condition).bounded(is_out_of_terms))
+    };
+    goals.into_iter().map(property).collect()
+}
+
+pub(super) fn fairness(parameters: &Parameters) -> Vec<Fairness<Model>> {
+    if !is_guaranteed(parameters) {
+        return Vec::new();
+    }
+    let timers = Fairness {
+        strength: Strength::Strong,
+        ..Model::timers()
+    };
+    let flushes = (parameters.environment.disk == Disk::Buffered).then(Model::flushes);
+    [Model::deliveries(), timers]
+        .into_iter()
+        .chain(flushes)
+        .collect()
+}
+
+fn running(state: &ModelState) -> ProcessSet {
+    state.live().map(|(id, _)| id).collect()
+}
+
+/// Whether some servers are up, and they are a quorum in the latest membership of each of them.
+pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
+    let up = running(state);
+    let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);
+    !up.is_empty() && state.live().all(is_served)
+}
+
+/// The leader that is a member and that all running members follow, with its latest membership.
+fn followed_leader<'a>(
+    operator: &Operator,
+    state: &'a ModelState,
+) -> Option<(&'a State<Machine>, Membership)> {
+    state.processes().find_map(|(id, process)| {
+        let (leader, _) = leading(process)?;
+        let latest = operator.members(leader).latest;
+        let follows = |(member, server): (ProcessId, &State<Machine>)| {
+            !latest.servers().contains(member)
+                || server.term == leader.term && server.leader(member) == Some(id)
+        };
+        (latest.servers().contains(id) && state.live().all(follows)).then_some((leader, latest))
+    })
+}
+
+/// Whether every running member has committed the leader's log, and no change is under way. A
+/// change may wait for a learner that is down, until the operator cancels it.
+fn has_ended(state: &ModelState, leader: &State<Machine>, latest: Membership) -> bool {
+    let mut members = state
+        .live()
+        .filter(|(id, _)| latest.servers().contains(*id));
+    let is_waiting = !latest.learners().without(running(state)).is_empty();
+    (latest.stage == Stage::Stable || is_waiting)
+        && members.all(|(_, member)| member.commit == leader.log.last().index)
+}
+
+/// Whether the bound on terms keeps a server from campaigning. That does not matter once the change
+/// has ended: a removed server may then campaign forever, but the members ignore it.
+fn is_out_of_terms(model: &Model, state: &ModelState) -> bool {
+    let operator = model.application();
+    let settled = followed_leader(operator, state);
+    let is_settled = settled.is_some_and(|(leader, latest)| has_ended(state, leader, latest));
+    !is_settled
+        && state.live().any(|(id, server)| {
+            server.term >= operator.last_term()
+                && operator.may_campaign(id, server)
+                && !matches!(server.role, Role::Leader(_))
+        })
+}

@@ -1,0 +1,88 @@
+//! Raft while it changes its members: an operator, a client, properties, instances and mutants.
+//!
+//! Log entries name servers, so this model has no symmetry reduction.
+
+use std::num::NonZeroU16;
+
+use quorate::raft::{Extensions, Limits, Published, Raft, Register, Rules, WithMembers};
+use quorate_checker::Claimed;
+
+use crate::mutant::Mutated;
+use crate::system::{System, SystemState};
+
+pub mod application;
+pub mod entry;
+mod liveness;
+pub mod mutants;
+pub mod parameters;
+mod properties;
+mod start;
+
+use application::Operator;
+use mutants::Bug;
+use parameters::Parameters;
+
+/// A register, and the membership of its cluster.
+pub type Machine = WithMembers<Register>;
+
+/// The published protocol and its mutants have one type, so that [`System`] is compiled once.
+pub type MutatedRaft = Mutated<Raft<Machine, &'static dyn Rules>>;
+
+/// The servers in their environment.
+pub type Model = System<MutatedRaft, Operator>;
+
+/// A state of the model.
+pub type ModelState = SystemState<MutatedRaft, Operator>;
+
+fn protocol(
+    parameters: &Parameters,
+    rules: &'static dyn Rules,
+) -> Raft<Machine, &'static dyn Rules> {
+    let limits = Limits {
+        tail_bytes_max: 0,
+        unmarked_max: match parameters.unmarked_max {
+            0 => u64::MAX,
+            entries => entries,
+        },
+        ..Limits::default()
+    };
+    let has_transfer = parameters.transfers > 0 || parameters.names_successor;
+    let extensions = Extensions {
+        pre_vote: parameters.pre_vote,
+        ignores_candidates: parameters.ignores_candidates,
+        check_quorum: NonZeroU16::new(parameters.check_quorum.into()),
+        transfer: NonZeroU16::new(parameters.check_quorum.max(1).into()).filter(|_| has_transfer),
+    };
+    let raft = Raft::with_rules(parameters.servers(), limits, rules);
+    let raft = raft.and_then(|raft| raft.with_voters(parameters.voters.0));
+    let raft = raft.expect("valid parameters").with_extensions(extensions);
+    let raft = raft.with_lag_max(parameters.lag_max);
+    match parameters.minimum_timeout {
+        true => raft.with_minimum_timeout(),
+        false => raft,
+    }
+}
+
+/// The model with its properties, for valid parameters. Without a bug it runs the published rules.
+pub fn model(parameters: &Parameters, bug: Option<Bug>) -> Claimed<Model> {
+    let rules: &dyn Rules = match bug {
+        Some(Bug::Rule(_, wrong)) => wrong,
+        _ => &Published,
+    };
+    let protocol = match bug {
+        Some(bug) => bug.put_into(|_| protocol(parameters, rules)),
+        None => Mutated::of(protocol(parameters, rules)),
+    };
+    let operator = Operator::new(parameters.clone(), rules);
+    let mut model = System::new(protocol, operator, parameters.environment.clone());
+    if let Some(state) = start::prepared(&model) {
+        model.begin_at(state);
+    }
+    let mut properties = properties::properties(parameters);
+    properties.extend(liveness::properties(parameters));
+    Claimed {
+        model,
+        properties,
+        fairness: liveness::fairness(parameters),
+    }
+}

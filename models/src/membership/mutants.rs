@@ -1,0 +1,370 @@
+//! Bugs of membership changes, each with the property that it must break and the instance that
+//! shows it.
+
+use std::sync::Arc;
+
+use quorate::protocol::{Effect, ProcessId, ProcessSet};
+use quorate::raft::{
+    Chunk, Durable, Index, Members, Membership, OrMembership, Published, Purpose, Raft, Record,
+    Rules, Snapshot, Stage, State, Timer,
+};
+
+use super::Machine;
+use super::liveness::{ENDS, FOLLOW_ONE};
+use super::properties::{
+    CAN_ELECT, ELECTABLE, HAS_RESPONDED, HAS_VOTERS, MINIMUM_RESTARTS, NEW_IDS, RETIRES,
+    THROUGH_JOINT, TWO_MAJORITIES, UNDISTURBED, memberships,
+};
+use crate::mutant::{self, wrong_rule};
+use crate::raft::properties::{LEADER_COMPLETENESS, LINEARIZABLE, REPLICAS_AGREE};
+
+type Protocol = Raft<Machine, &'static dyn Rules>;
+type Effects = Vec<Effect<Protocol>>;
+
+/// A wrong Raft.
+pub type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
+/// The place of its bug.
+pub type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
+
+/// Whether `servers` are a majority of `voters`.
+fn is_majority(voters: ProcessSet, purpose: Purpose, servers: ProcessSet) -> bool {
+    Published.has_quorum(Membership::new(voters), purpose, servers)
+}
+
+wrong_rule!(
+    EffectiveWhenCommitted,
+    fn in_effect(&self, members: &Members) -> Membership {
+        members.committed
+    }
+);
+wrong_rule!(
+    OldMajoritySuffices,
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        match purpose {
+            Purpose::Commitment => is_majority(membership.voters, purpose, servers),
+            _ => Published.has_quorum(membership, purpose, servers),
+        }
+    }
+);
+wrong_rule!(
+    NewMajorityReads,
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        match (purpose, membership.stage) {
+            (Purpose::Reading, Stage::Joint) => is_majority(membership.next, purpose, servers),
+            _ => Published.has_quorum(membership, purpose, servers),
+        }
+    }
+);
+wrong_rule!(
+    LearnersCount,
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        match (purpose, membership.stage) {
+            (Purpose::Commitment, Stage::CatchingUp) => servers.len() > membership.voters.len() / 2,
+            _ => Published.has_quorum(membership, purpose, servers),
+        }
+    }
+);
+wrong_rule!(
+    DropsOutgoingVotes,
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        let counted = match (purpose, membership.stage) {
+            (Purpose::Election, Stage::Joint) => servers.both(membership.next),
+            _ => servers,
+        };
+        Published.has_quorum(membership, purpose, counted)
+    }
+);
+wrong_rule!(
+    AcceptsOutdatedChange,
+    fn may_change(&self, members: &Members, _: Membership) -> bool {
+        members.is_committed
+    }
+);
+wrong_rule!(
+    RemovesLastVoter,
+    fn may_change(&self, members: &Members, proposed: Membership) -> bool {
+        Published.may_change(members, proposed)
+            || proposed.next.is_empty() && proposed.voters == members.latest.next
+    }
+);
+wrong_rule!(
+    ReusesIds,
+    fn may_change(&self, members: &Members, mut proposed: Membership) -> bool {
+        let mut members = *members;
+        members.latest.used = members.latest.servers();
+        proposed.used = members.latest.used.either(proposed.next);
+        Published.may_change(&members, proposed)
+    }
+);
+wrong_rule!(
+    PromotesAtOnce,
+    fn is_caught_up(&self, _: Index, _: Index, _: u64) -> bool {
+        true
+    }
+);
+wrong_rule!(
+    SkipsJoint,
+    fn after_catch_up(&self, membership: Membership) -> Membership {
+        membership.finished()
+    }
+);
+wrong_rule!(
+    SingleServerChange,
+    fn after_catch_up(&self, membership: Membership) -> Membership {
+        let staying = membership.voters.both(membership.next);
+        match membership.servers().without(staying).len() {
+            1 => membership.finished(),
+            _ => Published.after_catch_up(membership),
+        }
+    }
+);
+wrong_rule!(
+    LeavesJointEarly,
+    fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
+        members.is_committed || is_new_leader && members.latest.stage == Stage::Joint
+    }
+);
+wrong_rule!(
+    StaysJoint,
+    fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
+        members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
+    }
+);
+wrong_rule!(
+    LearnerNeverCampaigns,
+    fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
+        members.latest.voting().contains(server) || members.previous.voting().contains(server)
+    }
+);
+wrong_rule!(
+    RetiresEarly,
+    fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
+        members.latest.servers().contains(server)
+    }
+);
+wrong_rule!(
+    NeverRetires,
+    fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
+        members.latest.used.contains(server)
+    }
+);
+wrong_rule!(
+    NeverResigns,
+    fn resigns(&self, _: ProcessId, _: &Members) -> bool {
+        false
+    }
+);
+wrong_rule!(
+    HearsRemovedServers,
+    fn hears_candidates(&self, _: bool) -> bool {
+        true
+    }
+);
+
+/// Replaces the membership in a snapshot. `None` leaves it out.
+fn set_membership(snapshot: &mut Arc<Snapshot<Machine>>, membership: Option<Membership>) {
+    let chunks = &mut Arc::make_mut(snapshot).chunks;
+    chunks.retain(|chunk| !matches!(chunk, Chunk::Machine(OrMembership::Membership(_))));
+    let chunk = membership.map(|it| Chunk::Machine(OrMembership::Membership(it)));
+    chunks.splice(1..1, chunk);
+}
+
+fn stores_latest_in_snapshot(
+    _: &State<Machine>,
+    now: &State<Machine>,
+    mut effects: Effects,
+) -> Effects {
+    for effect in &mut effects {
+        if let Effect::Append(Record::Snapshot { snapshot, .. }) = effect
+            && let Some((.., latest)) = memberships(&now.log).last()
+        {
+            set_membership(snapshot, Some(latest));
+        }
+    }
+    effects
+}
+
+fn forgets_snapshot_membership(_: ProcessId, durable: &mut Durable<Machine>) {
+    if let Some(snapshot) = &mut durable.snapshot {
+        set_membership(snapshot, None);
+    }
+}
+
+/// Wipes the disk only if it shows that the server's removal is committed.
+fn wipes_removed_server(me: ProcessId, durable: &mut Durable<Machine>) {
+    let latest = memberships(&durable.log).last();
+    if latest.is_some_and(|(index, _, it)| {
+        index <= durable.log.committed() && !it.servers().contains(me)
+    }) {
+        *durable = Durable::default();
+    }
+}
+
+fn keeps_minimum_timeout_running(
+    before: &State<Machine>,
+    now: &State<Machine>,
+    mut effects: Effects,
+) -> Effects {
+    if before.role == now.role {
+        effects.retain(|effect| !matches!(effect, Effect::SetTimer(Timer::Heartbeat)));
+    }
+    effects
+}
+
+/// All mutants.
+pub const MUTANTS: &[Mutant] = &[
+    Mutant {
+        name: "learner-never-campaigns",
+        summary: "a learner never campaigns, although its log blocks all other candidates",
+        breaks: CAN_ELECT,
+        instance: "replace",
+        bug: LearnerNeverCampaigns::BUG,
+    },
+    Mutant {
+        name: "skips-joint",
+        summary: "the new voters replace the old ones in one step",
+        breaks: LEADER_COMPLETENESS,
+        instance: "three-to-one",
+        bug: SkipsJoint::BUG,
+    },
+    Mutant {
+        name: "single-server-change",
+        summary: "a new leader changes a single server directly, before its no-op is committed",
+        breaks: ELECTABLE,
+        instance: "competing-changes",
+        bug: SingleServerChange::BUG,
+    },
+    Mutant {
+        name: "leaves-joint-early",
+        summary: "a new leader leaves a joint configuration that is not committed",
+        breaks: ELECTABLE,
+        instance: "three-to-one",
+        bug: LeavesJointEarly::BUG,
+    },
+    Mutant {
+        name: "stays-joint",
+        summary: "a new leader does not leave the joint configuration",
+        breaks: ENDS,
+        instance: "move-live",
+        bug: StaysJoint::BUG,
+    },
+    Mutant {
+        name: "old-majority-commits",
+        summary: "the old voters alone commit a joint entry",
+        breaks: TWO_MAJORITIES,
+        instance: "one-to-two",
+        bug: OldMajoritySuffices::BUG,
+    },
+    Mutant {
+        name: "new-majority-reads",
+        summary: "the new voters alone confirm a read in a joint configuration",
+        breaks: LINEARIZABLE,
+        instance: "reads",
+        bug: NewMajorityReads::BUG,
+    },
+    Mutant {
+        name: "learners-count",
+        summary: "a learner's acknowledgement counts towards a quorum",
+        breaks: ELECTABLE,
+        instance: "replace",
+        bug: LearnersCount::BUG,
+    },
+    Mutant {
+        name: "drops-outgoing-votes",
+        summary: "an outgoing voter's vote does not count in a joint configuration",
+        breaks: FOLLOW_ONE,
+        instance: "move-live",
+        bug: DropsOutgoingVotes::BUG,
+    },
+    Mutant {
+        name: "effective-when-committed",
+        summary: "a server uses the last configuration that it knows to be committed",
+        breaks: LEADER_COMPLETENESS,
+        instance: "three-to-one",
+        bug: EffectiveWhenCommitted::BUG,
+    },
+    Mutant {
+        name: "promotes-at-once",
+        summary: "a server that has never responded becomes a voter",
+        breaks: HAS_RESPONDED,
+        instance: "one-to-two",
+        bug: PromotesAtOnce::BUG,
+    },
+    Mutant {
+        name: "accepts-outdated-change",
+        summary: "a leader accepts a change that was derived from another configuration",
+        breaks: THROUGH_JOINT,
+        instance: "careless",
+        bug: AcceptsOutdatedChange::BUG,
+    },
+    Mutant {
+        name: "removes-last-voter",
+        summary: "a leader accepts the removal of the last voter",
+        breaks: HAS_VOTERS,
+        instance: "careless",
+        bug: RemovesLastVoter::BUG,
+    },
+    Mutant {
+        name: "reuses-ids",
+        summary: "a leader adds a server under the id of a former member",
+        breaks: NEW_IDS,
+        instance: "careless",
+        bug: ReusesIds::BUG,
+    },
+    Mutant {
+        name: "wiped-member-returns",
+        summary: "a removed server returns under its old id with an empty disk",
+        breaks: LEADER_COMPLETENESS,
+        instance: "move",
+        bug: Bug::Recovered(wipes_removed_server),
+    },
+    Mutant {
+        name: "retires-early",
+        summary: "a server stops campaigning before its removal is committed",
+        breaks: FOLLOW_ONE,
+        instance: "move-live",
+        bug: RetiresEarly::BUG,
+    },
+    Mutant {
+        name: "never-retires",
+        summary: "a server campaigns although it knows that it is removed",
+        breaks: RETIRES,
+        instance: "two-to-one",
+        bug: NeverRetires::BUG,
+    },
+    Mutant {
+        name: "never-resigns",
+        summary: "a leader stays in office after its removal is committed",
+        breaks: FOLLOW_ONE,
+        instance: "move-live",
+        bug: NeverResigns::BUG,
+    },
+    Mutant {
+        name: "hears-removed-servers",
+        summary: "a removed server's campaign deposes the leader",
+        breaks: UNDISTURBED,
+        instance: "two-to-one",
+        bug: HearsRemovedServers::BUG,
+    },
+    Mutant {
+        name: "snapshot-has-uncommitted",
+        summary: "a snapshot stores a configuration that is not committed",
+        breaks: REPLICAS_AGREE,
+        instance: "move",
+        bug: Bug::Effects(stores_latest_in_snapshot),
+    },
+    Mutant {
+        name: "restarts-with-first-voters",
+        summary: "a server that restarts from a snapshot uses the first voters",
+        breaks: ELECTABLE,
+        instance: "move",
+        bug: Bug::Recovered(forgets_snapshot_membership),
+    },
+    Mutant {
+        name: "minimum-timeout-runs-on",
+        summary: "the leader's messages do not restart the minimum election timeout",
+        breaks: MINIMUM_RESTARTS,
+        instance: "minimum-timeout",
+        bug: Bug::Effects(keeps_minimum_timeout_running),
+    },
+];

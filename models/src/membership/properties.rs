@@ -1,0 +1,432 @@
+//! Safety: Figure 3, linearizability, and the invariants of joint consensus. Reachability
+//! properties show that an instance has the runs that it is meant to have.
+
+use itertools::Itertools;
+use quorate::protocol::{Effect, ProcessSet};
+use quorate::raft::{
+    Configuration, Entry, Index, Log, Membership, Message, OrMembership, Purpose, Role, Stage,
+    State, Term, Timer,
+};
+use quorate_checker::{Condition, Property};
+
+use super::application::View;
+use super::parameters::{Parameters, Start};
+use super::{Machine, Model, ModelState, MutatedRaft};
+use crate::raft::predicates::{self, both, entries, leading, log};
+use crate::raft::properties as raft;
+use crate::register::History;
+use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::{Action, Envelope, Process, Timers};
+
+pub(super) const ELECTABLE: &str = "a server that could win an election has every committed entry";
+pub(super) const CAN_ELECT: &str =
+    "servers that have the majorities they need can elect one of them";
+pub(super) const TWO_MAJORITIES: &str = "both majorities store a committed joint entry";
+pub(super) const THROUGH_JOINT: &str = "the voters change only through a joint entry";
+pub(super) const HAS_VOTERS: &str = "no change removes the last voter";
+pub(super) const NEW_IDS: &str = "no change adds an id that was used before";
+pub(super) const HAS_RESPONDED: &str = "a leader promotes only learners that have responded";
+pub(super) const RETIRES: &str = "a server that knows of its committed removal only follows";
+pub(super) const UNDISTURBED: &str =
+    "a removed candidate does not affect a server that has a leader";
+pub(super) const MINIMUM_RESTARTS: &str = "each message of the leader restarts the minimum timeout";
+const COMPLETES: &str = "a change completes";
+const TAKEN_OVER: &str = "a new leader continues a change";
+const TRUNCATED: &str = "a configuration entry is truncated";
+const IN_SNAPSHOT: &str = "a snapshot has a configuration";
+const INSTALLED: &str = "a server installs a configuration from a snapshot";
+const RESIGNS: &str = "a removed leader resigns";
+const FORGETS: &str = "a follower forgets a silent leader at the minimum timeout";
+const READS: &str = "a read is answered after a change has begun";
+
+type Server = Process<MutatedRaft>;
+
+/// The safety and reachability properties that apply under these parameters.
+pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
+    let mut conditions = figure_3();
+    conditions.extend(joint_consensus(parameters));
+    conditions.extend(of_features(parameters));
+    conditions.extend(reachable(parameters));
+    let holds = |(name, condition)| Property::holds(name, condition);
+    let mut properties = conditions.into_iter().map(holds).collect_vec();
+    let global = [
+        (ELECTABLE, Condition::always(electable_servers_are_complete)),
+        (CAN_ELECT, Condition::always(survivors_can_elect)),
+        (
+            TWO_MAJORITIES,
+            Condition::always(joint_entries_have_two_majorities),
+        ),
+    ];
+    properties.extend(global.map(holds).map(without_network));
+    properties
+}
+
+type Conditions = Vec<(&'static str, Condition<Model>)>;
+
+fn figure_3() -> Conditions {
+    let one_leader = |_: &Model, view: &View| view.leaders.values().all(|led| led.len() == 1);
+    let one_entry = |_: &Model, view: &View| view.committed.values().all(|terms| terms.len() == 1);
+    let is_complete =
+        |server: &Server, view: &View| predicates::leaders_are_complete(server, &view.committed);
+    vec![
+        (raft::ELECTION_SAFETY, scoped::views(All, one_leader)),
+        (
+            raft::LEADER_APPEND_ONLY,
+            scoped::process_steps(All, predicates::leaders_append),
+        ),
+        (
+            raft::LOG_MATCHING,
+            scoped::pairs(All, predicates::logs_match),
+        ),
+        (
+            raft::LEADER_COMPLETENESS,
+            scoped::processes_with_view(All, is_complete),
+        ),
+        (raft::STATE_MACHINE_SAFETY, scoped::views(All, one_entry)),
+        (
+            raft::REPLICAS_AGREE,
+            scoped::pairs(All, predicates::replicas_agree),
+        ),
+        (
+            raft::ANSWERS_ARE_DURABLE,
+            scoped::messages(All, predicates::answers_are_durable),
+        ),
+        (raft::RECOVERY_READS_BACK, scoped::recovery_reads_back()),
+    ]
+}
+
+fn joint_consensus(parameters: &Parameters) -> Conditions {
+    let first = parameters.first();
+    let successive = |holds: fn(Membership, Membership) -> bool| {
+        scoped::processes(All, move |server: &Server| {
+            let log = log(server);
+            let first = (log.before().index == 0).then_some(first);
+            let all = first.into_iter().chain(memberships(log).map(|(.., it)| it));
+            all.tuple_windows()
+                .all(|(earlier, later)| holds(earlier, later))
+        })
+    };
+    let retires = move |server: &Server| {
+        server.state().is_none_or(|state| {
+            let members = state.members(first.voters);
+            let is_removed = members.is_committed && !members.latest.servers().contains(server.id);
+            !is_removed || matches!(state.role, Role::Follower(_))
+        })
+    };
+    let undisturbed = move |envelope: &Envelope<_>,
+                            receiver: &State<Machine>,
+                            effects: &[Effect<MutatedRaft>]| {
+        let is_campaign = matches!(
+            envelope.message,
+            Message::RequestVote { .. } | Message::RequestPreVote { .. }
+        );
+        let is_member = receiver
+            .members(first.voters)
+            .latest
+            .servers()
+            .contains(envelope.from);
+        let is_rejection = |effect: &_| {
+            matches!(
+                effect,
+                Effect::Send {
+                    message: Message::Vote { granted: false, .. }
+                        | Message::PreVote { granted: false, .. },
+                    ..
+                }
+            )
+        };
+        !is_campaign
+            || is_member
+            || receiver.leader(envelope.to).is_none()
+            || effects.iter().all(is_rejection)
+    };
+    let mut conditions = vec![
+        (
+            THROUGH_JOINT,
+            successive(|earlier, later| match earlier.stage {
+                Stage::Joint => later.stage == Stage::Stable && later.voters == earlier.next,
+                _ => later.voters == earlier.voters,
+            }),
+        ),
+        (HAS_VOTERS, successive(|_, later| !later.next.is_empty())),
+        (
+            NEW_IDS,
+            successive(|earlier, later| {
+                let added = later.servers().without(earlier.servers());
+                added.both(earlier.used).is_empty() && earlier.used.either(added) == later.used
+            }),
+        ),
+        (
+            HAS_RESPONDED,
+            scoped::processes(All, promoted_learners_have_responded),
+        ),
+        (RETIRES, scoped::processes(All, retires)),
+    ];
+    // Trying every delivery is too slow if obsolete messages stay in the network.
+    if parameters.forgets_spent {
+        conditions.push((UNDISTURBED, scoped::deliveries(All, undisturbed)));
+    }
+    conditions
+}
+
+fn of_features(parameters: &Parameters) -> Conditions {
+    let mut conditions = Conditions::new();
+    if parameters.reads > 0 {
+        let is_linearizable =
+            |_: &Model, view: &View| view.history.as_ref().is_none_or(History::is_linearizable);
+        conditions.push((raft::LINEARIZABLE, scoped::views(All, is_linearizable)));
+    }
+    if parameters.proposals > 1 {
+        let once = |server: &Server| {
+            server
+                .state()
+                .is_none_or(|it| it.applied.machine.machine.0.iter().all_unique())
+        };
+        conditions.push((raft::APPLIED_ONCE, scoped::processes(All, once)));
+    }
+    if parameters.minimum_timeout && parameters.forgets_spent {
+        conditions.push((
+            MINIMUM_RESTARTS,
+            scoped::deliveries(All, restarts_minimum_timeout),
+        ));
+    }
+    conditions
+}
+
+/// Whether some step of a running server leads from one state to another of which this is true.
+fn in_some_step(
+    holds: impl Fn(&State<Machine>, &State<Machine>) -> bool + Send + Sync + 'static,
+) -> Condition<Model> {
+    scoped::process_steps(Any, move |before: &Server, now: &Server| {
+        both(before, now).is_some_and(|(before, now)| holds(before, now))
+    })
+}
+
+/// The reachability properties, each where the bounds allow its event.
+fn reachable(parameters: &Parameters) -> Conditions {
+    let (first, environment) = (parameters.first(), &parameters.environment);
+    let members = move |server: &State<Machine>| server.members(first.voters);
+    let goals = || {
+        parameters
+            .goals
+            .0
+            .iter()
+            .map(|goal| goal.0)
+            .filter(|goal| !goal.is_empty() && *goal != first.voters)
+    };
+    if goals().next().is_none() {
+        return Vec::new();
+    }
+    let is_contested = parameters.terms > 1
+        && (first.voters.len() > 1 || environment.crashes > 0)
+        && (environment.timers != Timers::Accurate && !parameters.early.0.is_empty()
+            || environment.partitions > 0);
+    let leads = |server: &State<Machine>| matches!(server.role, Role::Leader(_));
+    let removes_leader = |goal: ProcessSet| match parameters.start {
+        Start::Empty => !first.voters.without(goal).is_empty(),
+        _ => goal.iter().all(|server| server.0 > 0),
+    };
+    let all = [
+        (
+            true,
+            COMPLETES,
+            in_some_step(move |_, now| members(now).committed.voters != first.voters),
+        ),
+        (
+            is_contested,
+            TAKEN_OVER,
+            in_some_step(move |before, now| {
+                !leads(before) && leads(now) && members(now).latest.stage != Stage::Stable
+            }),
+        ),
+        (
+            // A majority must be able to elect a leader without the server that has the entry.
+            is_contested && first.voters.len() > 2 && !parameters.pre_vote,
+            TRUNCATED,
+            in_some_step(|before, now| {
+                let mut all = memberships(&before.log);
+                all.any(|(index, term, _)| {
+                    index > now.log.before().index && now.log.term(index) != Some(term)
+                })
+            }),
+        ),
+        (
+            goals().any(removes_leader),
+            RESIGNS,
+            in_some_step(move |before, now| {
+                leads(before)
+                    && !leads(now)
+                    && now.commit > before.commit
+                    && now.term == before.term
+            }),
+        ),
+        (
+            parameters.snapshots > 0,
+            IN_SNAPSHOT,
+            in_some_step(|before, now| {
+                now.snapshot != before.snapshot && now.applied.machine.membership.is_some()
+            }),
+        ),
+        (
+            parameters.snapshots > 0
+                && parameters.heartbeats
+                && goals().any(|goal| !goal.without(first.voters).is_empty()),
+            INSTALLED,
+            in_some_step(move |before, now| {
+                now.log.before().index > before.commit
+                    && members(now).latest != members(before).latest
+            }),
+        ),
+        (
+            parameters.minimum_timeout
+                && (environment.crashes > 0 || environment.timers == Timers::Asynchronous),
+            FORGETS,
+            Condition::some_step(forgets_its_leader),
+        ),
+        (
+            parameters.reads > 0,
+            READS,
+            scoped::views(Any, |_: &Model, view: &View| {
+                let is_answered = |history: &History| history.invoked(1) > 0 && !history.waits(1);
+                view.changes().next().is_some() && view.history.as_ref().is_some_and(is_answered)
+            }),
+        ),
+    ];
+    let applicable = all.into_iter().filter(|(applies, ..)| *applies);
+    applicable
+        .map(|(_, name, condition)| (name, condition))
+        .collect()
+}
+
+/// The configuration entries of a log.
+pub(super) fn memberships(
+    log: &Log<OrMembership<u8>>,
+) -> impl Iterator<Item = (Index, Term, Membership)> {
+    entries(log).filter_map(|(index, term, entry)| match entry {
+        Entry::Command {
+            command: OrMembership::Membership(membership),
+            ..
+        } => Some((index, term, *membership)),
+        _ => None,
+    })
+}
+
+/// Whether a log has an entry, or a snapshot covers its index.
+fn has(log: &Log<OrMembership<u8>>, index: Index, term: Term) -> bool {
+    index < log.before().index || log.term(index) == Some(term)
+}
+
+fn servers_where(state: &ModelState, holds: impl Fn(&Server) -> bool) -> ProcessSet {
+    let servers = state.processes().filter(|(_, server)| holds(server));
+    servers.map(|(id, _)| id).collect()
+}
+
+/// Leader Completeness, one election ahead. In a new term, a server can get the vote of every
+/// server whose log is not more up to date. So this fails even where the bound on terms prevents
+/// that election.
+fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
+    let operator = model.application();
+    state.live().all(|(_, server)| {
+        let mut committed = state.view.committed.iter();
+        committed.all(|(index, terms)| terms.keys().all(|term| has(&server.log, *index, *term)))
+            || {
+                let votes = servers_where(state, |voter| log(voter).last() <= server.log.last());
+                let membership = operator.rules.in_effect(&operator.members(server));
+                !operator
+                    .rules
+                    .has_quorum(membership, Purpose::Election, votes)
+            }
+    })
+}
+
+/// The quorums of §6. The properties do not ask the rules for them, because a mutant changes those.
+pub(super) fn has_majorities(membership: Membership, servers: ProcessSet) -> bool {
+    let is_majority = |voters| Configuration { voters }.is_quorum(servers);
+    is_majority(membership.voters)
+        && (membership.stage != Stage::Joint || is_majority(membership.next))
+}
+
+/// Elections cannot deadlock, whichever servers fail next. If the survivors are a quorum in the
+/// latest membership of each, one of them may campaign and has a log that can win.
+fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
+    let (operator, rules) = (model.application(), model.application().rules);
+    let servers = state
+        .live()
+        .map(|(id, server)| (id, operator.members(server), server.log.last()));
+    let servers = servers.collect_vec();
+    (1..1_u32 << servers.len()).all(|subset| {
+        let chosen = || {
+            (0..)
+                .zip(&servers)
+                .filter(|(bit, _)| subset >> bit & 1 == 1)
+        };
+        let survivors = || chosen().map(|(_, server)| server);
+        let up = survivors().map(|(id, ..)| *id).collect();
+        !survivors().all(|(_, members, _)| has_majorities(members.latest, up))
+            || survivors().any(|(id, members, last)| {
+                let voters = survivors().filter(|(.., other)| other <= last);
+                let votes = voters.map(|(voter, ..)| *voter).collect();
+                rules.may_campaign(*id, members)
+                    && rules.has_quorum(rules.in_effect(members), Purpose::Election, votes)
+            })
+    })
+}
+
+fn joint_entries_have_two_majorities(_: &Model, state: &ModelState) -> bool {
+    state.live().all(|(_, server)| {
+        let mut committed = memberships(&server.log).filter(|(index, ..)| *index <= server.commit);
+        committed.all(|(index, term, membership)| {
+            membership.stage != Stage::Joint || {
+                let stores = servers_where(state, |other| has(&other.durable.log, index, term));
+                has_majorities(membership, stores)
+            }
+        })
+    })
+}
+
+/// A voter that never responds can stall commitment (thesis §4.2.1).
+fn promoted_learners_have_responded(server: &Server) -> bool {
+    leading(server).is_none_or(|(state, leader)| {
+        memberships(&state.log)
+            .last()
+            .is_none_or(|(_, term, latest)| {
+                let mut added = latest.next.without(latest.voters).iter();
+                latest.stage != Stage::Joint
+                    || term < state.term
+                    || added
+                        .all(|learner| learner == server.id || leader.progress[learner].matched > 0)
+            })
+    })
+}
+
+/// The model has no clock, so it assumes this of the timer instead of observing it.
+fn restarts_minimum_timeout(
+    envelope: &Envelope<Message<Machine>>,
+    receiver: &State<Machine>,
+    effects: &[Effect<MutatedRaft>],
+) -> bool {
+    let is_from_leader = match envelope.message {
+        Message::AppendEntries { term, .. }
+        | Message::Commit { term, .. }
+        | Message::InstallSnapshot { term, .. } => term >= receiver.term,
+        _ => false,
+    };
+    !is_from_leader
+        || (effects.iter()).any(|effect| matches!(effect, Effect::SetTimer(Timer::Heartbeat)))
+}
+
+fn forgets_its_leader(
+    _: &Model,
+    before: &ModelState,
+    action: &Action<MutatedRaft>,
+    now: &ModelState,
+) -> bool {
+    let Action::Timeout(id, timer) = action else {
+        return false;
+    };
+    let states = both(&before.processes[id.index()], &now.processes[id.index()]);
+    **timer == Timer::Heartbeat
+        && states.is_some_and(|(before, now)| {
+            matches!(before.role, Role::Follower(_)) && now.leader(*id).is_none()
+        })
+}
