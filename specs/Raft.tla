@@ -18,7 +18,8 @@
 (* The system may stabilise: from some moment on nothing fails, and timers *)
 (* are accurate.  What is claimed of progress begins there.                *)
 (*                                                                         *)
-(* Snapshots, reads, sessions and changes of who takes part are left out.  *)
+(* Snapshots, reads and sessions are left out.  Membership.tla has changes *)
+(* of the members.                                                         *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 

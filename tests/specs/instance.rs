@@ -120,7 +120,8 @@ impl Instance {
         self.text.lines().any(|line| line.starts_with(VIEW))
     }
 
-    fn constant(&self, name: &str) -> &Value {
+    /// A constant of any type.
+    pub fn constant(&self, name: &str) -> &Value {
         let constant = self.constants.get(name);
         constant.unwrap_or_else(|| panic!("{} does not set {name}", self.path.display()))
     }

@@ -24,6 +24,7 @@ mod atomic_commit;
 mod graph;
 mod instance;
 mod liveness;
+mod membership;
 mod paxos;
 mod quorum_registers;
 mod raft;
@@ -36,6 +37,7 @@ mod value;
 
 use graph::{Graph, States, difference};
 use instance::{Instance, instances, specs};
+use membership::MembershipSpec;
 use paxos::PaxosSpec;
 use quorum_registers::QuorumRegistersSpec;
 use raft::RaftSpec;
@@ -92,6 +94,7 @@ fn main() -> ExitCode {
     trials.extend(trials_of::<ThreePhaseCommitSpec>(&tlc));
     trials.extend(trials_of::<PaxosSpec>(&tlc));
     trials.extend(trials_of::<RaftSpec>(&tlc));
+    trials.extend(trials_of::<MembershipSpec>(&tlc));
     trials.extend(trials_of::<QuorumRegistersSpec>(&tlc));
     trials.extend(actor_fairness::trials(&tlc));
     libtest_mimic::run(&arguments, trials).exit_code()

@@ -395,7 +395,7 @@ impl Rendering {
             ("pending", self.each(pending)),
             ("links", self.links(state)),
             ("elected", self.elected(&state.view)),
-            ("committed", committed(&state.view)),
+            ("committed", committed(&state.view.committed)),
             ("proposed", self.proposed(&state.view)),
             ("transfers", u64::from(state.view.transfers).into()),
             ("stable", state.stable.into()),
@@ -554,8 +554,8 @@ fn in_flight(progress: &Progress<Register>) -> Value {
     }))
 }
 
-fn committed(view: &View) -> Value {
-    let entries = view.committed.iter();
+pub fn committed(committed: &BTreeMap<Index, BTreeMap<Term, Term>>) -> Value {
+    let entries = committed.iter();
     let told = entries.flat_map(|(index, terms)| {
         let terms = terms.iter();
         terms.map(|(term, by)| {
@@ -778,15 +778,15 @@ fn entries(entries: &Entries<u8>) -> Value {
 }
 
 /// Servers are numbered from 1.
-fn server(id: ProcessId) -> Value {
+pub fn server(id: ProcessId) -> Value {
     (u64::from(id.0) + 1).into()
 }
 
 /// A server, or nobody.
-fn candidate(id: Option<ProcessId>) -> Value {
+pub fn candidate(id: Option<ProcessId>) -> Value {
     id.map_or(Value::Integer(0), server)
 }
 
-fn servers(servers: ProcessSet) -> Value {
+pub fn servers(servers: ProcessSet) -> Value {
     Value::set(servers.iter().map(server))
 }
