@@ -48,6 +48,11 @@ fn the_documented_commands_of_quorate_work_in_their_order() {
                 continue;
             };
             count += 1;
+            if example.comment.contains("stop the cluster first") {
+                for (_, mut cluster) in clusters.drain(..) {
+                    cluster.stop();
+                }
+            }
             if !example.is_server() || example.is_skipped() {
                 example.assert_works(CURRENT, &with_ports(arguments, ports), directory.path());
                 continue;

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 #[derive(Debug)]
 pub struct Example {
     pub command: String,
-    comment: String,
+    pub comment: String,
 }
 
 /// The commands of each page, in order.

@@ -188,11 +188,13 @@ async fn hashes(client: &Client) -> BTreeMap<ProcessId, Hashes> {
     all.map(|(node, _, hashes)| (node, hashes)).collect()
 }
 
-/// The highest index that all have.
+/// The highest index that all have. Index 0 counts only if no node has a later one, because every
+/// node is empty there.
 fn common<'a>(nodes: impl IntoIterator<Item = &'a BTreeMap<Index, u64>>) -> Option<Index> {
-    let indices = nodes
-        .into_iter()
-        .map(|hashes| hashes.keys().copied().collect());
+    let indices = nodes.into_iter().map(|hashes| {
+        let indices = hashes.keys().copied();
+        (indices.filter(|index| *index > 0 || hashes.len() == 1)).collect()
+    });
     let common = indices.reduce(|one: BTreeSet<Index>, other| &one & &other);
     common?.pop_last()
 }

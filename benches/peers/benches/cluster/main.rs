@@ -11,6 +11,8 @@ use clap::Parser;
 use etcd_client::Client;
 use quorate_command::load::{Disk, Load, Measured, free_ports, plot, table};
 
+mod failover;
+
 /// How long etcd may take until it serves.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// How many nodes each has.
@@ -42,6 +44,9 @@ struct Arguments {
     /// Write a plot of latency against throughput to this SVG file.
     #[arg(long)]
     plot: Option<PathBuf>,
+    /// Measure the downtime after the leader is killed, instead of throughput.
+    #[arg(long)]
+    failover: bool,
     /// What cargo says when this is to be measured, and not only tried.
     #[arg(long, hide = true)]
     bench: bool,
@@ -61,7 +66,10 @@ fn main() -> Result<()> {
         directory.display()
     );
     fs::create_dir_all(directory)?;
-    let measured = compare(&arguments);
+    let measured = match arguments.failover {
+        true => failover::compare(directory),
+        false => compare(&arguments),
+    };
     fs::remove_dir_all(directory)?;
     measured
 }
@@ -142,8 +150,20 @@ fn of_median_throughput(rounds: Vec<Vec<Measured>>) -> Vec<Measured> {
     works.collect()
 }
 
-/// `quorate bench`, of this very source.
 fn quorate(arguments: &Arguments, clients: usize) -> Result<Vec<Measured>> {
+    let flags = [
+        format!("--clients={clients}"),
+        format!("--connections={}", arguments.connections),
+        format!("--seconds={}", arguments.seconds),
+        format!("--value-bytes={}", arguments.value_bytes),
+    ];
+    let rows = quorate_bench(&arguments.directory, &flags.each_ref().map(String::as_str))?;
+    let rows = rows.into_iter().map(serde_json::from_value);
+    Ok(rows.collect::<Result<_, _>>()?)
+}
+
+/// The rows of `quorate bench`, built from this source.
+fn quorate_bench(directory: &Path, flags: &[&str]) -> Result<Vec<serde_json::Value>> {
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/../../Cargo.toml");
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
@@ -154,11 +174,7 @@ fn quorate(arguments: &Arguments, clients: usize) -> Result<Vec<Measured>> {
     command.args(["run", "--release", "--quiet", "--manifest-path", manifest]);
     command.args(["--bin", "quorate", "--", "bench", "--json"]);
     command.arg("--directory");
-    command.arg(arguments.directory.join("quorate"));
-    command.args(["--clients", &clients.to_string()]);
-    command.args(["--connections", &arguments.connections.to_string()]);
-    command.args(["--seconds", &arguments.seconds.to_string()]);
-    command.args(["--value-bytes", &arguments.value_bytes.to_string()]);
+    command.arg(directory.join("quorate")).args(flags);
     let output = command
         .env("RUST_LOG", "warn")
         .stderr(Stdio::inherit())
@@ -186,7 +202,7 @@ impl Drop for Etcd {
 }
 
 impl Etcd {
-    fn start(directory: &Path) -> Result<Self> {
+    fn start(directory: &Path, flags: &[&str]) -> Result<Self> {
         let first = free_ports(2 * NODES as u16);
         let address = |number: usize| format!("http://127.0.0.1:{}", usize::from(first) + number);
         let peers: Vec<_> = (0..NODES)
@@ -223,6 +239,7 @@ impl Etcd {
                 "new",
             ]);
             command.args(["--logger", "zap", "--log-level", "error"]);
+            command.args(flags);
             command
                 .stdin(Stdio::null())
                 .stdout(Stdio::null())
@@ -258,7 +275,7 @@ impl Etcd {
 fn etcd(arguments: &Arguments, clients: usize) -> Result<Vec<Measured>> {
     let directory = arguments.directory.join("etcd");
     fs::create_dir_all(&directory)?;
-    let etcd = Etcd::start(&directory)?;
+    let etcd = Etcd::start(&directory, &[])?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
