@@ -10,9 +10,8 @@ use crate::programs::{CURRENT, Running};
 
 /// Damages a node's data, if the example does so, and waits until the node has exited.
 fn inject_fault(example: &Example, directory: &Path, cluster: &mut Running) {
-    let is_fault = example.arguments_of(&["rm", "mv", "truncate"]).is_some();
     if let Some((_, node)) = example.command.split_once("quorate-data/node-")
-        && is_fault
+        && example.is_fault()
     {
         let mut shell = Command::new("sh");
         shell.args(["-c", &example.command]).current_dir(directory);

@@ -49,6 +49,12 @@ impl Example {
         rests.find(|rest| rest.is_empty() || rest.starts_with(' '))
     }
 
+    /// Whether it damages a node's data, as a runbook's example of a fault.
+    pub fn is_fault(&self) -> bool {
+        self.arguments_of(&["rm", "mv", "truncate"]).is_some()
+            && self.command.contains("quorate-data/node-")
+    }
+
     pub fn is_server(&self) -> bool {
         self.comment.contains("runs until Ctrl-C")
     }

@@ -197,6 +197,9 @@ fn unsafe_changes_are_refused_with_the_reason_and_a_stuck_one_can_be_cancelled()
     cluster.refuses("member replace 0", "node 0 is still up");
     cluster.refuses(&format!("member add {first}"), "the address of node 0");
     cluster.refuses(&format!("member set-address 0 {second}"), "of node 1");
+    let alias = second.to_string().replace("127.0.0.1", "localhost");
+    cluster.refuses(&format!("member add {alias}"), "of node 1");
+    cluster.refuses("member add 127.0.0.1:0", "port 0");
     cluster.refuses("member add node.invalid:4100", "allow-remote");
     fails(cluster.join(2), "one of the cluster's first nodes");
     fails(cluster.join(3), "node 3 is not a member");
@@ -275,6 +278,34 @@ fn a_member_moves_to_its_new_address_whether_it_was_up_or_down() {
     drop(nodes.remove(0));
     cluster.rows("put key value");
     assert_eq!(cluster.rows("member list")[2]["address"], address);
+}
+
+#[test]
+fn a_sole_voter_cannot_move_and_cluster_finds_its_replacement_without_the_roster_file() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let mut running = Running::start(cluster.command());
+    running.says("nodes serve");
+    let address = free_address();
+    cluster.refuses(&format!("member set-address 0 {address}"), "cannot move");
+    cluster.rows(&format!("member replace 0 --address {address}"));
+    running.stop();
+    fs::remove_file(cluster.roster_file()).unwrap();
+    let mut running = Running::start(cluster.command());
+    running.says("nodes serve");
+    assert_eq!(cluster.members(), [1]);
+}
+
+#[test]
+fn cluster_starts_without_a_member_that_was_moved_to_a_busy_port() {
+    let cluster = Cluster::made(&[]);
+    let mut running = cluster.run();
+    let busy = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = busy.local_addr().unwrap().to_string();
+    eventually(|| (cluster.ask(["member", "set-address", "1", &address]).status).success());
+    running.stop();
+    let mut running = Running::start(cluster.command());
+    running.says("the cluster runs without it");
+    cluster.rows(&format!("member set-address 1 {}", free_address()));
 }
 
 #[test]

@@ -53,6 +53,8 @@ fn one_disk_of_three_makes_a_new_cluster_that_refuses_the_old_nodes() {
     assert!(said.contains("Later writes are missing"), "{recovered:?}");
     let summary: Value = serde_json::from_slice(&recovered.stdout).unwrap();
     assert_eq!((&summary["keys"], &summary["node"]), (&2.into(), &0.into()));
+    let file = fs::read_to_string(new.join("cluster.toml")).unwrap();
+    assert!(file.contains(summary["cluster"].as_str().unwrap()));
     fails(
         serve(&new.join("cluster.toml"), 2, &old.node(2)),
         "the data belongs to node 2 of cluster",
@@ -119,5 +121,12 @@ fn a_directory_without_the_data_of_a_raft_node_is_refused_and_nothing_is_created
     fails(recover(&paxos.node(0), &new), "not to Raft");
     fails(recover(&paxos.data(), &new), "name a node's own directory");
     fails(recover(&new, &new), "name a node's own directory");
+    let identity = Identity {
+        cluster: "lost".into(),
+        node: 3,
+        protocol: PROTOCOL.into(),
+    };
+    drop(Store::create(&paxos.node(3), &identity, 0).unwrap());
+    fails(recover(&paxos.node(3), &new), "never received any data");
     assert!(!new.exists());
 }

@@ -62,6 +62,13 @@ pub(super) enum Objection {
          {1}` if that node has lost its data"
     )]
     AddressInUse(Address, u16),
+    #[error("{0} has port 0, which peers cannot dial: choose a port")]
+    NoPort(Address),
+    #[error(
+        "node {0} cannot move, because without it no majority is up that could correct a wrong \
+         address: run `quorate member replace {0} --address ADDRESS` instead"
+    )]
+    Indispensable(u16),
     #[error("node {0} is still up at {1}: stop it, or give its replacement another --address")]
     StillUp(u16, Address),
     #[error(
@@ -121,7 +128,7 @@ impl Planner<'_> {
         }
         let old = &self.member(node)?.address;
         let address = address.unwrap_or_else(|| old.clone());
-        if address == *old && self.up.either(self.outdated).contains(node) {
+        if address.collides_with(old) && self.up.either(self.outdated).contains(node) {
             return Err(Objection::StillUp(node.0, address));
         }
         self.add_learner(address, Some(node))
@@ -180,9 +187,8 @@ impl Planner<'_> {
         }
         self.check_address(&address, None)?;
         self.check_programs(voters)?;
-        // The other voters must be able to correct a wrong address.
-        if voters != only(node) {
-            check_quorum(voters, self.up.without(only(node)))?;
+        if check_quorum(voters, self.up.without(only(node))).is_err() {
+            return Err(Objection::Indispensable(node.0));
         }
         member.address = address;
         Ok(self.record(node, member))
@@ -232,11 +238,16 @@ impl Planner<'_> {
         address: &Address,
         leaving: Option<ProcessId>,
     ) -> Result<(), Objection> {
+        if address.port() == 0 {
+            return Err(Objection::NoPort(address.clone()));
+        }
         if !address.is_local() && !self.allows_remote {
             return Err(Objection::Remote(address.clone()));
         }
         let mut members = self.roster.current();
-        match members.find(|(node, member)| Some(*node) != leaving && member.address == *address) {
+        match members
+            .find(|(node, member)| Some(*node) != leaving && member.address.collides_with(address))
+        {
             Some((node, _)) => Err(Objection::AddressInUse(address.clone(), node.0)),
             None => Ok(()),
         }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use quorate::protocol::{DiskState, EffectList, Input, ProcessId, Protocol as _};
-use quorate::raft::{Durable, Index, Limits, Position, Record, State};
+use quorate::raft::{Durable, Index, Limits, Position, Record, State, StateMachine};
 
 use super::{Backup, Map, PROTOCOL, Protocol, migration};
 use crate::storage::{Error, Identity, Store};
@@ -23,6 +23,8 @@ pub struct Survivor {
     pub last: Position,
     /// The index up to which the node had recorded its log as committed.
     pub committed: Index,
+    /// `false` if the log shows that the node is a learner, or was removed.
+    pub is_voter: bool,
     /// The keys and values after the last entry.
     pub backup: Backup,
 }
@@ -47,11 +49,14 @@ impl Survivor {
             .into_iter()
             .for_each(|record| durable.apply(&record));
         let (last, committed) = (durable.log.last(), durable.log.committed());
+        let state = apply_all(durable);
+        let membership = state.applied.machine.membership();
         Ok(Self {
+            is_voter: membership.is_none_or(|it| it.voting().contains(node)),
             node,
             last,
             committed,
-            backup: Backup::of(identity.cluster, &apply_all(durable)),
+            backup: Backup::of(identity.cluster, &state),
         })
     }
 }

@@ -40,6 +40,13 @@ impl Address {
         })
     }
 
+    /// Whether two nodes cannot listen on these addresses. `localhost` may be any loopback address.
+    pub(crate) fn collides_with(&self, other: &Self) -> bool {
+        let is_alias = |one: &Self, other: &Self| one.host == "localhost" && other.is_local();
+        self.port == other.port
+            && (self.host == other.host || is_alias(self, other) || is_alias(other, self))
+    }
+
     /// The addresses by number.
     pub(super) async fn look_up(&self) -> io::Result<Vec<SocketAddr>> {
         let found: Vec<_> = lookup_host(self.to_string()).await?.collect();

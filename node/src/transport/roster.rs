@@ -93,8 +93,10 @@ impl Roster {
 
     /// Whether a member that is being replaced has given up its address to its replacement.
     pub fn is_displaced(&self, node: ProcessId) -> bool {
-        let address = self.member(node).map(|member| &member.address);
-        (self.current()).any(|(other, member)| other > node && Some(&member.address) == address)
+        self.member(node).is_some_and(|old| {
+            (self.current())
+                .any(|(other, new)| other > node && new.address.collides_with(&old.address))
+        })
     }
 
     /// The disks of the first nodes. Every member names these in its [`Hello`](super::Hello).

@@ -185,8 +185,10 @@ pub fn totals(
 ) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
+    // Without tenths of a second, the line of a long run still fits into 80 columns.
+    let decimals = usize::from(elapsed.as_secs() < 99);
     paragraph(&format!(
-        "{}, {}, {}, {:.1} s, collision risk {chance:.0e}.",
+        "{}, {}, {}, {:.decimals$} s, collision risk {chance:.0e}.",
         counted(reports.len(), "instance"),
         counted(verdicts, "verdict"),
         counted(states(reports), "state"),

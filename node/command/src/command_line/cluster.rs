@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use quorate::protocol::ProcessId;
+use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_command::load::free_ports;
-use quorate_node::key_value::Backup;
-use quorate_node::storage::{create_directory, is_lost_and_found};
+use quorate_node::key_value::{Backup, PROTOCOL};
+use quorate_node::storage::{Store, create_directory, is_lost_and_found};
+use quorate_node::transport::Roster;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
@@ -71,6 +72,9 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
         true => existing(arguments, &file)?,
         false => create(arguments, &file, None)?,
     };
+    if cluster.roster.is_none() {
+        restore_roster_file(&mut cluster, &arguments.directory, &file)?;
+    }
     if cluster.disks.is_empty() {
         check_introduction(&cluster, &arguments.directory)?;
     }
@@ -103,6 +107,19 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     };
     running.stop().await;
     result
+}
+
+/// Writes a missing roster file again, if the directory has the store of an added node.
+fn restore_roster_file(cluster: &mut Cluster, directory: &Path, file: &Path) -> Result<()> {
+    let added = cluster.numbers().end..ProcessSet::PROCESSES_MAX as u16;
+    let rosters = added.filter_map(|node| {
+        let identity = host::identity(cluster, PROTOCOL, ProcessId(node));
+        let (store, _) = Store::open(&data(directory, node), &identity).ok()?;
+        Roster::stored(&store).ok()?
+    });
+    cluster.roster = rosters.max_by_key(|roster| roster.version);
+    let roster_file = RosterFile::beside(file, &cluster.name);
+    (cluster.roster.as_ref()).map_or(Ok(()), |roster| roster_file.update(roster))
 }
 
 /// The members that run on this machine.
@@ -171,7 +188,7 @@ fn check_introduction(cluster: &Cluster, directory: &Path) -> Result<()> {
 }
 
 /// Waits until the cluster serves. It does so without the nodes that have lost their data, if its
-/// protocol allows that. Any other failure of a node is an error.
+/// protocol allows that. Any other failure of a node is an error, unless members have changed.
 async fn start_up(
     running: &mut Running,
     cluster: &mut Cluster,
@@ -199,16 +216,22 @@ async fn start_up(
         if !cluster.voters().contains(&node) {
             continue;
         }
-        if host::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost {
-            return Err(error);
-        }
+        let has_data =
+            host::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost;
         let voters = cluster.voters().into_iter();
-        if !data_loss::serves_without(cluster, voters.filter(|it| lost.contains(it)).count()) {
-            return Err(error.context("too few nodes have their data"));
+        let serves =
+            data_loss::serves_without(cluster, voters.filter(|it| lost.contains(it)).count());
+        match (has_data, serves) {
+            // The others must run, so that the operator can correct a wrong `set-address`.
+            (true, true) if cluster.roster.is_some() => {
+                note(format_args!("{error:#}: the cluster runs without it"));
+            }
+            (true, _) => return Err(error),
+            (false, false) => return Err(error.context("too few nodes have their data")),
+            (false, true) => note(format_args!(
+                "node {node} has lost its data: the cluster runs without it"
+            )),
         }
-        note(format_args!(
-            "node {node} has lost its data: the cluster runs without it"
-        ));
     }
 }
 
@@ -260,8 +283,8 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
     Ok(cluster)
 }
 
-/// Makes a new cluster whose nodes hold a backup. It does not run yet.
-pub(crate) fn restore(arguments: &Arguments, backup: &Backup) -> Result<()> {
+/// Makes a new cluster whose nodes hold a backup, and returns its name. It does not run yet.
+pub(crate) fn restore(arguments: &Arguments, backup: &Backup) -> Result<String> {
     let file = arguments.directory.join("cluster.toml");
     if file.exists() {
         bail!(
@@ -275,7 +298,7 @@ pub(crate) fn restore(arguments: &Arguments, backup: &Backup) -> Result<()> {
     {
         bail!("a backup can be restored only to raft, not to {protocol}: omit --protocol");
     }
-    create(arguments, &file, Some(backup)).map(drop)
+    create(arguments, &file, Some(backup)).map(|cluster| cluster.name)
 }
 
 /// Makes a new cluster, whose nodes hold the backup if there is one.
@@ -403,12 +426,8 @@ async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) 
         sleep(NOTE_INTERVAL).await;
     }
     if format == Format::Json {
-        let Cluster {
-            name,
-            nodes,
-            metrics,
-            ..
-        } = cluster;
+        let Cluster { name, metrics, .. } = cluster;
+        let nodes = Vec::from_iter(cluster.members().into_iter().map(|(_, address)| address));
         print_json(&[serde_json::json!({"cluster": name, "nodes": nodes, "metrics": metrics})])?;
     }
     let ports: Vec<String> = (cluster.members().into_iter())

@@ -54,7 +54,7 @@ fn way_out(cluster: &Cluster) -> &'static str {
         (Protocol::Raft, true) => {
             "If the data is lost, leave this node out. The other nodes keep serving while a \
              majority is up. To get a complete cluster again, run `quorate member replace` with \
-             this node's id."
+             this node's id, or `quorate member remove` if it is still a learner."
         }
         (Protocol::Raft, false) => {
             "If the data is lost, the cluster has no majority. Run `quorate recover` on the \

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Error, Result, anyhow, bail};
+use anyhow::{Context, Error, Result, anyhow, bail};
 use quorate::protocol::ProcessId;
 use quorate_node::key_value::{Change, PROTOCOL};
 use quorate_node::storage::{self, Store};
@@ -66,7 +66,11 @@ pub(crate) async fn open(
         );
     }
     let client = cluster.key_client(PATIENCE);
-    let mut roster = client.overview().await?.roster;
+    tracing::info!(node = me.0, "asking the leader to join");
+    let overview = client.overview().await.context(
+        "cannot reach the cluster: if its first nodes were replaced, copy cluster.members.json too",
+    );
+    let mut roster = overview?.roster;
     check(&roster, cluster, me)?;
     let store = match store {
         Some(store) => store,

@@ -211,6 +211,7 @@ fn describe(change: &Change, node: ProcessId, overview: &Overview) -> Result<(bo
     };
     let is_done = roster.membership.voters.contains(node);
     let state = match (member.replaces, progress.snapshot) {
+        _ if is_done && !progress.is_up => "is a voter, but is down".to_owned(),
         (Some(old), _) if is_done => format!("has replaced node {}", old.0),
         (None, _) if is_done => "is a voter".to_owned(),
         _ if member.disk.is_none() => format!(

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Result, anyhow, bail};
 use quorate_node::key_value::Survivor;
 use quorate_node::storage::{self, MARK_FILE_NAME};
 use serde_json::json;
@@ -18,6 +18,14 @@ pub(crate) fn read(directory: &Path) -> Result<Survivor> {
         anyhow!("cannot read {}: {cause}", directory.display())
     })?;
     let (node, last) = (survivor.node.0, survivor.last);
+    if last.index == 0 {
+        bail!("node {node} never received any data: use the directory of another node");
+    }
+    if !survivor.is_voter {
+        note(format_args!(
+            "warning: node {node} was removed or is a learner, so it may lack much of the data"
+        ));
+    }
     note(format_args!(
         "node {node}'s log ends at index {} of term {}. Later writes are missing, even if the \
          cluster acknowledged them. If other nodes survive, use the one with the highest term, \
@@ -54,8 +62,8 @@ fn explain(error: &storage::Error, directory: &Path) -> String {
 
 /// Creates the cluster. It gets a new name, so it refuses the old nodes and their clients.
 pub(crate) fn recover(arguments: &cluster::Arguments, from: &Path) -> Result<Exit> {
-    let survivor = read(from)?;
-    cluster::restore(arguments, &survivor.backup)?;
+    let mut survivor = read(from)?;
+    survivor.backup.cluster = cluster::restore(arguments, &survivor.backup)?;
     let (text, mut json) = backup::summary(&survivor.backup);
     json["node"] = json!(survivor.node.0);
     json["term"] = json!(survivor.last.term);

@@ -1,7 +1,7 @@
 //! The copy of the latest roster that is kept beside a cluster file.
 //!
 //! Clients and `quorate cluster` find the members there after the nodes in the cluster file have
-//! been replaced. It is only a hint: a node takes its peers from its store and its log.
+//! been replaced. A node takes its peers from its store and its log.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
