@@ -180,6 +180,7 @@ impl MemberService {
             up: self.up(),
             outdated: self.peers.connected(Program::Outdated),
             allows_remote: self.peers.allows_remote,
+            has_fixed_listener: self.peers.listens_at.is_none(),
         };
         let since = self.settling_since.take().unwrap_or_else(Instant::now);
         match planner.next_step(change) {

@@ -21,6 +21,8 @@ pub(super) struct Planner<'a> {
     /// The members that are up and do not support changes.
     pub(super) outdated: ProcessSet,
     pub(super) allows_remote: bool,
+    /// Whether the leader's listener stays where it is when its address changes.
+    pub(super) has_fixed_listener: bool,
 }
 
 #[derive(Debug)]
@@ -187,7 +189,8 @@ impl Planner<'_> {
         }
         self.check_address(&address, None)?;
         self.check_programs(voters)?;
-        if check_quorum(voters, self.up.without(only(node))).is_err() {
+        let stays_reachable = voters == only(node) && self.has_fixed_listener;
+        if !stays_reachable && check_quorum(voters, self.up.without(only(node))).is_err() {
             return Err(Objection::Indispensable(node.0));
         }
         member.address = address;

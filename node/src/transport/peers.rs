@@ -46,7 +46,7 @@ pub struct Peers {
     disk: Incarnation,
     pub(crate) allows_remote: bool,
     /// The address of the listener, if the listener is to follow the roster.
-    pub(super) listens_at: Option<Address>,
+    pub(crate) listens_at: Option<Address>,
     shared: Arc<Shared>,
 }
 
