@@ -68,7 +68,8 @@ async fn downtime(mut etcd: Etcd) -> Result<Duration> {
 async fn write(clients: &[Client]) -> Result<Duration> {
     let (last, longest) = (Cell::new(Instant::now()), Cell::new(Duration::ZERO));
     let count = Cell::new(0);
-    let writers = clients.iter().cloned().map(async |mut client| {
+    let writers = clients.iter().map(async |client| {
+        let mut client = client.clone();
         while count.get() < WRITES {
             ensure!(last.get().elapsed() < PATIENCE, "etcd does not respond");
             if let Ok(Ok(_)) = timeout(RETRY, client.put("key", "value", None)).await {
