@@ -4,8 +4,9 @@ use std::error::Error;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use fantoccini::actions::{InputSource, KeyAction, KeyActions};
 use fantoccini::elements::Element;
 use fantoccini::key::Key;
 use fantoccini::wd::WebDriverCompatibleCommand;
@@ -34,6 +35,12 @@ pub struct Tools {
     driver: PathBuf,
 }
 
+/// The accessibility checker, which `tools/install` installs.
+const AXE: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../tools/page/node_modules/axe-core/axe.min.js"
+);
+
 impl Tools {
     /// Finds them, or returns what is missing.
     pub fn find() -> std::result::Result<Self, &'static str> {
@@ -42,6 +49,9 @@ impl Tools {
             let mut candidates = std::env::split_paths(&path).map(|directory| directory.join(name));
             candidates.find(|candidate| candidate.is_file())
         };
+        if !Path::new(AXE).is_file() {
+            return Err("axe-core");
+        }
         Ok(Self {
             browser: find("chromium").ok_or("chromium")?,
             driver: find("chromedriver").ok_or("chromedriver")?,
@@ -116,6 +126,21 @@ impl WebDriverCompatibleCommand for ChromiumCommand {
     }
 }
 
+/// Takes the entries of the browser's console.
+#[derive(Debug)]
+struct ConsoleCommand;
+
+impl WebDriverCompatibleCommand for ConsoleCommand {
+    fn endpoint(&self, base: &Url, session: Option<&str>) -> std::result::Result<Url, ParseError> {
+        let session = session.expect("the browser runs");
+        base.join(&format!("session/{session}/se/log"))
+    }
+
+    fn method_and_body(&self, _: &Url) -> (Method, Option<String>) {
+        (Method::POST, Some(json!({ "type": "browser" }).to_string()))
+    }
+}
+
 /// The colours that a reader prefers.
 #[derive(Clone, Copy, Debug)]
 pub enum Scheme {
@@ -150,6 +175,7 @@ impl Browser {
         arguments.push(format!("--user-data-dir={}", profile.path().display()));
         let capabilities = json!({
             "goog:chromeOptions": { "args": arguments, "binary": tools.browser },
+            "goog:loggingPrefs": { "browser": "SEVERE" },
         });
         let capabilities = capabilities.as_object().expect("an object").clone();
         let mut builder = ClientBuilder::new(HttpConnector::new());
@@ -185,10 +211,58 @@ impl Browser {
         Ok(self.client.execute(script, Vec::new()).await?)
     }
 
+    /// Waits until a script's expression is true.
+    pub async fn wait_until(&self, condition: &str) -> Result {
+        let (script, start) = (format!("return Boolean({condition})"), Instant::now());
+        while self.value(&script).await? != true {
+            if start.elapsed() > PATIENCE {
+                return Err(format!("never true: {condition}").into());
+            }
+        }
+        Ok(())
+    }
+
+    /// The console's errors since the last call.
+    pub async fn console_errors(&self) -> Result<Value> {
+        Ok(self.client.issue_cmd(ConsoleCommand).await?)
+    }
+
+    /// The accessibility rules that the page violates, each with the offending elements.
+    pub async fn axe_violations(&self) -> Result<Value> {
+        let run = "return axe.run({ preload: false, resultTypes: ['violations'] }).then(({ violations }) =>
+            violations.map(({ id, nodes }) => [id, nodes.map((node) => node.html)]))";
+        if self.value("return typeof axe").await? == "undefined" {
+            self.value(&std::fs::read_to_string(AXE)?).await?;
+        }
+        self.value(run).await
+    }
+
     /// Presses a key, wherever the focus is.
     pub async fn press(&self, key: Key) -> Result {
-        let body = self.wait_for("//body").await?;
-        Ok(body.send_keys(&String::from(char::from(key))).await?)
+        let value = char::from(key);
+        let keys = KeyActions::new("keyboard".to_owned()).then(KeyAction::Down { value });
+        let keys = keys.then(KeyAction::Up { value });
+        Ok(self.client.perform_actions(keys).await?)
+    }
+
+    /// Clicks the middle of an element with the mouse. Unlike `Element::click`, this also works for
+    /// a line, whose box may be empty.
+    pub async fn click_on(&self, selector: &str) -> Result {
+        let element = format!("document.querySelector({})", json!(selector));
+        self.wait_until(&element).await?;
+        let middle = format!(
+            "const box = {element}.getBoundingClientRect();
+             return [box.x + box.width / 2, box.y + box.height / 2]"
+        );
+        let middle = self.value(&middle).await?;
+        for kind in ["mousePressed", "mouseReleased"] {
+            let parameters = json!({
+                "type": kind, "x": middle[0], "y": middle[1], "button": "left", "clickCount": 1,
+            });
+            let name = "Input.dispatchMouseEvent";
+            (self.client.issue_cmd(ChromiumCommand { name, parameters })).await?;
+        }
+        Ok(())
     }
 
     /// Ends the browser.
@@ -211,8 +285,14 @@ impl Browser {
 
     /// Waits for a link or button of this text and clicks it.
     pub async fn click(&self, text: &str) -> Result {
-        let xpath = format!("//*[self::a or self::button][normalize-space(.)=\"{text}\"]");
-        Ok(self.wait_for(&xpath).await?.click().await?)
+        // The page may replace the element at any moment, so one script finds it and clicks it.
+        let click = format!(
+            "[...document.querySelectorAll('a, button:enabled')]
+                .filter((it) => it.checkVisibility() && it.innerText.trim() === {})
+                .slice(0, 1).map((it) => (it.focus(), it.click())).length",
+            json!(text)
+        );
+        self.wait_until(&click).await
     }
 
     /// How many elements a CSS selector selects.
@@ -222,11 +302,9 @@ impl Browser {
 
     /// The texts of the elements that a CSS selector selects.
     pub async fn texts(&self, selector: &str) -> Result<Vec<String>> {
-        let mut texts = Vec::new();
-        for element in self.client.find_all(Locator::Css(selector)).await? {
-            texts.push(element.text().await?);
-        }
-        Ok(texts)
+        let all = format!("[...document.querySelectorAll({})]", json!(selector));
+        let script = format!("return {all}.map((it) => (it.innerText ?? it.textContent).trim())");
+        Ok(serde_json::from_value(self.value(&script).await?)?)
     }
 
     /// Leaves a picture of all of the page for people.

@@ -1,6 +1,6 @@
 //! The Explorer in a real browser: [its own page](page), and here Stateright's behind it.
 //!
-//! Without Chromium and its driver these tests are ignored, but fail where the environment variable `CI` is
+//! Without Chromium, its driver and axe these tests are ignored, but fail where the environment variable `CI` is
 //! set. Each leaves a picture of what it saw in the target directory, under `explorer`.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -24,9 +24,12 @@ use quorate_models::two_phase_commit::liveness::{self, IN_DOUBT_DECIDES};
 use quorate_models::two_phase_commit::mutants::{MUTANTS, Mutant};
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self, Model};
+use serde_json::json;
 use stateright::Model as _;
 
 mod browser;
+mod first_minute;
+mod handing_on;
 mod page;
 
 use browser::{Browser, Result, Tools};
@@ -95,8 +98,15 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
             |page| Box::pin(opens_a_lasso(page)),
         ),
     ];
-    let of_page = page::TESTS.iter().chain(page::LARGE);
-    trials.extend(of_page.map(|(name, test)| trial(name, default(), *test)));
+    let of_page = [
+        page::TESTS,
+        page::LARGE,
+        first_minute::TESTS,
+        handing_on::TESTS,
+    ]
+    .concat();
+    let of_page = of_page.into_iter();
+    trials.extend(of_page.map(|(name, test)| trial(name, default(), test)));
     trials
 }
 
@@ -358,7 +368,7 @@ where
         model,
     };
     // The browser ends with its session: also when the test fails.
-    let tested = catch_unwind(AssertUnwindSafe(|| runtime.block_on(test(&page))));
+    let tested = catch_unwind(AssertUnwindSafe(|| runtime.block_on(page.checked(test))));
     runtime.block_on(page.browser.picture(name))?;
     runtime.block_on(page.browser.close())?;
     tested.unwrap_or_else(|panic| resume_unwind(panic))
@@ -381,6 +391,16 @@ where
     SystemState<P, Clients>: Send + Sync,
     Action<P>: Send,
 {
+    /// Runs a test. On our own page, it must leave no console error and no violation of axe's rules.
+    async fn checked(&self, test: Test<P>) -> Result {
+        test(self).await?;
+        if self.browser.client.title().await? != "Stateright Explorer" {
+            assert_eq!(self.browser.console_errors().await?, json!([]));
+            assert_eq!(self.browser.axe_violations().await?, json!([]));
+        }
+        Ok(())
+    }
+
     /// Opens Stateright's page, at this query and fragment.
     async fn open(&self, rest: &str) -> Result {
         let address = format!("http://{}/stateright/{rest}", self.address);

@@ -1,6 +1,5 @@
 //! The Explorer's own page.
 
-use fantoccini::Locator;
 use fantoccini::key::Key;
 use quorate_models::catalogue::{self, MODELS};
 use quorate_models::two_phase_commit::liveness::NON_BLOCKING;
@@ -29,9 +28,10 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
     ("a_dead_end_says_that_nothing_fair_is_left", |page| {
         Box::pin(shows_a_dead_end(page))
     }),
-    ("logs_stand_side_by_side_with_terms_and_indices", |page| {
-        Box::pin(shows_logs(page))
-    }),
+    (
+        "logs_are_aligned_by_index_and_a_leaders_indices_are_in_each_followers_row",
+        |page| Box::pin(shows_logs(page)),
+    ),
     (
         "a_click_on_an_action_takes_it_and_marks_what_has_changed",
         |page| Box::pin(takes_a_step(page)),
@@ -45,6 +45,20 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
     ),
     ("the_page_shows_titles_and_json_keeps_names", |page| {
         Box::pin(shows_titles(page))
+    }),
+    (
+        "the_keyboard_reaches_every_stop_of_a_tour_and_keeps_the_focus",
+        |page| Box::pin(guides_by_keyboard(page)),
+    ),
+    ("on_a_phone_the_text_of_a_tour_stays_in_view", |page| {
+        Box::pin(guides_on_a_phone(page))
+    }),
+    (
+        "a_mutant_without_a_counterexample_says_what_it_never_reaches",
+        |page| Box::pin(opens_a_mutant_without_a_run(page)),
+    ),
+    ("a_full_link_is_shown_as_the_cause_of_a_loss", |page| {
+        Box::pin(shows_a_full_link(page))
     }),
     ("a_tour_leads_from_run_to_run", |page| {
         Box::pin(guides(page))
@@ -62,18 +76,18 @@ pub const LARGE: &[(&str, Test<TwoPhaseCommit>)] =
     })];
 
 /// The shortest run in which counting replicas of an old entry does harm.
-const FIGURE_8: &str = "?model=raft&mutant=figure-8\
+pub const FIGURE_8: &str = "?model=raft&mutant=figure-8\
                         #/steps/0/1/1/1/3/2/3/4/1/0/1/1/1/0/4/0/1/1/0";
 /// Two proposers that reject each other for ever.
-const DUEL: &str = "?model=paxos&instance=duel\
+pub const DUEL: &str = "?model=paxos&instance=duel\
                     #/steps/0/0/0/0/0/0/0/0/1/0/1/2/0/0/1/2/0/2/2?cycle=4";
 /// A participant in doubt, whose coordinator is gone for good.
-const BLOCKED: &str = "?model=two-phase-commit&instance=gone-for-good\
+pub const BLOCKED: &str = "?model=two-phase-commit&instance=gone-for-good\
                        #/steps/0/0/0/1/2/3/5/6/4?cycle=8";
 
 impl Page {
     /// Opens the page at this query and fragment, and waits until the run is there.
-    async fn show(&self, rest: &str) -> Result {
+    pub async fn show(&self, rest: &str) -> Result {
         // An address that differs in its fragment only would not be loaded anew.
         self.browser.client.goto("about:blank").await?;
         let address = format!("http://{}/{rest}", self.address);
@@ -81,24 +95,33 @@ impl Page {
         self.wait_for_diagram().await
     }
 
-    async fn wait_for_diagram(&self) -> Result {
+    pub async fn wait_for_diagram(&self) -> Result {
         let drawn = "//*[@id='diagram']//*[name()='svg']//*[contains(@class, 'here')]";
         self.browser.wait_for(drawn).await?;
         Ok(())
     }
 
-    async fn text(&self, selector: &str) -> Result<String> {
-        let found = self.browser.client.find(Locator::Css(selector)).await?;
-        Ok(found.text().await?)
+    pub async fn text(&self, selector: &str) -> Result<String> {
+        let found = self.browser.texts(selector).await?.into_iter().next();
+        Ok(found.ok_or_else(|| format!("there is no {selector}"))?)
+    }
+
+    /// Waits until the page shows this step, with the actions that its bounds disable.
+    pub async fn wait_for_step(&self, step: usize, steps: usize) -> Result {
+        let place = format!("//*[@id='place'][.='step {step} of {steps}']");
+        self.browser.wait_for(&place).await?;
+        let bounds = "//*[@id='next'][@aria-busy='false']";
+        self.browser.wait_for(bounds).await?;
+        Ok(())
     }
 
     /// The response of the API at this path and query.
-    async fn json(&self, path: &str) -> Result<Value> {
+    pub async fn json(&self, path: &str) -> Result<Value> {
         let script = format!("return fetch('/api/{path}').then(response => response.json())");
         self.browser.value(&script).await
     }
 
-    async fn fragment(&self) -> Result<String> {
+    pub async fn fragment(&self) -> Result<String> {
         let address = self.browser.client.current_url().await?;
         Ok(address.fragment().unwrap_or_default().to_owned())
     }
@@ -156,10 +179,17 @@ async fn says_how_claims_stand(page: &Page) -> Result {
     page.show(FIGURE_8).await?;
     let violated = "#claims .standing.violated";
     assert_eq!(page.browser.count(violated).await?, 1);
-    let told = page.text("#violated").await?;
-    assert!(
-        told.contains("server 3: role leader"),
-        "who believes what: {told}"
+    let first = page.text("#claims > li").await?;
+    assert!(first.contains("violated: "), "{first}");
+    let leaders = page.browser.texts("#cluster .role2 b").await?;
+    assert_eq!(leaders, ["server 2", "server 3"]);
+    let heights =
+        "return [...new Set([...document.querySelectorAll('#claims > li:not(.prominent)')]
+        .map((item) => item.offsetHeight < 30))]";
+    assert_eq!(
+        page.browser.value(heights).await?,
+        json!([true]),
+        "one line each"
     );
     // A step before, it still held.
     page.browser.press(Key::Left).await?;
@@ -228,17 +258,21 @@ async fn shows_a_dead_end(page: &Page) -> Result {
 
 async fn shows_logs(page: &Page) -> Result {
     page.show(FIGURE_8).await?;
-    let logs = page.browser.texts("#panels ol.log").await?;
-    assert_eq!(logs.len(), 3);
-    let words = |log: &str| log.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(
-        words(&logs[2]).contains("1 term 2 no-op 2 term 4 no-op"),
-        "{logs:?}"
+    let cells = "return [...document.querySelectorAll('#logs tr')]
+        .map((row) => [...row.cells].map((cell) => cell.innerText.trim()).join('|'))";
+    let rows = page.browser.value(cells).await?;
+    assert_eq!(
+        rows,
+        json!([
+            "log index|1|2|commit|server 2’s matchIndex|server 2’s nextIndex|server 3’s matchIndex|server 3’s nextIndex",
+            "server 1|term 1 no-op||0|1|3|0|2",
+            "server 2|term 1 no-op|term 3 no-op|1|||0|2",
+            "server 3|term 2 no-op|term 4 no-op|0|0|2||",
+        ])
     );
-    assert!(words(&logs[1]).contains("commit match 1"), "{logs:?}");
-    let tops = "return new Set([...document.querySelectorAll('#panels ol.log')]\
-                .map(log => log.getBoundingClientRect().top)).size";
-    assert_eq!(page.browser.value(tops).await?, json!(1), "side by side");
+    let columns = "return new Set([...document.querySelectorAll('#logs tbody tr')]
+        .map((row) => row.cells[1].getBoundingClientRect().left)).size";
+    assert_eq!(page.browser.value(columns).await?, json!(1));
     Ok(())
 }
 
@@ -288,39 +322,18 @@ const OVERLAPS: &str = "
         .filter(([, other]) => meet(box, other)).forEach(([other]) => out.push(`${one} meets ${other}`)));
     return out";
 
-/// Texts with less contrast than WCAG 2.1 demands (1.4.3, level AA).
-const FAINT: &str = r"
-    const channel = (value) => value / 255 <= 0.03928 ? value / 255 / 12.92 : ((value / 255 + 0.055) / 1.055) ** 2.4;
-    const light = ([red, green, blue]) => 0.2126 * channel(red) + 0.7152 * channel(green) + 0.0722 * channel(blue);
-    const numbers = (colour) => colour.match(/[\d.]+/g).map(Number);
-    const ground = (element) => {
-        for (; element; element = element.parentElement) {
-            const colour = numbers(getComputedStyle(element).backgroundColor);
-            if (colour.length < 4 || colour[3] > 0) return colour;
-        }
-        return [255, 255, 255];
-    };
-    const hasText = (element) => [...element.childNodes].some((node) => node.nodeType === Node.TEXT_NODE && node.textContent.trim());
-    return [...document.querySelectorAll('body *')]
-        .filter((element) => !element.closest('svg, option') && !element.disabled && element.offsetParent && hasText(element))
-        .filter((element) => {
-            const pair = [light(numbers(getComputedStyle(element).color)), light(ground(element))];
-            return (Math.max(...pair) + 0.05) / (Math.min(...pair) + 0.05) < 4.5;
-        })
-        .map((element) => element.textContent)";
-
-/// Controls without a name.
-const NAMELESS: &str = "
-    return [...document.querySelectorAll('button, a, select')]
-        .filter((control) => !(control.ariaLabel || control.textContent.trim()) || (control.matches('select') && !control.labels.length))
-        .map((control) => control.outerHTML)";
+/// Processes and messages of the picture that overlap.
+const COLLISIONS: &str = "
+    const all = [...document.querySelectorAll('#cluster button')].map((it) => [it.textContent, it.getBoundingClientRect()]);
+    const meet = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+    return all.flatMap(([one, box], place) => all.slice(place + 1).filter(([, other]) => meet(box, other)).map(([other]) => [one, other]))";
 
 async fn fits(page: &Page) -> Result {
     for (width, height, scheme) in [
         (1366, 800, Scheme::Light),
-        (1600, 1200, Scheme::Dark),
-        (400, 900, Scheme::Light),
-        (400, 900, Scheme::Dark),
+        (1440, 900, Scheme::Dark),
+        (390, 844, Scheme::Light),
+        (390, 844, Scheme::Dark),
     ] {
         page.browser.resize(width, height, scheme).await?;
         for run in [FIGURE_8, DUEL, BLOCKED] {
@@ -334,10 +347,11 @@ async fn fits(page: &Page) -> Result {
 /// The page has nothing that overlaps, is faint, lacks a name or is wider than the window.
 async fn is_readable(page: &Page, shown: &str) -> Result {
     let none: Value = json!([]);
-    for (what, script) in [("meet", OVERLAPS), ("faint", FAINT), ("nameless", NAMELESS)] {
+    for (what, script) in [("diagram", OVERLAPS), ("picture", COLLISIONS)] {
         let found = page.browser.value(script).await?;
         assert_eq!(found, none, "{what}, {shown}");
     }
+    assert_eq!(page.browser.axe_violations().await?, none, "{shown}");
     let fits = "return document.documentElement.scrollWidth <= innerWidth";
     assert_eq!(page.browser.value(fits).await?, json!(true), "{shown}");
     Ok(())
@@ -382,6 +396,73 @@ async fn guides(page: &Page) -> Result {
     Ok(())
 }
 
+async fn guides_by_keyboard(page: &Page) -> Result {
+    let tour = "?model=two-phase-commit&tour=blocking";
+    page.show(tour).await?;
+    let stops = page.json(&format!("tour{tour}")).await?;
+    let stops = stops["stops"].as_array().ok_or("a list")?.len();
+    let is_at =
+        |stop| format!("document.querySelector('#tour-place').innerText === '{stop} of {stops}'");
+    page.browser.click("next").await?;
+    for stop in 2..stops {
+        page.browser.wait_until(&is_at(stop)).await?;
+        page.browser.press(Key::Enter).await?;
+    }
+    page.browser.wait_until(&is_at(stops)).await?;
+    let focus = page
+        .browser
+        .value("return document.activeElement.id")
+        .await?;
+    assert_eq!(focus, "tour-next");
+
+    page.show(tour).await?;
+    for _ in 0..=8 {
+        page.browser.press(Key::Right).await?;
+    }
+    page.browser.wait_until(&is_at(6)).await?;
+    page.browser.press(Key::Left).await?;
+    page.browser.wait_until(&is_at(5)).await
+}
+
+async fn guides_on_a_phone(page: &Page) -> Result {
+    page.browser.resize(390, 844, Scheme::Dark).await?;
+    page.show("?model=raft&tour=log").await?;
+    page.browser.click("next").await?;
+    assert_eq!(page.browser.value("return scrollY").await?, 0);
+    let is_in_view = "scrollTo(0, 900);
+        const box = document.querySelector('#tour-text').getBoundingClientRect();
+        return [scrollY, box.top >= 0 && box.bottom <= innerHeight]";
+    assert_eq!(page.browser.value(is_in_view).await?, json!([900, true]));
+    page.browser.value("scrollTo(0, 0)").await?;
+    Ok(())
+}
+
+async fn opens_a_mutant_without_a_run(page: &Page) -> Result {
+    page.show("?model=raft&mutant=never-adopts-term").await?;
+    page.browser
+        .see("there is no counterexample to open")
+        .await?;
+    let first = page.text("#claims > li").await?;
+    assert!(first.contains("violated in this instance"), "{first}");
+    Ok(())
+}
+
+async fn shows_a_full_link(page: &Page) -> Result {
+    page.show("?model=raft&instance=split-votes#/steps/0/0/0/0/2")
+        .await?;
+    let step = page.text("#steps [aria-current]").await?;
+    assert!(step.contains("a full link loses"), "{step}");
+    let event = page.text("#events .overflow").await?;
+    assert!(event.ends_with("is lost: the link is full"), "{event}");
+    let diagram = page
+        .browser
+        .texts("#diagram .quorate-lost-text")
+        .await?
+        .join(" ");
+    assert!(diagram.contains("full)"), "{diagram}");
+    Ok(())
+}
+
 async fn refuses(page: &Page) -> Result {
     page.browser
         .client
@@ -393,5 +474,10 @@ async fn refuses(page: &Page) -> Result {
         .goto(&format!("http://{}/?model=rafd", page.address))
         .await?;
     page.browser.see("did you mean 'raft'").await?;
+    // The browser logs each refusal. This also shows that the console can be read.
+    let errors = page.browser.console_errors().await?.to_string();
+    assert!(errors.contains("404"), "{errors}");
+    page.show("").await?;
+    page.browser.console_errors().await?;
     Ok(())
 }

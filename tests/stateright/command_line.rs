@@ -74,7 +74,7 @@ fn simulate_says_that_it_skips_liveness() {
 fn the_hints_of_a_counterexample_open_and_draw_it() {
     let (_, text) = election("check");
     let (_server, url) = explorer(after(&text, &format!("Explore: {ELECTION} ")));
-    let steps = after(&text, "/#/steps/");
+    let steps = after(&text, "/?model=election&instance=default#/steps/");
     let parts = ["node 0 receives Refuse from node 1", "in flight", "timers"];
     assert_contains(&get(&format!("{url}/api/run/{steps}")), &parts);
 
@@ -84,6 +84,26 @@ fn the_hints_of_a_counterexample_open_and_draw_it() {
     assert_contains(&svg, &["the steps below repeat forever"]);
     assert_eq!(svg.matches("<title>").count(), 4);
     assert_eq!(election("draw --run 0/99").0, 2);
+}
+
+#[test]
+fn a_users_model_gets_a_report_a_picture_and_a_trace() {
+    let directory = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("election-report");
+    let (status, text) = run(ELECTION, &["report", directory.to_str().unwrap()]);
+    assert_eq!(status, 1, "{text}");
+    let read = |file: &str| std::fs::read_to_string(directory.join(file)).unwrap();
+    assert_contains(&read("index.html"), &["FAILED", "instance-default.html"]);
+    let verdicts = read("election/instance-default.html");
+    assert_contains(&verdicts, &["at most one leader", "step through"]);
+    let page = verdicts.split("\">step through").next().unwrap();
+    let page = read(&format!("election/{}", page.rsplit('"').next().unwrap()));
+    assert_contains(&page, &[r#"{"from":1,"to":0,"words":"Refuse"}"#]);
+
+    let (status, trace) = election("export");
+    assert_eq!(status, 0, "{trace}");
+    let trace: Value = serde_json::from_str(&trace).unwrap();
+    assert_eq!(trace["states"][0]["node_0"]["down"], false);
+    assert!(trace["loop"].is_u64(), "{trace}");
 }
 
 #[test]

@@ -71,6 +71,11 @@ impl RunNumbers {
         }
     }
 
+    /// The numbers in a URL that [`address_of_run`] made.
+    pub(crate) fn of_address(address: &str) -> Option<Self> {
+        address.split_once("#/steps/")?.1.parse().ok()
+    }
+
     /// The run of these numbers.
     pub(crate) fn follow<M>(&self, model: &M) -> Result<Run<M>, NoSuchRun>
     where

@@ -1,9 +1,11 @@
 //! A model with Quorate's claims about its states, as Stateright's checkers and its Explorer evaluate them.
 
 use std::fmt::{self, Debug};
+use std::sync::Arc;
 
 use stateright::{Model, Path, Property as TheirProperty};
 
+use crate::limits::Limiter;
 use crate::{Condition, Property};
 
 /// The most claims about states that Stateright can be given: each needs a function of its own.
@@ -19,6 +21,7 @@ pub struct AsStateright<M: Model> {
     /// The claims about states.
     claims: Vec<Property<M>>,
     purpose: Purpose,
+    limiter: Option<Arc<Limiter>>,
 }
 
 /// The part of Stateright that the model is given to.
@@ -70,7 +73,14 @@ impl<M: Model> AsStateright<M> {
             model,
             claims,
             purpose,
+            limiter: None,
         }
+    }
+
+    /// Puts new states outside the boundary once a limit is exceeded, which ends a search.
+    pub(crate) fn limited_by(mut self, limiter: Arc<Limiter>) -> Self {
+        self.limiter = Some(limiter);
+        self
     }
 
     /// Whether the claim of this number is true in a state.
@@ -159,5 +169,6 @@ where
 
     fn within_boundary(&self, state: &M::State) -> bool {
         self.model.within_boundary(state)
+            && self.limiter.as_deref().is_none_or(Limiter::admits_state)
     }
 }

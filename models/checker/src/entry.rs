@@ -4,11 +4,12 @@ use std::fmt;
 
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
+use serde_json::Value;
 
 use crate::check::AnyModel;
 use crate::explorer::opened::{About, Opened};
 use crate::features::Generated;
-use crate::instances::{DEFAULT, Instance, instance, named, parameter_flags, with_flags};
+use crate::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
 use crate::presentation::Presentation;
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::tours::{Tour, read_tours};
@@ -266,6 +267,12 @@ pub trait Entry: Sync {
         Err(UsageError(why))
     }
 
+    /// The parameters with which [`open`](Self::open) would build the model, as a JSON object. If
+    /// this is `None`, the Explorer does not offer to change them.
+    fn parameters(&self, _subject: Subject<'_>, _flags: &ArgMatches) -> Option<Value> {
+        None
+    }
+
     /// Opens an instance, or a mutant's, in the Explorer.
     ///
     /// # Errors
@@ -342,6 +349,18 @@ fn mutant<F: Family>(name: &str) -> Result<MutantSummary, UsageError> {
     found.cloned().ok_or_else(|| {
         let known = mutants.iter().map(|mutant| mutant.mutant);
         UsageError::unknown(&format!("mutant of {}", F::NAME), name, known)
+    })
+}
+
+fn instance_and_mutant<F: Family>(
+    subject: Subject<'_>,
+) -> Result<(&str, Option<MutantSummary>), UsageError> {
+    Ok(match subject {
+        Subject::Instance(name) => (name, None),
+        Subject::Mutant { name, instance } => {
+            let mutant = mutant::<F>(name)?;
+            (instance.unwrap_or(mutant.instance), Some(mutant))
+        }
     })
 }
 
@@ -458,14 +477,13 @@ impl<F: Family> Entry for F {
         Ok(F::mutant(&parameters, name)?.check_mutant_with(moved, settings))
     }
 
+    fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {
+        let (name, _) = instance_and_mutant::<F>(subject).ok()?;
+        Some(json(&choose(self, name, flags).ok()?.parameters))
+    }
+
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
-        let (name, mutant) = match subject {
-            Subject::Instance(name) => (name, None),
-            Subject::Mutant { name, instance } => {
-                let mutant = mutant::<F>(name)?;
-                (instance.unwrap_or(mutant.instance), Some(mutant))
-            }
-        };
+        let (name, mutant) = instance_and_mutant::<F>(subject)?;
         let Chosen {
             instance,
             parameters,

@@ -1,16 +1,26 @@
 //! The Explorer: a model in the browser, state by state.
 //!
-//! Its page shows what each process believes, every claim at each state, runs that go on for ever as loops, and what may happen next.
-//! It is served with all that it needs, and works without a network. Stateright's own Explorer is at `/stateright/`.
+//! Its page draws the cluster, and shows each process's state, each property and the enabled
+//! actions. It needs no network. Stateright's own Explorer is at `/stateright/`.
 //!
-//! A [`Site`] is an address that can be had; it serves [`Opened`] models. [`address_of_run`] is where a run opens.
+//! A [`Site`] is a listening socket that serves [`Opened`] models. [`address_of_run`] gives the URL
+//! of a run.
 
+mod assets;
+mod bounds;
 mod claims;
 mod error;
 pub(crate) mod exhibit;
+mod exhibition;
+pub(crate) mod hosts;
+mod http;
+mod itf;
 pub(crate) mod opened;
-mod server;
+mod parameters;
+pub(crate) mod recording;
+pub(crate) mod server;
 mod site;
+mod state_graph;
 mod stateright_page;
 mod stops;
 #[cfg(test)]

@@ -113,6 +113,7 @@ pub mod features;
 mod fingerprint;
 mod graph;
 pub mod instances;
+mod limits;
 mod listed;
 mod liveness;
 mod memory_limit;
@@ -124,6 +125,7 @@ mod property;
 pub mod quotient;
 pub mod report;
 mod segmented;
+mod selection;
 #[doc(hidden)]
 pub mod sequence;
 mod settings;

@@ -14,7 +14,9 @@ use crate::check::AnyModel;
 use crate::cli::{CommandLine, failure};
 use crate::entry::{Entry, InstanceSummary, MutantSummary, Subject, UsageError};
 use crate::explorer::{About, Opened};
-use crate::instances::{DEFAULT, Instance, Named, instance, named, parameter_flags, with_flags};
+use crate::instances::{
+    DEFAULT, Instance, Named, instance, json, named, parameter_flags, with_flags,
+};
 use crate::presentation::Presentation;
 use crate::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::tours::Tour;
@@ -117,12 +119,21 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
 
 /// Inserts the model's name after a command that takes one, unless it is already there.
 fn insert_model_name(arguments: &mut Vec<OsString>, name: &str) {
-    let commands = ["check", "simulate", "explore", "draw", "list"];
+    let commands = [
+        "check", "simulate", "explore", "draw", "list", "export", "report",
+    ];
     let is_command = |argument: &OsString| commands.iter().any(|command| argument == command);
     let Some(command) = arguments.iter().skip(1).position(is_command) else {
         return;
     };
-    let after = command + 2;
+    let mut after = command + 2;
+    if arguments[command + 1] == "report" {
+        // The directory comes before the model.
+        match arguments.get(after) {
+            Some(next) if !next.as_encoded_bytes().starts_with(b"-") => after += 1,
+            _ => return,
+        }
+    }
     if arguments.get(after).is_none_or(|next| next != name) {
         arguments.insert(after, name.into());
     }
@@ -190,6 +201,10 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
         Err(self.no_mutant(name))
     }
 
+    fn parameters(&self, _: Subject<'_>, flags: &ArgMatches) -> Option<serde_json::Value> {
+        Some(json(&with_flags(self.parameters.clone(), flags).ok()?))
+    }
+
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
         let ((model, instance, _), built) = match subject {
             Subject::Instance(name) => self.model(name, flags)?,
@@ -226,6 +241,8 @@ mod tests {
             arguments.join(" ".as_ref())
         };
         assert_eq!(completed("check"), "check");
+        assert_eq!(completed("p report out --n 3"), "p report out lock --n 3");
+        assert_eq!(completed("p report --help"), "p report --help");
         assert_eq!(completed("p check lock -v"), "p check lock -v");
         assert_eq!(
             completed("p check --property lock"),

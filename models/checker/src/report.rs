@@ -12,6 +12,10 @@ use crate::instances::Named;
 use crate::words::words;
 use crate::{Answer, Claimed, Exploration, Fairness, Panic, Property, Run, Strength, Verdict};
 
+/// The end of an event in which a full link loses a message.
+#[doc(hidden)]
+pub const LINK_IS_FULL: &str = "the link is full";
+
 /// The result of checking one instance of one model.
 #[derive(Clone, Debug, Serialize)]
 pub struct CheckReport {
@@ -144,7 +148,9 @@ impl RunReport {
                 lines.push("     The following steps repeat forever:".to_owned());
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));
-            let events = step.events.iter().filter(|_| with_events);
+            // No action causes the loss on a full link, so the run would be puzzling without it.
+            let events =
+                (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
             lines.extend(events.map(|event| format!("       {event}")));
         }
         if self.cycle == Some(self.steps.len()) {

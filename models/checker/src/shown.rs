@@ -11,6 +11,10 @@ use stateright::Model;
 use crate::Run;
 use crate::words::{Part, Tree, clauses};
 
+mod scene;
+
+pub use scene::{InFlight, Intervention, Link, Scene};
+
 /// Shows states, actions and runs of a model.
 pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
     /// The parts of a state, always in the same order: its processes, the network.
@@ -30,6 +34,16 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
     /// The events on the way from a state to the next, in sentences, in their order.
     fn events(&self, _model: &M, _state: &M::State, _action: &M::Action) -> Vec<String> {
         Vec::new()
+    }
+
+    /// The network and the timers in a state, for the picture of the cluster.
+    fn scene(&self, _model: &M, _state: &M::State) -> Option<Scene> {
+        None
+    }
+
+    /// The effect of an action on that picture.
+    fn intervention(&self, _model: &M, _action: &M::Action) -> Option<Intervention> {
+        None
     }
 
     /// A sequence diagram of a run, as SVG, about as wide as given, in pixels.
@@ -281,6 +295,7 @@ pub struct LogEntry {
 pub struct Mark {
     /// The index.
     pub index: u64,
-    /// The name.
+    /// The name. If it ends with a process in brackets, as in `nextIndex[server 2]`, the Explorer
+    /// shows the index beside that process's log.
     pub name: String,
 }

@@ -48,7 +48,8 @@ impl Svg {
     }
 }
 
-fn escaped(text: &str) -> String {
+/// Escapes text for XML and HTML.
+pub(crate) fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
         match character {

@@ -7,8 +7,8 @@ use std::ops::Deref;
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{
-    ClientId, Index, Members, Membership, Message, OrMembership, Origin, Output, Proposal, Request,
-    Role, Rules, Stage, State, Term, Ticket, Timer,
+    ClientId, Durable, Index, Members, Membership, Message, OrMembership, Origin, Output, Proposal,
+    Request, Role, Rules, Stage, State, Term, Ticket, Timer,
 };
 use quorate_checker::shown::Fact;
 
@@ -310,6 +310,10 @@ impl Application<MutatedRaft> for Operator {
         let mut facts = shown::facts(process.id, server, &process.durable);
         facts.insert(1, configuration);
         facts
+    }
+
+    fn facts_on_disk(&self, durable: &Durable<Machine>) -> Vec<Fact> {
+        shown::facts_on_disk(durable)
     }
 
     /// A feature counts only at a server that knows of a change.

@@ -328,6 +328,10 @@ where
         shown::facts(process.id, knows, &process.durable)
     }
 
+    fn facts_on_disk(&self, durable: &Durable<Register>) -> Vec<Fact> {
+        shown::facts_on_disk(durable)
+    }
+
     fn exercises(&self, feature: &str, before: &State<Register>, now: &State<Register>) -> bool {
         super::features::is_exercised(feature, before, now)
     }

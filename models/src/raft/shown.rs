@@ -25,8 +25,8 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
         Fact::new("votedFor", voted_for)
             .meaning("The candidate that received the server's vote in this term (Figure 2)."),
         Fact::new("log", log(me, state, durable)).meaning(
-            "The log entries and their terms. The marks below show commitIndex and, on a leader, \
-             each follower's matchIndex and nextIndex (Figure 2).",
+            "The log entries and their terms. A leader also keeps each follower's matchIndex and \
+             nextIndex (Figure 2).",
         ),
     ];
     if let Some(snapshot) = &state.snapshot {
@@ -49,6 +49,21 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
     facts
 }
 
+/// The log of a server that is down.
+pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
+    let entries = durable.log.entries().map(|(term, entry)| LogEntry {
+        term,
+        words: words(entry),
+        durable: true,
+    });
+    let log = Log {
+        snapshot: durable.log.before().index,
+        entries: entries.collect(),
+        marks: Vec::new(),
+    };
+    vec![Fact::new("log", log)]
+}
+
 /// The number of a server, as the other texts have it.
 fn server(id: ProcessId) -> String {
     format!("server {}", id.index() + 1)
@@ -69,8 +84,11 @@ fn log<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable<M>) -
             // The leader's own is unused.
             if place != me.index() {
                 let number = place + 1;
-                marks.push(mark(progress.matched, format!("match {number}")));
-                marks.push(mark(progress.next, format!("next {number}")));
+                marks.push(mark(
+                    progress.matched,
+                    format!("matchIndex[server {number}]"),
+                ));
+                marks.push(mark(progress.next, format!("nextIndex[server {number}]")));
             }
         }
     }

@@ -288,7 +288,7 @@ impl<'a> Story<'a> {
         self.begin(number);
         match &step.action {
             ActionText::Deliver(envelope) => self.deliver(envelope),
-            ActionText::Drop(envelope) => self.lose(envelope.to, envelope),
+            ActionText::Drop(envelope) => self.lose(envelope.to, envelope, ""),
             ActionText::Timeout(id, timer) => self.act(*id, Mark::Timeout, timer.clone()),
             ActionText::Submit(id, request) => self.act(*id, Mark::Request, request.clone()),
             ActionText::Flush(id) => self.act(*id, Mark::Flush, flushed(&step.events)),
@@ -299,7 +299,8 @@ impl<'a> Story<'a> {
                     from: self.now(),
                     to: None,
                 });
-                lost.iter().for_each(|envelope| self.lose(*id, envelope));
+                lost.iter()
+                    .for_each(|envelope| self.lose(*id, envelope, ""));
             }
             ActionText::Recover(id) => {
                 self.act(*id, Mark::Recovery, "recovers".to_owned());
@@ -360,10 +361,12 @@ impl<'a> Story<'a> {
                     });
                 }
                 EventText::Sent(envelope, _) => {
-                    let text = self.on_the_way(&envelope);
+                    let text = self.on_the_way(&envelope) + " (already in flight)";
                     self.line(envelope.from, LineKind::Lost, text);
                 }
-                EventText::PushedOut(envelope) => self.lose(envelope.from, &envelope),
+                EventText::PushedOut(envelope) => {
+                    self.lose(envelope.from, &envelope, " (link full)");
+                }
                 EventText::Told(id, output) => self.line(id, LineKind::Told, output),
                 // A line across all lanes tells it.
                 EventText::Partitioned(_) | EventText::Healed | EventText::Stabilised => {}
@@ -407,8 +410,8 @@ impl<'a> Story<'a> {
     }
 
     /// A message is lost, which stands beside the lane of `at`.
-    fn lose(&mut self, at: ProcessId, envelope: &Envelope<Text>) {
-        let text = self.on_the_way(envelope);
+    fn lose(&mut self, at: ProcessId, envelope: &Envelope<Text>, cause: &str) {
+        let text = self.on_the_way(envelope) + cause;
         self.line(at, LineKind::Lost, text);
         self.end(envelope, End::Lost(self.now()));
     }
@@ -459,7 +462,10 @@ impl<'a> Story<'a> {
                     end,
                     text,
                 }),
-                Some(End::LostAtOnce) => self.beats[beat].not_received(LineKind::Lost, &text, to),
+                Some(End::LostAtOnce) => {
+                    let text = format!("{text} (never delivered in this model)");
+                    self.beats[beat].not_received(LineKind::Lost, &text, to);
+                }
                 Some(End::Spent) => self.beats[beat].not_received(LineKind::Spent, &text, to),
                 None => self.beats[beat].not_received(LineKind::InFlight, &text, to),
             }

@@ -144,6 +144,11 @@ pub trait Application<P: Protocol> {
         vec![Fact::new("", Value::of(knows))]
     }
 
+    /// Further facts of a process that is down, such as the log on its disk.
+    fn facts_on_disk(&self, _durable: &P::Durable) -> Vec<Fact> {
+        Vec::new()
+    }
+
     /// Whether a step between these states of a process exercises a feature. This is asked about
     /// each [declared](quorate_checker::entry::Family::FEATURES) feature that has no text.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {

@@ -4,15 +4,19 @@
 use std::fmt::Debug;
 
 use itertools::Itertools;
-use quorate::protocol::Protocol;
+use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::Run;
 use quorate_checker::quotient::{Comparable, Quotient};
-use quorate_checker::shown::{ActionKind, Colours, Fact, Panel, ShownAction, Shows, Value};
+use quorate_checker::shown::{
+    ActionKind, Colours, Fact, InFlight, Intervention, Link, Panel, Scene, ShownAction, Shows,
+    Value,
+};
+use quorate_checker::words::words;
 use stateright::Model;
 
-use super::ids::state::Counters;
-use super::text::{LinkText, Narrator, PendingText};
-use super::{Action, Application, System, SystemState, journal};
+use super::ids::state::{Counters, cut_bits};
+use super::text::{ActionText, LinkText, Narrator, PendingText, Text};
+use super::{Action, Application, Envelope, System, SystemState, journal};
 
 /// A model whose states are those of a [`System`], or stand for them.
 pub trait OfSystem:
@@ -95,6 +99,25 @@ impl<M: OfSystem> Shows<M> for Processes {
         journal::sentences(&system.narrator(), &events)
     }
 
+    fn scene(&self, model: &M, state: &M::State) -> Option<Scene> {
+        let (system, state) = (model.system(), M::of_system(state));
+        let mut timers = Vec::new();
+        for process in &state.processes {
+            let Some(knows) = process.state() else {
+                continue;
+            };
+            for timer in &system.protocol.timers(knows) {
+                timers.push((process.id, words(timer)));
+            }
+        }
+        let links = state.network.links_in_words();
+        Some(scene(&system.narrator(), links, timers, state.counters()))
+    }
+
+    fn intervention(&self, model: &M, action: &M::Action) -> Option<Intervention> {
+        intervention(&model.system().narrator(), action.text())
+    }
+
     fn diagram(&self, model: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
         let system = model.system();
         Some(system.draw(&system.ids_of_run(run, M::of_system), width, colours))
@@ -112,13 +135,65 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
                     let facts = self.application.facts(&self.protocol, process, knows);
                     up(name, facts, process.pending_text(&narrator.names))
                 }
-                None => down(name, Value::of(&process.durable)),
+                None => {
+                    let facts = self.application.facts_on_disk(&process.durable);
+                    down(name, Value::of(&process.durable), facts)
+                }
             });
         }
         let (links, view) = (state.network.links_in_words(), Value::of(&state.view));
         add_surroundings(&mut panels, &narrator, links, view, state.counters());
         panels
     }
+}
+
+fn scene(
+    narrator: &Narrator<'_>,
+    links: Vec<LinkText>,
+    timers: Vec<(ProcessId, String)>,
+    counters: Counters,
+) -> Scene {
+    let mut scene = Scene::default();
+    for (from, to, messages) in links {
+        let in_flight = |words| InFlight::new((from.index(), to.index()), words);
+        scene.messages.extend(messages.into_iter().map(in_flight));
+    }
+    for (id, timer) in timers {
+        let fires = narrator.sentence(&ActionText::Timeout(id, timer));
+        scene.timers.push((id.index(), fires));
+    }
+    scene.blocked = blocked(narrator, counters.cut);
+    scene
+}
+
+fn intervention(narrator: &Narrator<'_>, action: ActionText) -> Option<Intervention> {
+    let in_flight = |Envelope { from, to, message }: Envelope<Text>| {
+        InFlight::new((from.index(), to.index()), message.to_string())
+    };
+    Some(match action {
+        ActionText::Deliver(envelope) => Intervention::Deliver(in_flight(envelope)),
+        ActionText::Drop(envelope) => Intervention::Drop(in_flight(envelope)),
+        ActionText::Crash(..) => Intervention::Crash,
+        ActionText::Recover(_) => Intervention::Recover,
+        ActionText::Partition(cut) => Intervention::Partition {
+            blocked: blocked(narrator, cut_bits(cut)),
+        },
+        ActionText::Heal => Intervention::Heal,
+        _ => return None,
+    })
+}
+
+/// The links that a partition blocks.
+fn blocked(narrator: &Narrator<'_>, cut: u16) -> Vec<Link> {
+    let counters = Counters {
+        cut,
+        ..Counters::default()
+    };
+    let ids = (0..).map(ProcessId).take(narrator.names.len());
+    let links = ids.clone().cartesian_product(ids);
+    let links =
+        links.filter(|(from, to)| counters.is_cut(narrator.environment.one_way, *from, *to));
+    links.map(|(from, to)| (from.index(), to.index())).collect()
 }
 
 fn add_surroundings(
@@ -145,11 +220,15 @@ fn add_surroundings(
 }
 
 /// The panel of a process that is down.
-fn down(name: &str, disk: Value) -> Panel {
+fn down(name: &str, disk: Value, facts: Vec<Fact>) -> Panel {
     let (mut panel, on_disk) = (Panel::new(name), Fact::new("on disk", disk));
     panel.belief = format!("down, {on_disk}");
     panel.down = true;
-    panel.with(on_disk.meaning("The process recovers from this state."))
+    panel
+        .facts
+        .push(on_disk.meaning("The process recovers from this state."));
+    panel.facts.extend(facts);
+    panel
 }
 
 /// The panel of a process that is up.

@@ -6,6 +6,7 @@ use std::hash::Hash;
 
 use itertools::Itertools;
 use quorate::protocol::{Data, ProcessId, ProcessSet, Protocol};
+use quorate_checker::report::LINK_IS_FULL;
 use quorate_checker::words::words;
 
 use crate::ids::state::{Counters, cut_set};
@@ -206,7 +207,7 @@ impl Narrator<'_> {
             }
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
-                format!("{message} from {from} to {to} is lost: the link is full")
+                format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}")
             }
             EventText::Told(id, output) => format!("{} outputs {output}", name(id)),
             EventText::Partitioned(cut) => {

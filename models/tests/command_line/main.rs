@@ -12,6 +12,8 @@ mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
 mod reports;
+mod serving;
+mod sharing;
 
 fn models(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_quorate-models"))
@@ -100,7 +102,7 @@ fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
         "Final state:",
         "coordinator    epoch 1",
         "cargo models explore two-phase-commit --mutant own-abort-not-forced",
-        "http://127.0.0.1:3000/#/steps/0/",
+        "http://127.0.0.1:3000/?model=two-phase-commit&mutant=own-abort-not-forced#/steps/0/",
     ] {
         assert!(text.contains(part), "{part}: {text}");
     }

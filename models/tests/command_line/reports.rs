@@ -199,7 +199,9 @@ fn the_help_of_a_command_lists_the_search_flags_only_if_it_accepts_them() {
     ] {
         let help = printed(&format!("{command} --help"));
         for flag in ["--threads", "--memory", "--fail-fast", "--fingerprint"] {
-            let is_its_own = (command, flag) == ("history", "--memory");
+            let is_limit = flag == "--threads" || flag == "--memory";
+            let is_its_own = (command, flag) == ("history", "--memory")
+                || is_limit && command.starts_with("explore");
             assert_eq!(
                 help.contains(flag),
                 accepts || is_its_own,

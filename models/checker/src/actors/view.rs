@@ -9,7 +9,9 @@ use stateright::Path;
 use super::diagram::sequence;
 use super::reading::{Action, Actor, Envelope, State, Text};
 use crate::report::{RunReport, StepReport};
-use crate::shown::{ActionKind, Colours, Fact, Panel, ShownAction, Shows, Value};
+use crate::shown::{
+    ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
+};
 use crate::{Checkable, Run};
 
 /// Shows the states and runs of an `ActorModel`.
@@ -150,6 +152,16 @@ impl ActorView {
         panels
     }
 
+    fn scene_of(&self, state: &State) -> Scene {
+        let mut scene = Scene::default();
+        scene.messages.extend(state.in_flight.iter().map(in_flight));
+        for (id, actor) in state.actors.iter().enumerate() {
+            let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
+            scene.timers.extend(actor.timers.iter().map(fires));
+        }
+        scene
+    }
+
     /// A state as a table, with a line for each actor, link and history.
     fn lines(&self, state: &State) -> Vec<String> {
         let mut rows: Vec<(String, String)> = Vec::new();
@@ -186,6 +198,10 @@ fn own_names(svg: &str, count: usize) -> Vec<String> {
         None => format!("actor {id}"),
     };
     names.iter().enumerate().map(name).collect()
+}
+
+fn in_flight(envelope: &Envelope) -> InFlight {
+    InFlight::new((envelope.from, envelope.to), envelope.message.to_string())
 }
 
 fn card(name: String, actor: &Actor) -> Panel {
@@ -244,6 +260,20 @@ impl<M: Checkable> Shows<M> for ActorView {
             &Action::read(action),
             &State::read(&next),
         )
+    }
+
+    fn scene(&self, _: &M, state: &M::State) -> Option<Scene> {
+        Some(self.scene_of(&State::read(state)))
+    }
+
+    fn intervention(&self, _: &M, action: &M::Action) -> Option<Intervention> {
+        match Action::read(action) {
+            Action::Deliver(envelope) => Some(Intervention::Deliver(in_flight(&envelope))),
+            Action::Drop(envelope) => Some(Intervention::Drop(in_flight(&envelope))),
+            Action::Crash(_) => Some(Intervention::Crash),
+            Action::Recover(_) => Some(Intervention::Recover),
+            Action::Timeout(..) | Action::Choose(..) => None,
+        }
     }
 
     fn diagram(&self, _: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {

@@ -10,9 +10,11 @@ use clap::{Arg, ArgAction, ArgMatches, Command, ValueEnum, value_parser};
 use itertools::Itertools;
 
 use super::shard::Shard;
-use super::{CommandLine, completions, coverage, merge};
+use super::{CommandLine, completions, coverage, export, merge, site};
 use crate::entry::{Entry, UsageError};
+use crate::explorer::hosts::host_name;
 use crate::explorer::{DEFAULT_ADDRESS, RunNumbers};
+use crate::limits::Limits;
 use crate::report::Engine;
 use crate::{FingerprintBits, Walks};
 
@@ -22,6 +24,7 @@ const DEEP: &str = "deep-tier";
 const STATES_MAX: &str = "states-of-search";
 pub const STATES_MAX_FLAG: &str = "stop-at-states";
 const SHARD: &str = "shard-of-run";
+const ALLOWED_HOSTS: &str = "allowed-hosts";
 const STATERIGHT: &str = "stateright-page";
 
 /// The output format.
@@ -40,7 +43,9 @@ pub fn command(line: &CommandLine) -> Command {
         ![FAIL_FAST, SHARD, DEEP, STATES_MAX].contains(&flag.get_id().as_str())
             || !is_taken(line, flag)
     });
-    let without_search_flags = |command| without_flags(command, &flags);
+    let without_search_flags = |command| without_flags(line, command, &flags);
+    let unless_replaced =
+        |command: Command| (!line.adds(command.get_name())).then(|| without_search_flags(command));
     Command::new(line.name)
         .bin_name(line.name)
         .version(line.version)
@@ -70,14 +75,14 @@ pub fn command(line: &CommandLine) -> Command {
         .subcommand(check(line))
         .subcommand(mutants(line))
         .subcommand(simulate(line))
-        .subcommands((!merge::is_replaced(line)).then(|| without_search_flags(merge::command())))
+        .subcommands(unless_replaced(site::command(line)))
+        .subcommands(unless_replaced(merge::command()))
         .subcommands(coverage::is_offered(line).then(|| without_search_flags(coverage::command())))
         .subcommand(without_search_flags(explore(line)))
         .subcommand(without_search_flags(draw(line)))
+        .subcommands(unless_replaced(export::command(line)))
         .subcommands((line.commands.iter()).map(|added| without_search_flags(added.command())))
-        .subcommands(
-            (!completions::is_replaced(line)).then(|| without_search_flags(completions::command())),
-        )
+        .subcommands(unless_replaced(completions::command()))
 }
 
 /// The flags of the commands that search. They are global, so they may come before the command.
@@ -153,17 +158,23 @@ fn with_flags(model: Command, flags: impl IntoIterator<Item = Arg>) -> Command {
 }
 
 /// Hides the search flags from the help of a command that refuses them.
-fn without_flags(command: Command, search_flags: &[Arg]) -> Command {
-    let is_refused = |flag: &Arg| is_refused(flag, command.get_name());
+fn without_flags(line: &CommandLine, command: Command, search_flags: &[Arg]) -> Command {
+    let is_refused = |flag: &Arg| is_refused(line, flag, command.get_name());
     let flags = search_flags.iter().cloned();
     let hidden = flags.filter(|flag| is_refused(flag) && !has_flag(&command, flag));
     let hidden: Vec<Arg> = hidden.map(|flag| flag.hide(true)).collect();
     command.args(hidden)
 }
 
-/// Whether a command that does not search refuses this search flag.
-fn is_refused(flag: &Arg, command: &str) -> bool {
-    (command, flag.get_id().as_str()) != ("list", "verbose")
+/// Whether a command other than `check`, `mutants` and `simulate` refuses this search flag.
+fn is_refused(line: &CommandLine, flag: &Arg, command: &str) -> bool {
+    match (command, flag.get_id().as_str()) {
+        ("list", "verbose") => false,
+        ("explore" | export::NAME | site::NAME, "threads" | "memory" | "time") => {
+            line.adds(command)
+        }
+        _ => true,
+    }
 }
 
 fn list() -> Command {
@@ -210,15 +221,19 @@ fn mutants(line: &CommandLine) -> Command {
 }
 
 fn check(line: &CommandLine) -> Command {
-    let check = Command::new("check")
-        .about("Check all models, one model, or one instance")
+    let check = Command::new("check").about("Check all models, one model, or one instance");
+    let flags = [property_argument(), engine_argument()];
+    with_checked_models(line, check.args(&flags), &flags)
+}
+
+/// A command that checks all models or one. The model's command also takes these arguments.
+pub fn with_checked_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
+    let check = command
         .subcommand_value_name("MODEL")
         .subcommand_help_heading("Models")
         .disable_help_subcommand(true)
         .allow_external_subcommands(true)
         .arg(instance_argument())
-        .arg(property_argument())
-        .arg(engine_argument())
         .arg(
             Arg::new("except")
                 .long("except")
@@ -230,7 +245,9 @@ fn check(line: &CommandLine) -> Command {
                 ))),
         );
     let model = |entry: &&dyn Entry| {
-        let flags = [instance_argument(), property_argument(), engine_argument()];
+        let flags = [instance_argument()]
+            .into_iter()
+            .chain(arguments.iter().cloned());
         with_flags(model_command(*entry), flags)
     };
     check.subcommands(line.models.iter().map(model))
@@ -316,8 +333,22 @@ fn explore(line: &CommandLine) -> Command {
         .help("Serve Stateright's own Explorer; by default it shows the actor model")
         .action(ArgAction::SetTrue)
         .global(true);
-    let stateright = Some(stateright).filter(|flag| !is_taken(line, flag));
-    with_models(line, explore.arg(address).args(stateright), &[])
+    let allowed_hosts = Arg::new(ALLOWED_HOSTS)
+        .long("allow-host")
+        .value_name("NAME")
+        .help("Also accept requests for this host name; may be repeated")
+        .value_parser(host_name)
+        .action(ArgAction::Append)
+        .global(true);
+    let added = [stateright, allowed_hosts].into_iter();
+    let added = added.filter(|flag| !is_taken(line, flag));
+    with_models(line, explore.arg(address).args(added), &[])
+}
+
+/// The values of `explore --allow-host`.
+pub fn allowed_hosts(explore: &ArgMatches) -> Vec<String> {
+    let hosts = explore.try_get_many(ALLOWED_HOSTS).ok().flatten();
+    hosts.into_iter().flatten().cloned().collect()
 }
 
 /// Whether `explore --stateright` is given.
@@ -357,7 +388,7 @@ fn draw(line: &CommandLine) -> Command {
 }
 
 /// A command that opens a model, or a mutant, and takes these arguments.
-fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
+pub fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let model = |entry: &&dyn Entry| {
         let model = model_command(*entry).arg(instance_argument()).arg(
             Arg::new("mutant")
@@ -426,7 +457,8 @@ pub fn refuse_search_flags(
             && matches.value_source(id) == Some(ValueSource::CommandLine)
     };
     let mut flags = search_flags().into_iter();
-    match flags.find(|flag| is_given(flag) && is_refused(flag, command) && !is_declared(flag)) {
+    match flags.find(|flag| is_given(flag) && is_refused(line, flag, command) && !is_declared(flag))
+    {
         None => Ok(()),
         Some(flag) => Err(UsageError(format!(
             "--{} applies only to check, mutants and simulate, not to '{command}'",
@@ -441,7 +473,10 @@ pub fn format(matches: &ArgMatches) -> Format {
 }
 
 /// The value of a flag that the command may lack.
-fn given<'a, T: Clone + Send + Sync + 'static>(flags: &'a ArgMatches, id: &str) -> Option<&'a T> {
+pub fn given<'a, T: Clone + Send + Sync + 'static>(
+    flags: &'a ArgMatches,
+    id: &str,
+) -> Option<&'a T> {
     flags.try_get_one(id).ok()?
 }
 
@@ -542,6 +577,15 @@ pub fn properties(check: &ArgMatches) -> Vec<&str> {
     let places = std::iter::once(check).chain(after);
     let values = places.filter_map(|flags| flags.try_get_many::<String>("only-property").ok()?);
     values.flatten().map(String::as_str).collect()
+}
+
+/// The values of `--threads`, `--memory` and `--time`.
+pub fn limits(matches: &ArgMatches) -> Limits {
+    Limits {
+        threads: threads(matches),
+        memory_max: memory_max(matches),
+        time_max: time_max(matches),
+    }
 }
 
 /// The threads asked for, or as many as the machine has.

@@ -23,11 +23,6 @@ pub fn command() -> Command {
         .arg(shell)
 }
 
-/// Whether the program adds its own command of this name.
-pub fn is_replaced(line: &CommandLine) -> bool {
-    (line.commands.iter()).any(|added| added.command().get_name() == NAME)
-}
-
 /// Runs the command. The matches are those of the whole command line.
 pub fn run(
     line: &CommandLine,

@@ -6,7 +6,7 @@ use clap::{Arg, ArgMatches, Command, value_parser};
 use itertools::Itertools;
 
 use super::shard::{Header, Work};
-use super::{CommandLine, Format, print};
+use super::{Format, print};
 use crate::entry::UsageError;
 use crate::report::Outcome;
 
@@ -35,11 +35,6 @@ pub fn command() -> Command {
              truncated or from another run.",
         )
         .arg(files)
-}
-
-/// Whether the program adds its own command of this name.
-pub fn is_replaced(line: &CommandLine) -> bool {
-    (line.commands.iter()).any(|added| added.command().get_name() == NAME)
 }
 
 pub fn run(flags: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {

@@ -5,21 +5,25 @@
 
 use std::ffi::OsString;
 use std::fmt::{self, Debug};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{ArgMatches, Command};
 
 use crate::entry::{Entry, Subject, UsageError, find, no_flags};
+use crate::explorer::server::{Front, ServerSettings};
 use crate::explorer::{RunNumbers, ServeError, Site};
 use crate::instances::DEFAULT;
+use crate::limits::Limits;
 use crate::report::{Engine, Outcome};
+use crate::selection::Selection;
 use crate::shown::Colours;
 
 mod arguments;
 mod cells;
 mod completions;
 mod coverage;
+mod export;
 mod json;
 mod lanes;
 mod layout;
@@ -30,6 +34,7 @@ mod plan;
 mod progress;
 mod session;
 mod shard;
+mod site;
 mod summary;
 mod swarm;
 #[cfg(test)]
@@ -58,7 +63,7 @@ pub struct CommandLine {
     /// The models, in the order in which they are checked.
     pub models: &'static [&'static dyn Entry],
     /// Commands that the program has beside the checker's. One that is named `completions`,
-    /// `coverage` or `merge` replaces the checker's command of that name.
+    /// `coverage`, `export`, `merge` or `report` replaces the checker's command of that name.
     pub commands: &'static [&'static dyn AddedCommand],
 }
 
@@ -101,6 +106,11 @@ impl Debug for CommandLine {
 }
 
 impl CommandLine {
+    /// Whether the program adds its own command of this name.
+    fn adds(&self, name: &str) -> bool {
+        (self.commands.iter()).any(|added| added.command().get_name() == name)
+    }
+
     /// Runs it with these arguments, the program's name first.
     pub fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         let arguments: Vec<OsString> = arguments.into_iter().collect();
@@ -108,7 +118,7 @@ impl CommandLine {
         // Wrong usage that the parser finds itself ends with exit code 2 here.
         let matches = arguments::command(self).get_matches_from(arguments);
         let outcome = match matches.subcommand_name() {
-            Some(completions::NAME) if !completions::is_replaced(self) => {
+            Some(completions::NAME) if !self.adds(completions::NAME) => {
                 completions::run(self, &program, &matches)
             }
             _ => dispatch(self, &matches),
@@ -161,9 +171,14 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
             let (entry, subject, flags) = opened(line, simulate)?;
             session.simulate(entry, subject, flags)
         }
-        Some(("explore", matches)) => explore(line, matches),
+        Some(("explore", flags)) => explore(line, flags, arguments::limits(matches)),
         Some(("draw", matches)) => draw(line, matches).map(|()| Outcome::AsExpected),
-        Some((merge::NAME, flags)) if !merge::is_replaced(line) => merge::run(flags, format),
+        Some((merge::NAME, flags)) if !line.adds(merge::NAME) => merge::run(flags, format),
+        Some((export::NAME, _)) if !line.adds(export::NAME) => export::run(line, matches),
+        Some((site::NAME, _)) if !line.adds(site::NAME) => {
+            session::stop_when_interrupted();
+            site::run(line, matches)
+        }
         Some((coverage::NAME, flags)) if coverage::is_offered(line) => {
             coverage::run(line, flags, format)
         }
@@ -177,7 +192,11 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
 }
 
 /// Serves the Explorer until the program is ended.
-fn explore(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageError> {
+fn explore(
+    line: &CommandLine,
+    matches: &ArgMatches,
+    limits: Limits,
+) -> Result<Outcome, UsageError> {
     let alone;
     let (entry, mut subject, flags) = match (matches.subcommand(), line.models) {
         // The page has all models.
@@ -198,10 +217,17 @@ fn explore(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageErr
     let site = Site::claim(address).map_err(cannot_serve)?;
     eprintln!("{}, {subject}; Ctrl-C stops the Explorer", entry.name());
     site.announce().map_err(cannot_serve)?;
-    match wants_stateright {
-        true => site.serve_stateright(opened, line.models),
-        false => site.serve(opened, line.models),
-    }
+    let settings = ServerSettings {
+        front: match matches.subcommand() {
+            _ if wants_stateright => Front::Stateright,
+            None => Front::Cards,
+            Some(_) => Front::Model,
+        },
+        limits,
+        allowed_hosts: arguments::allowed_hosts(matches),
+        first: Some(Selection::of_matches(entry, subject, flags)),
+    };
+    site.serve_with(opened, line.models, settings)
 }
 
 /// Writes a sequence diagram of a run to a file or to standard output.
@@ -222,11 +248,14 @@ fn draw(line: &CommandLine, matches: &ArgMatches) -> Result<(), UsageError> {
         diagram.ok_or_else(|| UsageError("this model has no sequence diagram".to_owned()))?;
     match flags.get_one::<PathBuf>("svg") {
         None => print(&diagram),
-        Some(file) => std::fs::write(file, diagram + "\n").map_err(|error| {
-            UsageError(format!("{} cannot be written: {error}", file.display()))
-        })?,
+        Some(file) => write_file(file, &(diagram + "\n"))?,
     }
     Ok(())
+}
+
+fn write_file(file: &Path, contents: &str) -> Result<(), UsageError> {
+    std::fs::write(file, contents)
+        .map_err(|error| UsageError(format!("{} cannot be written: {error}", file.display())))
 }
 
 /// The model that a command opens, its instance or mutant, and its flags.

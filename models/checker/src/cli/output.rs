@@ -9,6 +9,7 @@ use super::verdict::{Shown, kind, rank};
 use crate::entry::Entry;
 use crate::presentation::Presentation;
 use crate::report::{AddedTable, Cell, CheckReport, MutantReport, Outcome, PropertyReport};
+use crate::selection::Selection;
 use crate::{Strength, swarm};
 
 /// The size of a search, and why it stopped early if it did.
@@ -189,16 +190,20 @@ impl<'a> Printer<'a> {
         paragraph(&format!("{title}: {verdict}"));
         indented(&evidence(property));
         if let Some(address) = &property.address {
-            self.link(&report.arguments().join(" "), address);
+            self.link(&report.arguments(), address);
         }
         print("");
     }
 
     /// Commands and addresses are never wrapped, so that they can be copied.
-    fn link(&self, arguments: &str, address: &str) {
+    fn link(&self, arguments: &[String], address: &str) {
+        // With its query, the link works in an Explorer that was started with any model.
+        let query = Selection::of_arguments(arguments).query();
         print(&format!(
-            "  Explore: {} explore {arguments}\n  Open:    {address}",
-            self.line.name
+            "  Explore: {} explore {}\n  Open:    {}",
+            self.line.name,
+            arguments.join(" "),
+            address.replacen('#', &format!("?{query}#"), 1),
         ));
     }
 
@@ -267,7 +272,8 @@ impl<'a> Printer<'a> {
             let changed = flags.map(|flags| format!(" --instance {instance} {flags}"));
             let changed = changed.unwrap_or_default();
             let arguments = format!("{} --mutant {}{changed}", report.model, report.mutant);
-            self.link(&arguments, address);
+            let arguments = arguments.split_whitespace().map(str::to_owned);
+            self.link(&arguments.collect_vec(), address);
         }
         print("");
     }
@@ -294,7 +300,7 @@ pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
 }
 
 /// The counterexample of a property, and the reason for its verdict.
-fn evidence(property: &PropertyReport) -> Vec<String> {
+pub fn evidence(property: &PropertyReport) -> Vec<String> {
     let mut lines = match &property.counterexample {
         Some(run) if property.expected => run.narrated(),
         Some(run) => run.actions(),

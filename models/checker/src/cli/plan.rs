@@ -199,7 +199,7 @@ const LISTED_MAX: usize = 40;
 
 /// The names of the properties whose name or title is `text`, or else contains it.
 /// Case is ignored.
-fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, UsageError> {
+pub fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, UsageError> {
     let wanted = text.trim().to_lowercase();
     let names = |is_match: &dyn Fn(String, String) -> bool| {
         let known = known.iter();

@@ -186,7 +186,7 @@ impl<'a> Session<'a> {
     }
 
     /// Checks instances, and prints their JSON and their lines of progress in order.
-    fn check_instances(
+    pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
         engine: Engine,
@@ -234,6 +234,29 @@ impl<'a> Session<'a> {
             }
         });
         reports.into_iter().collect()
+    }
+
+    /// Looks for a mutant in its own instance.
+    pub fn check_mutant(&self, entry: &dyn Entry, name: &str) -> Result<MutantReport, UsageError> {
+        self.watch_mutant(entry, name, &|settings| {
+            entry.check_mutant_with(name, settings)
+        })
+    }
+
+    fn watch_mutant(
+        &self,
+        entry: &dyn Entry,
+        name: &str,
+        check: &dyn Fn(&Settings<'_>) -> Result<MutantReport, UsageError>,
+    ) -> Result<MutantReport, UsageError> {
+        let watch = Watch::start(format!("{} mutant {name}", entry.name()));
+        let progress = |progress: &Progress| watch.report(progress);
+        let mut settings = self.settings(&progress);
+        // A mutant may violate other properties before the one that must find it.
+        settings.fails_fast = false;
+        let report = check(&settings);
+        watch.finish();
+        report
     }
 
     pub fn mutants(&self, matches: &ArgMatches) -> Result<Outcome, UsageError> {
@@ -284,17 +307,12 @@ impl<'a> Session<'a> {
         let part = self.begin(Work::Mutants, runnable.len() as u64);
         let mut reports = Vec::new();
         for (entry, name, moved) in part.deal(runnable) {
-            let watch = Watch::start(format!("{} mutant {name}", entry.name()));
-            let progress = |progress: &Progress| watch.report(progress);
-            let mut settings = self.settings(&progress);
-            // A mutant may violate other properties before the one that must find it.
-            settings.fails_fast = false;
             let report = match &moved {
-                None => entry.check_mutant_with(name, &settings),
-                Some((moved, flags)) => entry.check_mutant_in(moved, flags, &settings),
+                None => self.check_mutant(entry, name)?,
+                Some((moved, flags)) => self.watch_mutant(entry, name, &|settings| {
+                    entry.check_mutant_in(moved, flags, settings)
+                })?,
             };
-            watch.finish();
-            let report = report?;
             let flags = moved.as_ref().map(|(_, flags)| flags.as_str());
             match self.format {
                 Format::Json => json::mutant(&entry.presentation(), &report, None),

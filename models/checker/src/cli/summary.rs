@@ -19,15 +19,15 @@ use crate::report::{CheckReport, Engine, Outcome};
 const WIDTH_MAX: usize = 80;
 
 /// A headline property with the verdict of this run.
-struct Judged {
-    headline: Headline,
-    kind: &'static str,
-    shown: Shown,
+pub struct Judged {
+    pub headline: Headline,
+    pub kind: &'static str,
+    pub shown: Shown,
 }
 
 impl Judged {
     /// `None` if the run did not check the property.
-    fn of(headline: Headline, reports: &[CheckReport]) -> Option<Self> {
+    pub fn of(headline: Headline, reports: &[CheckReport]) -> Option<Self> {
         let is_named = |report: &&CheckReport| {
             (headline.instance).is_none_or(|instance| instance == report.instance)
         };

@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use serde::Serialize;
@@ -14,8 +15,9 @@ use crate::address::{Leads, NoSuchRun, RunNumbers, numbered};
 use crate::erased::{
     ErasedAction, ErasedModel, ErasedState, erased_claim, erased_fairness, revealed_run,
 };
+use crate::limits::Limits;
 use crate::property::class_of;
-use crate::shown::{Colours, Panel, ShownAction, Shows};
+use crate::shown::{Colours, Intervention, Panel, Scene, ShownAction, Shows};
 use crate::validate::steps;
 use crate::{
     Answer, Checkable, Claimed, End, Exploration, Fairness, Options, Property, Run, explore,
@@ -114,15 +116,25 @@ pub struct FoundVerdict {
 
 /// A model with its claims, of whatever type: all that a page does with it.
 pub struct Exhibit {
-    claimed: Claimed<ErasedModel>,
-    typed: Box<dyn Typed>,
+    pub(super) claimed: Claimed<ErasedModel>,
+    pub(super) typed: Box<dyn Typed>,
+}
+
+/// The picture of a state.
+#[derive(Serialize)]
+pub(super) struct Picture {
+    scene: Option<Scene>,
+    /// One for each item of [`ShownState::next`].
+    pub interventions: Vec<Option<Intervention>>,
 }
 
 /// The rest, which needs the model's types.
-trait Typed: Send + Sync {
+pub(super) trait Typed: Send + Sync {
     fn panels(&self, state: &ErasedState) -> Vec<Panel>;
     fn action(&self, state: &ErasedState, action: &ErasedAction) -> ShownAction;
     fn events(&self, state: &ErasedState, action: &ErasedAction) -> Vec<String>;
+    fn scene(&self, state: &ErasedState) -> Option<Scene>;
+    fn intervention(&self, action: &ErasedAction) -> Option<Intervention>;
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String>;
     fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found;
 }
@@ -152,6 +164,14 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
     fn events(&self, state: &ErasedState, action: &ErasedAction) -> Vec<String> {
         let (state, action) = (state.revealed(), action.revealed());
         self.shows.events(&self.model, state, action)
+    }
+
+    fn scene(&self, state: &ErasedState) -> Option<Scene> {
+        self.shows.scene(&self.model, state.revealed())
+    }
+
+    fn intervention(&self, action: &ErasedAction) -> Option<Intervention> {
+        self.shows.intervention(&self.model, action.revealed())
     }
 
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String> {
@@ -291,19 +311,67 @@ impl Exhibit {
     ///
     /// If there is no such run.
     pub fn numbers_of(&self, initial: usize, actions: &[&str]) -> Result<RunNumbers, NoSuchRun> {
-        let mut numbers = RunNumbers {
+        let run = self.replay(initial, actions)?;
+        Ok(RunNumbers::of(&self.claimed.model, &run))
+    }
+
+    /// The run from this initial state whose actions have these words.
+    pub(super) fn replay(
+        &self,
+        initial: usize,
+        actions: &[&str],
+    ) -> Result<Run<ErasedModel>, NoSuchRun> {
+        let model = &self.claimed.model;
+        let start = RunNumbers {
             initial,
             ..RunNumbers::default()
         };
+        let mut run = start.follow(model)?;
         for (step, wanted) in (1..).zip(actions) {
-            let run = numbers.follow(&self.claimed.model)?;
-            let next = self.next(run.last()).into_iter();
-            let mut next = next.filter(|next| next.action.words == *wanted);
-            let number = next.find_map(|next| next.number);
+            let mut offered = self.actions(run.last());
+            offered.retain(|action| self.typed.action(run.last(), action).words == *wanted);
+            let taken = (offered.into_iter()).find_map(|action| self.step(run.last(), action));
             let no_action = || NoSuchRun::Action(step, (*wanted).to_owned());
-            numbers.actions.push(number.ok_or_else(no_action)?);
+            run.steps.push(taken.ok_or_else(no_action)?);
         }
-        Ok(numbers)
+        Ok(run)
+    }
+
+    /// The steps from a state, in the order of their numbers.
+    pub(super) fn successors<'a>(
+        &'a self,
+        state: &'a ErasedState,
+    ) -> impl Iterator<Item = (ErasedAction, ErasedState)> + 'a {
+        (self.actions(state).into_iter()).filter_map(|action| self.step(state, action))
+    }
+
+    fn actions(&self, state: &ErasedState) -> Vec<ErasedAction> {
+        let mut actions = Vec::new();
+        self.claimed.model.actions(state, &mut actions);
+        actions
+    }
+
+    /// `None` if the action changes nothing, or if the model panics.
+    fn step(
+        &self,
+        state: &ErasedState,
+        action: ErasedAction,
+    ) -> Option<(ErasedAction, ErasedState)> {
+        let next = || self.claimed.model.next_state(state, action.clone());
+        let next = catch_unwind(AssertUnwindSafe(next)).ok()??;
+        Some((action, next))
+    }
+
+    /// The picture of each state of a run.
+    pub(super) fn scenes(&self, numbers: &RunNumbers) -> Result<Vec<Picture>, NoSuchRun> {
+        let run = numbers.follow(&self.claimed.model)?;
+        let pictures = run.states().map(|state| Picture {
+            scene: self.typed.scene(state),
+            interventions: (self.actions(state).iter())
+                .map(|action| self.typed.intervention(action))
+                .collect(),
+        });
+        Ok(pictures.collect())
     }
 
     /// A sequence diagram of a run, as SVG; none if the model draws none.
@@ -336,7 +404,7 @@ impl Exhibit {
     ///
     /// If no port can be had.
     pub fn open_stateright(&self) -> Result<StaterightPage, ServeError> {
-        serve_stateright(&self.claimed)
+        serve_stateright(&self.claimed, Limits::default())
     }
 
     fn next(&self, state: &ErasedState) -> Vec<Next> {

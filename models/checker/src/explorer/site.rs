@@ -5,13 +5,16 @@ use std::io::{self, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs};
 
 use super::error::ServeError;
+use super::hosts::Hosts;
 use super::opened::Opened;
-use super::server::Server;
+use super::server::{Server, ServerSettings};
 use crate::entry::Entry;
 
 /// An address at which an Explorer serves. It is taken from the moment that the value exists.
 pub struct Site {
-    http: tiny_http::Server,
+    listener: TcpListener,
+    /// The address as the user wrote it.
+    name: String,
     address: SocketAddr,
 }
 
@@ -34,10 +37,9 @@ impl Site {
         let refused = |cause| ServeError::refused(address, cause);
         let listener = TcpListener::bind(resolved.next().ok_or_else(no_host)?).map_err(refused)?;
         let taken = listener.local_addr().map_err(refused)?;
-        let http = tiny_http::Server::from_listener(listener, None);
-        let http = http.map_err(|cause| refused(io::Error::other(cause)))?;
         Ok(Self {
-            http,
+            listener,
+            name: address.to_owned(),
             address: taken,
         })
     }
@@ -64,19 +66,24 @@ impl Site {
     }
 
     /// Serves a model until the process ends. The user can also open those of `models`.
+    ///
+    /// Requests with a foreign `Host` or `Origin` are refused.
     pub fn serve(self, first: Opened, models: &'static [&'static dyn Entry]) -> ! {
-        Server::new(models, first).run(self.http)
+        self.serve_with(first, models, ServerSettings::default())
     }
 
-    /// Like [`Site::serve`], with Stateright's own Explorer as the front page.
-    pub(crate) fn serve_stateright(
+    pub(crate) fn serve_with(
         self,
         first: Opened,
         models: &'static [&'static dyn Entry],
+        settings: ServerSettings,
     ) -> ! {
-        Server::new(models, first)
-            .with_stateright_in_front()
-            .run(self.http)
+        let hosts = Hosts::new(
+            &self.name,
+            self.address.ip(),
+            settings.allowed_hosts.clone(),
+        );
+        Server::new(models, first, settings, hosts).run(&self.listener)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Stateright's own Explorer: its page and its API, as they are, behind this one's address.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -8,6 +9,7 @@ use stateright::Model;
 
 use super::error::ServeError;
 use crate::erased::ErasedModel;
+use crate::limits::{Limiter, Limits};
 use crate::{AsStateright, Claimed};
 
 /// The number of ports that are tried, if other programs take them before Stateright does.
@@ -22,6 +24,7 @@ const ANSWER_MAX: u64 = 256 << 20;
 pub struct StaterightPage {
     address: SocketAddr,
     client: ureq::Agent,
+    limiter: Arc<Limiter>,
 }
 
 /// An answer of Stateright's.
@@ -34,11 +37,16 @@ pub struct Answered {
 /// Begins to serve a model in Stateright's Explorer.
 ///
 /// Stateright opens its socket itself, so another program may take the port first: then another port is tried.
-pub fn serve_stateright(claimed: &Claimed<ErasedModel>) -> Result<StaterightPage, ServeError> {
+pub fn serve_stateright(
+    claimed: &Claimed<ErasedModel>,
+    limits: Limits,
+) -> Result<StaterightPage, ServeError> {
     for _ in 0..TRIES_MAX {
         let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|free| free.local_addr());
         let address = free.map_err(ServeError::Stateright)?;
         let model = AsStateright::to_explore(claimed.model.clone(), &claimed.properties);
+        let limiter = Arc::new(Limiter::new(limits));
+        let model = model.limited_by(Arc::clone(&limiter));
         let server = std::thread::spawn(move || {
             model.checker().serve(address);
         });
@@ -47,7 +55,11 @@ pub fn serve_stateright(claimed: &Claimed<ErasedModel>) -> Result<StaterightPage
                 let client = ureq::Agent::config_builder().http_status_as_error(false);
                 // The address is on this machine, so a proxy from the environment must not apply.
                 let client = client.proxy(None).build().into();
-                return Ok(StaterightPage { address, client });
+                return Ok(StaterightPage {
+                    address,
+                    client,
+                    limiter,
+                });
             }
             std::thread::sleep(PAUSE);
         }
@@ -56,6 +68,18 @@ pub fn serve_stateright(claimed: &Claimed<ErasedModel>) -> Result<StaterightPage
 }
 
 impl Answered {
+    /// Corrects the status of a search that a limit has stopped. Stateright takes it for complete,
+    /// and its page would say that safety holds.
+    fn mark_stopped(&mut self, why: &str) {
+        if let Ok(Value::Object(mut status)) = serde_json::from_slice(&self.body) {
+            status.insert("done".to_owned(), false.into());
+            // Stateright's page shows this field as the progress.
+            let progress = format!("The search stopped {why}.");
+            status.insert("recent_path".to_owned(), progress.into());
+            self.body = Value::Object(status).to_string().into_bytes();
+        }
+    }
+
     /// Replaces the model's type name in Stateright's JSON by `model`, and the name of each property
     /// by its `title`. Any other answer stays as it is.
     pub(super) fn rename(&mut self, model: &str, title: &dyn Fn(&str) -> String) {
@@ -84,12 +108,24 @@ impl Answered {
 impl StaterightPage {
     /// Asks Stateright for what is at this path.
     pub fn get(&self, path: &str) -> Result<Answered, ureq::Error> {
-        Self::answered(self.client.get(self.at(path)).call()?)
+        let mut answered = Self::answered(self.client.get(self.at(path)).call()?)?;
+        if let ("/.status", Some(why)) = (path, self.limiter.stopped()) {
+            answered.mark_stopped(&why);
+        }
+        Ok(answered)
     }
 
     /// Sends a command without contents to this path.
     pub fn post(&self, path: &str) -> Result<Answered, ureq::Error> {
+        if path == "/.runtocompletion" {
+            self.limiter.start();
+        }
         Self::answered(self.client.post(self.at(path)).send_empty()?)
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        let connected = TcpStream::connect(self.address);
+        connected.is_err_and(|error| error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
     fn at(&self, path: &str) -> String {

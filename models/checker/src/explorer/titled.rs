@@ -3,10 +3,11 @@
 //! The public structs cannot gain fields without breaking their users, so these types wrap them.
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::claims::Kept;
 use super::exhibit::{ShownClaim, ShownRun};
-use super::opened::About;
+use super::opened::{About, Opened};
 use crate::entry::Entry;
 use crate::listed::MutantSummary;
 use crate::presentation::Presentation;
@@ -16,7 +17,7 @@ pub struct Titles(Option<Presentation>);
 
 /// A property or a fairness assumption with its title.
 #[derive(Serialize)]
-pub struct Titled<T> {
+struct Titled<T> {
     #[serde(flatten)]
     item: T,
     title: &'static str,
@@ -32,7 +33,7 @@ pub struct TitledMutant {
 
 /// An [`About`] whose mutant has been moved out and titled.
 #[derive(Serialize)]
-pub struct TitledAbout {
+struct TitledAbout {
     #[serde(flatten)]
     rest: About,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -58,7 +59,15 @@ impl Titles {
         self.0.as_ref().map_or(name, |titles| titles.title(name))
     }
 
-    pub fn properties(&self, properties: Vec<ShownClaim>) -> Vec<Titled<ShownClaim>> {
+    /// The response of `/api/subject`.
+    pub fn subject(&self, opened: &Opened) -> Value {
+        json!({
+            "about": self.about(opened.about.clone()),
+            "claims": self.properties(opened.exhibit.claims()),
+        })
+    }
+
+    fn properties(&self, properties: Vec<ShownClaim>) -> Vec<Titled<ShownClaim>> {
         let titled = properties.into_iter().map(|item| Titled {
             title: self.title(item.name),
             item,
@@ -73,7 +82,7 @@ impl Titles {
         }
     }
 
-    pub fn about(&self, mut about: About) -> TitledAbout {
+    fn about(&self, mut about: About) -> TitledAbout {
         TitledAbout {
             mutant: about.mutant.take().map(|mutant| self.mutant(mutant)),
             rest: about,

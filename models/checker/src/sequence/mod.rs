@@ -7,6 +7,8 @@
 mod drawing;
 mod style;
 
+pub(crate) use style::style;
+
 /// The contents of a diagram. Lanes and beats are numbered from 0.
 #[derive(Debug)]
 pub struct Sequence {

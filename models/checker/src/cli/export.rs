@@ -1,0 +1,125 @@
+//! The command `export`, which writes a run in the Informal Trace Format.
+
+use std::path::PathBuf;
+
+use clap::{Arg, ArgMatches, Command, value_parser};
+
+use super::plan::matching;
+use super::progress::Watch;
+use super::{CommandLine, arguments, print};
+use crate::entry::UsageError;
+use crate::explorer::{Opened, RunNumbers};
+use crate::presentation::Presentation;
+use crate::report::Outcome;
+use crate::{Options, Progress};
+
+pub const NAME: &str = "export";
+
+pub fn command(line: &CommandLine) -> Command {
+    let export = Command::new(NAME)
+        .about("Export a counterexample in the Informal Trace Format of Apalache and Quint")
+        .subcommand_required(true)
+        .arg_required_else_help(true);
+    let arguments = [
+        Arg::new("exported-run")
+            .long("run")
+            .value_name("NUMBERS")
+            .help("Export this run, as in the Explorer's URL [default: search for a violation]")
+            .value_parser(value_parser!(RunNumbers)),
+        Arg::new("exported-property")
+            .long("property")
+            .value_name("NAME")
+            .help("Search for a violation of this property: all or part of its name or title"),
+        Arg::new("exported-file")
+            .long("itf")
+            .value_name("FILE")
+            .help("Write the trace to this file [default: standard output]")
+            .value_parser(value_parser!(PathBuf)),
+    ];
+    arguments::with_models(line, export, &arguments)
+}
+
+pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> {
+    let command = all.subcommand_matches(NAME).expect("it is the command");
+    let (entry, subject, flags) = super::opened(line, command)?;
+    let opened = entry.open(subject, flags)?;
+    let property = arguments::given::<String>(flags, "exported-property");
+    let numbers = match (
+        arguments::given::<RunNumbers>(flags, "exported-run"),
+        property,
+    ) {
+        (Some(_), Some(_)) => {
+            let why = "--run needs no search: omit --property";
+            return Err(UsageError(why.to_owned()));
+        }
+        (Some(numbers), None) => numbers.clone(),
+        (None, _) => {
+            let wanted = wanted(&opened, &entry.presentation(), property)?;
+            let watch = Watch::start(format!("{}, {subject}", entry.name()));
+            let options = Options {
+                progress: Some(&|progress: &Progress| watch.report(progress)),
+                ..arguments::limits(all).options()
+            };
+            let found = counterexample(&opened, &wanted, &options);
+            watch.finish();
+            match found? {
+                Ok(numbers) => numbers,
+                Err(why) => {
+                    eprintln!("error: the search stopped {why}, without a counterexample");
+                    return Ok(Outcome::NotExhausted);
+                }
+            }
+        }
+    };
+    let trace = opened.itf(&numbers);
+    let trace = format!("{:#}", trace.map_err(|why| UsageError(why.to_string()))?);
+    match arguments::given::<PathBuf>(flags, "exported-file") {
+        None => print(&trace),
+        Some(file) => super::write_file(file, &(trace + "\n"))?,
+    }
+    Ok(Outcome::AsExpected)
+}
+
+/// The positions of the properties whose counterexample may be exported.
+fn wanted(
+    opened: &Opened,
+    presentation: &Presentation,
+    property: Option<&String>,
+) -> Result<Vec<usize>, UsageError> {
+    let claims = opened.exhibit.claims();
+    let known = claims
+        .iter()
+        .map(|it| (it.name, presentation.title(it.name)));
+    let names = match (property, &opened.about.mutant) {
+        (Some(text), _) => matching(text, &known.collect::<Vec<_>>())?,
+        (None, Some(mutant)) => vec![mutant.breaks],
+        (None, None) => known.map(|(name, _)| name).collect(),
+    };
+    let mut positions: Vec<usize> = (0..claims.len()).collect();
+    positions.retain(|position| names.contains(&claims[*position].name));
+    // An unexpected violation is the more interesting one.
+    positions.sort_by_key(|position| !claims[*position].expected);
+    Ok(positions)
+}
+
+/// The first counterexample among these properties, or else the reason why the search stopped.
+fn counterexample(
+    opened: &Opened,
+    wanted: &[usize],
+    options: &Options<'_>,
+) -> Result<Result<RunNumbers, String>, UsageError> {
+    let only = wanted.first().filter(|_| wanted.len() == 1);
+    let found = opened.exhibit.search(only.copied(), options);
+    let verdicts = wanted.iter().map(|position| &found.verdicts[*position]);
+    let mut violated = verdicts.clone().flatten().filter(|verdict| !verdict.holds);
+    let run = violated.find_map(|verdict| verdict.run.as_ref()?.parse().ok());
+    let is_undecided = { verdicts }.any(Option::is_none);
+    match (run, found.stopped) {
+        (Some(numbers), _) => Ok(Ok(numbers)),
+        (None, Some(why)) if is_undecided => Ok(Err(why)),
+        (None, _) => Err(UsageError(format!(
+            "no run of instance {} is a counterexample: choose another instance, or use --run",
+            opened.about.instance
+        ))),
+    }
+}

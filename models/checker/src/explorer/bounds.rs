@@ -1,0 +1,176 @@
+//! Finds the actions that a bound disables.
+//!
+//! A model does not say why an action is missing. This module therefore changes one parameter at a
+//! time, replays the run, and compares the enabled actions. That works for any model, and it shows
+//! that the suggested value enables the action.
+
+use std::collections::HashSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use itertools::Itertools;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::exhibit::Exhibit;
+use super::parameters::{Parameter, parameters};
+use crate::address::{NoSuchRun, RunNumbers};
+use crate::entry::Entry;
+use crate::erased::ErasedState;
+use crate::selection::Selection;
+use crate::shown::{ActionKind, Intervention, Panel, ShownAction};
+use crate::validate::steps;
+
+/// The same model with a relaxed parameter.
+pub struct Relaxed {
+    changes: Vec<Change>,
+    query: String,
+    exhibit: Exhibit,
+}
+
+#[derive(Clone, Serialize)]
+struct Change {
+    flag: String,
+    from: Value,
+    to: String,
+}
+
+/// A bound, and the actions that it disables in a state.
+#[derive(Serialize)]
+pub struct Bound {
+    changes: Vec<Change>,
+    /// The address of the relaxed model, and of the same run in it.
+    query: String,
+    run: String,
+    actions: Vec<Disabled>,
+}
+
+#[derive(Serialize)]
+struct Disabled {
+    #[serde(flatten)]
+    action: ShownAction,
+    intervention: Option<Intervention>,
+}
+
+impl Change {
+    /// The next higher number, or each other choice.
+    fn of(parameter: &Parameter) -> Vec<Self> {
+        let values = match &parameter.value {
+            Value::Number(number) => {
+                let higher = number.as_u64().and_then(|number| number.checked_add(1));
+                Vec::from_iter(higher.map(|higher| higher.to_string()))
+            }
+            Value::Bool(is_on) => vec![(!is_on).to_string()],
+            value => (parameter.choices.iter().cloned())
+                .filter(|choice| value != choice)
+                .collect(),
+        };
+        let change = |to| Self {
+            flag: parameter.flag.clone(),
+            from: parameter.value.clone(),
+            to,
+        };
+        values.into_iter().map(change).collect()
+    }
+}
+
+/// Each valid relaxation of a selection. Numbers come first, because most bounds are numbers.
+pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
+    let changes = parameters(entry, selection);
+    let (numbers, choices): (Vec<Change>, Vec<Change>) =
+        (changes.iter().flat_map(Change::of)).partition(|change| change.from.is_number());
+    let open = |changes: Vec<Change>| {
+        let selection = (changes.iter()).fold(selection.clone(), |it, change| {
+            it.with(&change.flag, &change.to)
+        });
+        let opened = catch_unwind(AssertUnwindSafe(|| selection.open(entry)));
+        let opened = opened.map_err(|_| String::new())?.map_err(|why| why.0)?;
+        Ok::<_, String>(Relaxed {
+            changes,
+            query: selection.query(),
+            exhibit: opened.exhibit,
+        })
+    };
+    // An error such as "--down-max 2 is more than --crashes 1" names the bounds that must rise too.
+    let raised = numbers.iter().filter_map(|change| {
+        let with_those_named = |why: String| {
+            let is_named = |other: &&Change| why.split(' ').contains(other.flag.as_str());
+            let others = numbers.iter().filter(is_named);
+            let all = [change].into_iter().chain(others);
+            open(all.unique_by(|it| &it.flag).cloned().collect())
+        };
+        open(vec![change.clone()]).or_else(with_those_named).ok()
+    });
+    let switched = choices.iter().filter_map(|it| open(vec![it.clone()]).ok());
+    let all = raised.chain(switched);
+    all.sorted_by_key(|it| it.changes.len()).collect()
+}
+
+impl Exhibit {
+    /// The bounds that disable an action at the end of a run. Each action appears once.
+    pub(super) fn bounds(
+        &self,
+        relaxations: &[Relaxed],
+        numbers: &RunNumbers,
+    ) -> Result<Vec<Bound>, NoSuchRun> {
+        let run = numbers.follow(&self.claimed.model)?;
+        let taken = steps(&run).map(|(from, action, _)| self.typed.action(from, action).words);
+        let taken: Vec<String> = taken.collect();
+        let taken: Vec<&str> = taken.iter().map(String::as_str).collect();
+        let processes = self.processes(run.last());
+        let in_flight = self.typed.scene(run.last()).unwrap_or_default().messages;
+        let mut known: HashSet<String> = self.enabled(run.last()).map(|it| it.key()).collect();
+        let mut bound = |relaxed: &Relaxed| {
+            let exhibit = &relaxed.exhibit;
+            let same = exhibit.replay(numbers.initial, &taken).ok()?;
+            if exhibit.processes(same.last()) != processes {
+                return None;
+            }
+            let is_number = relaxed.changes[0].from.is_number();
+            let actions = exhibit.enabled(same.last()).filter(|it| {
+                let applies = match &it.intervention {
+                    Some(Intervention::Deliver(message) | Intervention::Drop(message)) => {
+                        in_flight.contains(message)
+                    }
+                    _ => true,
+                };
+                // A switch that adds requests changes the scenario. It is not a bound.
+                let is_bound = is_number || it.action.kind != ActionKind::Request;
+                applies && is_bound && known.insert(it.key())
+            });
+            let actions: Vec<Disabled> = actions.collect();
+            (!actions.is_empty()).then(|| Bound {
+                changes: relaxed.changes.clone(),
+                query: relaxed.query.clone(),
+                run: RunNumbers::of(&exhibit.claimed.model, &same).to_string(),
+                actions,
+            })
+        };
+        // A relaxed model may panic where the chosen one does not.
+        let bounds = relaxations.iter();
+        Ok((bounds.filter_map(|it| catch_unwind(AssertUnwindSafe(|| bound(it))).ok()?)).collect())
+    }
+
+    fn processes(&self, state: &ErasedState) -> Vec<Panel> {
+        let mut panels = self.typed.panels(state);
+        panels.retain(|panel| !panel.around);
+        panels
+    }
+
+    fn enabled<'a>(&'a self, state: &'a ErasedState) -> impl Iterator<Item = Disabled> + 'a {
+        self.successors(state).map(|(action, _)| Disabled {
+            action: self.typed.action(state, &action),
+            intervention: self.typed.intervention(&action),
+        })
+    }
+}
+
+impl Disabled {
+    /// Identifies the action. The crashes of a process differ only in the messages that they lose,
+    /// and count as one action.
+    fn key(&self) -> String {
+        match self.intervention {
+            Some(Intervention::Crash) => format!("crash of {:?}", self.action.process),
+            _ => self.action.words.clone(),
+        }
+    }
+}

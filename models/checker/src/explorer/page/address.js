@@ -1,0 +1,45 @@
+// The URL holds the page's state. The query selects the model and its parameters. The fragment has
+// the run, its cycle and the current step: ?model=raft&--servers=5#/steps/0/1/1?at=1
+
+/** @typedef {{ numbers: number[], cycle: number | null }} RunNumbers */
+
+/**
+ * Reads a run as the API writes it: 0/3/1, or 0/3/1?cycle=1.
+ * @param {string} text
+ * @returns {RunNumbers & { at: number | null }}
+ */
+export function readRun(text) {
+  const [path, query] = text.split("?");
+  const parameters = new URLSearchParams(query);
+  const at = parseInt(parameters.get("at") ?? "", 10);
+  return {
+    numbers: (path || "0").split("/").map(Number),
+    cycle: parameters.has("cycle") ? Number(parameters.get("cycle")) : null,
+    at: at >= 0 ? at : null,
+  };
+}
+
+/** @param {RunNumbers} run */
+export const writeRun = ({ numbers, cycle }) => numbers.join("/") + (cycle == null ? "" : `?cycle=${cycle}`);
+
+/**
+ * @param {RunNumbers} run
+ * @param {number | null} at Null for the last step.
+ */
+export function fragmentOf(run, at = null) {
+  const step = at == null || at === run.numbers.length - 1 ? "" : `${run.cycle == null ? "?" : "&"}at=${at}`;
+  return `#/steps/${writeRun(run)}${step}`;
+}
+
+/**
+ * The part of a query that selects the model, in a form that can be compared.
+ * @param {string} query
+ */
+export function selectionOf(query) {
+  const parameters = new URLSearchParams(query);
+  parameters.delete("tour");
+  return parameters.toString();
+}
+
+/** @param {Stop} stop */
+export const addressOfStop = (stop) => `?${stop.subject}${fragmentOf(readRun(stop.run), stop.at)}`;

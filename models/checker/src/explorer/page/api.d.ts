@@ -1,0 +1,105 @@
+// The JSON that the server sends. "HTTP API" in docs/exploring.md lists the routes.
+
+type Tree = string | { name: string; parts: { label?: string; value: Tree }[] };
+type LogEntry = { term: number; words: string; durable: boolean };
+type Log = { snapshot: number; entries: LogEntry[]; marks: { index: number; name: string }[] };
+type Value = { words?: string; lines?: string[]; tree?: Tree; log?: Log };
+type Fact = { name: string; value: Value; meaning?: string };
+type Panel = { name: string; belief?: string; around?: boolean; down?: boolean; facts: Fact[] };
+
+type Link = [from: number, to: number];
+type InFlight = { from: number; to: number; words: string };
+type Scene = { messages: InFlight[]; blocked: Link[]; timers: [process: number, action: string][] };
+type Intervention =
+  | ({ type: "deliver" | "drop" } & InFlight)
+  | { type: "crash" | "recover" | "heal" }
+  | { type: "partition"; blocked: Link[] };
+type Picture = { scene: Scene | null; interventions: (Intervention | null)[] };
+
+type Action = {
+  words: string;
+  kind: "request" | "delivery" | "timer" | "flush" | "fault" | "other";
+  process?: number;
+  intervention?: Intervention | null;
+};
+type Next = Action & { number?: number; panic?: string; fair: boolean };
+type Change = { flag: string; from: string | number | boolean | null; to: string };
+type Bound = { changes: Change[]; query: string; run: string; actions: Action[] };
+
+type Standing = "holds" | "violated" | "example" | "elsewhere" | "pending" | "met" | "idle";
+type State = {
+  action?: Action;
+  events?: string[];
+  panels: Panel[];
+  claims: { standing: Standing; words: string }[];
+  next: Next[];
+  /** The page adds this from `/api/scenes`. */
+  scene?: Scene | null;
+};
+type Run = {
+  states: State[];
+  cycle?: number;
+  fairness?: { title: string; strength: string; kept: boolean; words: string }[];
+  initial_states: number;
+};
+
+type Property = { name: string; title: string; kind: string; expected: boolean };
+type Mutant = { mutant: string; summary: string; breaks: string; breaks_title: string };
+type Subject = {
+  about: { model: string; instance: string; summary: string; mutant?: Mutant };
+  claims: Property[];
+};
+type Parameter = { flag: string; help: string; value: Change["from"]; choices: string[] };
+type ModelParameters = { query: string; all: Parameter[] };
+
+type Verdict = { holds: boolean; vacuous: boolean; states: number; run?: string };
+type Search = {
+  running: boolean;
+  claim: number | null;
+  states: number;
+  depth: number;
+  seconds: number;
+  exhausted: boolean;
+  stopped: string | null;
+  verdicts: (Verdict | null)[];
+};
+
+type Stop = { subject: string; run: string; at: number; text: string };
+type Tour = { title: string; stops: Stop[] };
+type ListedModel = {
+  model: string;
+  instances: { instance: string; summary: string }[];
+  mutants: Mutant[];
+};
+type Card = {
+  model: string;
+  heading: string;
+  summary: string;
+  tours: { tour: string; title: string; stops: number }[];
+};
+type Front = { shows_cards: boolean; cards: Card[] };
+
+type Point = [x: number, y: number];
+type GraphNode = {
+  run: string;
+  words: string[];
+  violates: number[];
+  is_cut_off: boolean;
+  centre: Point;
+};
+type GraphEdge = { from: number; to: number; actions: string[]; points: Point[] };
+type StateGraph = { is_complete: boolean; nodes: GraphNode[]; edges: GraphEdge[] };
+
+/** The responses that a page of a report contains. */
+type Recording = {
+  back: string;
+  tour: Tour | null;
+  runs: {
+    query: string;
+    numbers: string;
+    subject: Subject;
+    run: Run;
+    scenes: Picture[];
+    diagram: string | null;
+  }[];
+};

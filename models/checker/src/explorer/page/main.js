@@ -1,0 +1,40 @@
+// Starts the page, and handles the keys and the links within it.
+
+import { load, move, visit } from "./navigation.js";
+import { togglePlay } from "./play.js";
+import { recording } from "./source.js";
+import { advance } from "./steps.js";
+import { isOpen } from "./store.js";
+
+/** @type {Record<string, () => void>} */
+const KEYS = {
+  ArrowLeft: () => advance(-1),
+  ArrowRight: () => advance(1),
+  Home: () => move(0),
+  End: () => move(Infinity),
+  " ": togglePlay,
+};
+
+/** @param {MouseEvent | KeyboardEvent} event */
+const hasModifier = (event) => event.ctrlKey || event.altKey || event.metaKey || event.shiftKey;
+
+addEventListener("keydown", (event) => {
+  const controls = event.key === " " ? "select, input, dialog, summary, button, a" : "select, input, dialog";
+  const isHandled = event.defaultPrevented || /** @type {Element} */ (event.target).closest(controls);
+  if (isHandled || hasModifier(event) || !KEYS[event.key] || !isOpen()) return;
+  event.preventDefault();
+  KEYS[event.key]();
+});
+
+addEventListener("click", (event) => {
+  const address = /** @type {Element} */ (event.target).closest("a")?.getAttribute("href");
+  if (!address?.match(/^[?#]/) || hasModifier(event)) return;
+  event.preventDefault();
+  visit(address);
+});
+
+for (const button of document.querySelectorAll("dialog .close")) {
+  button.addEventListener("click", () => button.closest("dialog")?.close());
+}
+document.body.classList.toggle("recorded", recording != null);
+load();

@@ -1,0 +1,113 @@
+// Keeps the page's state and its URL in step.
+
+import { addressOfStop, fragmentOf, readRun, selectionOf } from "./address.js";
+import { complain, newTickets } from "./dom.js";
+import { ask, fetchRun, fetchSubject, fetchTour, recording, runUrl } from "./source.js";
+import { announce, isOpen, lastStep, page, subscribe } from "./store.js";
+
+/** Holding an arrow key must not request the bounds of every state. In milliseconds. */
+const BOUNDS_DELAY = 80;
+
+const loads = newTickets();
+const boundRequests = newTickets();
+
+/** Shows what the URL names. */
+export async function load() {
+  const isLatest = loads();
+  try {
+    const change = await prepare();
+    if (!isLatest()) return;
+    complain(null);
+    change();
+  } catch (error) {
+    if (isLatest()) complain(error);
+  }
+}
+
+/** Fetches what the URL needs, and returns the function that shows it. */
+async function prepare() {
+  const isBare = !location.search && !location.hash;
+  if (!recording && (location.search === "?front" || (isBare && (await ask("/api/front")).shows_cards))) {
+    return () => {
+      page.selection = null;
+      document.body.dataset.view = "front";
+      announce("front");
+    };
+  }
+  const [first] = recording?.runs ?? [];
+  if (first && !location.hash) history.replaceState(null, "", `?${first.query}#/steps/${first.numbers}`);
+  const tour = await fetchTour(location.search);
+  const startsTour = tour?.stops.length && (isBare || !location.hash);
+  if (startsTour) history.replaceState(null, "", addressOfStop(tour.stops[0]));
+  const selection = selectionOf(location.search);
+  const { numbers, cycle, at } = readRun(location.hash.replace(/^#(\/steps\/)?/, ""));
+  const opened = selection === page.selection ? null : await fetchSubject(selection);
+  const run = await fetchRun(selection, { numbers, cycle });
+  return () => {
+    Object.assign(page, { selection, tour, run, numbers, cycle, bounds: null });
+    document.body.dataset.view = "model";
+    page.at = Math.min(at ?? Infinity, lastStep());
+    if (opened) {
+      [page.subject, page.parameters, page.search] = opened;
+      announce("subject");
+    }
+    announce("run");
+    announce("step");
+  };
+}
+
+/**
+ * Opens an address at the user's request.
+ * @param {string} address
+ */
+export function visit(address) {
+  announce("user");
+  if (new URL(address, location.href).href !== location.href) history.pushState(null, "", address);
+  return load();
+}
+
+/**
+ * Shows another state of the same run. The browser's history keeps one entry for each run.
+ * @param {number} at
+ */
+export function showStep(at) {
+  if (!isOpen()) return;
+  page.at = Math.max(0, Math.min(at, lastStep()));
+  page.bounds = null;
+  history.replaceState(null, "", fragmentOf(page, page.at));
+  announce("step");
+}
+
+/**
+ * Like `showStep`, at the user's request.
+ * @param {number} at
+ */
+export function move(at) {
+  announce("user");
+  showStep(at);
+}
+
+/**
+ * The fragment of the run that continues from the current state with this action.
+ * @param {number} number
+ */
+export const continued = (number) => fragmentOf({ numbers: [...page.numbers.slice(0, page.at + 1), number], cycle: null });
+
+export function requestBounds() {
+  const isLatest = boundRequests();
+  setTimeout(async () => {
+    if (recording || page.isPlaying || page.selection == null || !isLatest()) return;
+    const run = { numbers: page.numbers.slice(0, page.at + 1), cycle: null };
+    // The page works without them, and the next step reports a lasting error.
+    const bounds = await ask(runUrl("bounds", page.selection, run)).catch(() => []);
+    if (!isLatest() || !isOpen()) return;
+    page.bounds = bounds;
+    announce("bounds");
+  }, BOUNDS_DELAY);
+}
+
+subscribe("step", requestBounds);
+addEventListener("popstate", () => {
+  announce("user");
+  load();
+});

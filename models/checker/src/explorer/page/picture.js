@@ -1,0 +1,143 @@
+// The picture of the cluster: processes in the colours of their roles, links and messages in flight.
+
+import { $, h, refill, svg } from "./dom.js";
+import { describeMessage, hasLink, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
+import { placeMessages, placeProcesses } from "./placement.js";
+import { recording } from "./source.js";
+import { announce, currentState, isOpen, page, subscribe } from "./store.js";
+
+/** @typedef {import("./placement.js").Box} Box */
+
+/** Well-known roles have fixed colours. The others take turns. */
+const ROLES = ["follower", "candidate", "leader"];
+const COLOURS = 6;
+const LABEL_MAX = 16;
+
+/** @param {Panel} panel The first word of the fact "role", or else the name without its number. */
+function roleOf(panel) {
+  const role = panel.facts.find(({ name }) => name === "role")?.value.words;
+  return role?.match(/[\w-]+/)?.[0].toLowerCase() ?? panel.name.replace(/\s*\d+$/, "");
+}
+
+/** @param {Panel} panel The role and the term, or else the first facts. */
+function statusOf(panel) {
+  if (panel.down) return "down";
+  /** @param {Fact} fact */
+  const text = ({ value }) => value.words ?? value.lines?.[0] ?? (typeof value.tree === "object" ? value.tree.name : value.tree) ?? "";
+  const term = panel.facts.find(({ name }) => name === "currentTerm");
+  if (term) return `${roleOf(panel)}, term ${text(term)}`;
+  const facts = panel.facts.filter((fact) => !["", "nothing", "none"].includes(text(fact)));
+  const fact = facts.find(({ name }) => name === "phase") ?? facts.findLast(({ name }) => !name.startsWith("pending"));
+  return fact ? `${fact.name} ${text(fact)}` : "";
+}
+
+/** @param {Box} box */
+const position = ({ x, y, width, height }) => `left:${x - width / 2}px;top:${y - height / 2}px;width:${width}px;height:${height}px`;
+
+/**
+ * The attributes of an element that opens a menu. Opening one pauses Play.
+ * @param {string} key
+ * @param {() => import("./dom.js").Child[]} contents
+ */
+function opensMenu(key, contents) {
+  const onclick = () => {
+    announce("user");
+    openMenu(key, contents);
+  };
+  return { "data-key": key, "aria-haspopup": "dialog", onclick };
+}
+
+/**
+ * @param {Panel[]} panels
+ * @param {Box[]} boxes
+ */
+function processes(panels, boxes) {
+  const roles = [...new Set([...ROLES, ...panels.map(roleOf)])];
+  return panels.map((panel, place) => {
+    const colour = panel.down ? "down" : `role${roles.indexOf(roleOf(panel)) % COLOURS}`;
+    const hasActed = currentState().action?.process === place;
+    const attributes = { class: `process ${colour}${hasActed ? " acted" : ""}`, style: position(boxes[place]), title: panel.belief };
+    return h("button", { ...attributes, ...opensMenu(panel.name, () => processMenu(place)) },
+      h("b", {}, panel.name), " ", h("span", {}, statusOf(panel)));
+  });
+}
+
+/**
+ * @param {Scene} scene
+ * @param {Panel[]} panels
+ * @param {Box[]} boxes
+ */
+function links(scene, panels, boxes) {
+  return boxes.flatMap((from, one) => boxes.slice(0, one).map((to, other) => {
+    const isBlocked = hasLink(scene.blocked, one, other) || hasLink(scene.blocked, other, one);
+    const name = `link between ${panels[other].name} and ${panels[one].name}`;
+    const opens = opensMenu(name, () => linkMenu(other, one));
+    /** @param {Event} event */
+    const onkeydown = (event) => {
+      if (!["Enter", " "].includes(/** @type {KeyboardEvent} */ (event).key)) return;
+      event.preventDefault();
+      opens.onclick();
+    };
+    const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
+    const attributes = { class: isBlocked ? "link blocked" : "link", role: "button", tabindex: 0, onkeydown };
+    return svg("g", { ...attributes, ...opens, "aria-label": isBlocked ? `${name}, blocked` : name },
+      svg("line", { class: "target", ...ends }), svg("line", ends));
+  }));
+}
+
+/**
+ * The message's first word, or its initials.
+ * @param {InFlight} message
+ * @param {boolean} isShort
+ */
+function labelOf({ words }, isShort) {
+  const name = words.match(/^[\p{L}\d-]+/u)?.[0] ?? words;
+  const initials = name.match(/\p{Lu}/gu)?.join("") ?? "";
+  return isShort ? (initials.length > 1 ? initials : name).slice(0, 3) : name.slice(0, LABEL_MAX);
+}
+
+/**
+ * @param {Scene} scene
+ * @param {Box[]} boxes
+ */
+function messages(scene, boxes) {
+  const { clientWidth, clientHeight } = $("cluster");
+  /** @param {InFlight} message */
+  const isLive = (message) => recording != null
+    || currentState().next.some((next) => next.number != null && next.kind === "delivery" && isAbout(next, message));
+  const known = scene.messages.filter(({ from, to }) => boxes[from] && boxes[to]);
+  const all = [...known.filter(isLive), ...known.filter((message) => !isLive(message))];
+  /** @param {boolean} isShort */
+  const place = (isShort) => {
+    const sized = all.map((message) => ({ ...message, width: 7 * labelOf(message, isShort).length + 26 }));
+    return placeMessages(sized, boxes, clientWidth, clientHeight);
+  };
+  const isShort = place(false).includes(null);
+  const placed = place(isShort);
+  const chips = all.map((message, index) => {
+    const [box, from, to, title] = [placed[index], boxes[message.from], boxes[message.to], describeMessage(message)];
+    const arrow = h("span", { class: "arrow", "aria-hidden": "true", style: `rotate:${Math.atan2(to.y - from.y, to.x - from.x)}rad` });
+    const attributes = { class: isLive(message) ? "message" : "message idle", title, "aria-label": `${labelOf(message, isShort)}: ${title}` };
+    return box && h("button", { ...attributes, style: position(box), ...opensMenu(`${index} ${title}`, () => messageMenu(message)) },
+      arrow, labelOf(message, isShort));
+  });
+  const hidden = placed.filter((box) => !box).length;
+  return [...chips, hidden > 0 && h("p", { class: "more" }, `${hidden} more: click a link`)];
+}
+
+function showPicture() {
+  if (!isOpen()) return;
+  const [{ scene, panels: all }, cluster] = [currentState(), $("cluster")];
+  const panels = all.filter(({ around }) => !around);
+  cluster.hidden = !scene && panels.length < 2;
+  $("hint").hidden = cluster.hidden || page.at > 0 || page.tour != null || recording != null;
+  if (cluster.hidden) return;
+  const boxes = placeProcesses(panels.length, cluster.clientWidth, cluster.clientHeight);
+  refill(cluster,
+    scene && svg("svg", { role: "group", "aria-label": "Links" }, links(scene, panels, boxes)),
+    processes(panels, boxes),
+    scene && messages(scene, boxes));
+}
+
+subscribe("step", showPicture);
+new ResizeObserver(showPicture).observe($("cluster"));

@@ -1,0 +1,109 @@
+// The background search: starts it, shows its progress, and opens the run that it finds.
+
+import { $, attempt, count, fill, h, newTickets, refill } from "./dom.js";
+import { load, visit } from "./navigation.js";
+import { apiUrl, ask } from "./source.js";
+import { announce, page, subscribe } from "./store.js";
+
+const POLL_MILLISECONDS = 250;
+
+const watches = newTickets();
+/** @type {number | null} The property whose run opens when the search ends. */
+let followed = null;
+
+/** @param {Property} property */
+export const isReachability = (property) => property.kind === "sometimes" || property.kind === "some step";
+
+/** The position of the property that the open mutant must violate, or -1. */
+export const mutantProperty = () => page.subject.claims.findIndex(({ name }) => name === page.subject.about.mutant?.breaks);
+
+/**
+ * Opens a property's example or counterexample, and searches for it if necessary.
+ * @param {number | null} place Null checks all properties.
+ */
+export async function find(place) {
+  const known = place == null ? null : page.search?.verdicts[place];
+  if (known?.run) return visit(`#/steps/${known.run}`);
+  followed = place;
+  return watch(ask(apiUrl("search", page.selection ?? "", { claim: place }), "POST"));
+}
+
+/** @param {Promise<Search>} first */
+async function watch(first) {
+  const [isLatest, selection] = [watches(), page.selection ?? ""];
+  for (let search = await first; isLatest(); search = await ask(apiUrl("search", selection))) {
+    page.search = search;
+    announce("search");
+    if (!search.running) return openFollowed(search);
+    await new Promise((resolve) => setTimeout(resolve, POLL_MILLISECONDS));
+  }
+}
+
+/** @param {Search} search */
+function openFollowed(search) {
+  const run = followed == null ? null : search.verdicts[followed]?.run;
+  followed = null;
+  if (!run) return;
+  // The back button must skip the address without a run, which would search again.
+  history[location.hash ? "pushState" : "replaceState"](null, "", `#/steps/${run}`);
+  return load();
+}
+
+/** @param {Search} search */
+const size = ({ states, depth, seconds }) => `${count(states)} states, depth ${depth}, ${seconds.toFixed(1)} s`;
+
+/** @param {Search} search */
+function progress(search) {
+  const goal = search.claim == null ? "all properties" : page.subject.claims[search.claim].title;
+  const stop = attempt(() => ask(apiUrl("stop", page.selection ?? ""), "POST"));
+  return [
+    h("progress", { "aria-label": "searching" }),
+    `Searching (${goal}): ${size(search)} `,
+    h("button", { "data-key": "stop", onclick: stop }, "stop"),
+  ];
+}
+
+/**
+ * Explains why a mutant is not at its counterexample.
+ * @param {Search} search
+ */
+function mutantFinding(search) {
+  const place = mutantProperty();
+  if (place < 0) return [];
+  const [{ title }, verdict] = [page.subject.claims[place], search.verdicts[place]];
+  if (verdict?.run) return [];
+  if (verdict?.holds) return [`This instance does not expose the bug: “${title}” holds.`];
+  if (verdict) {
+    const why = ` in none of its ${count(verdict.states)} states. No single run shows this, so there is no counterexample to open.`;
+    return [h("strong", {}, "violated (expected): "), `The mutant reaches “${title}”${why}`];
+  }
+  if (search.running && search.claim === place) return progress(search);
+  if (page.numbers.length > 1) return [];
+  const why = search.stopped ? `The search stopped ${search.stopped}. ` : "";
+  return [why, h("button", { "data-key": "find", onclick: attempt(() => find(place)) }, "search for the mutant’s counterexample")];
+}
+
+function showSearch() {
+  const { search } = page;
+  if (!search) return fill($("search"));
+  const outcome = search.exhausted ? "visited every state" : search.stopped && `stopped ${search.stopped}`;
+  const check = h("button", { "data-key": "check", onclick: attempt(() => find(null)) }, "check all properties");
+  refill($("search"), search.running ? progress(search) : [outcome && `The search ${outcome}: ${size(search)}. `, check]);
+  refill($("finding"), mutantFinding(search));
+}
+
+/** A mutant without a run in its address opens at its counterexample. */
+function resume() {
+  const [{ search }, place] = [page, mutantProperty()];
+  followed = null;
+  if (!search) return;
+  const wantsRun = place >= 0 && !location.hash;
+  if (wantsRun) followed = place;
+  return wantsRun && !search.verdicts[place] ? find(place) : watch(Promise.resolve(search));
+}
+
+subscribe("search", showSearch);
+subscribe("run", showSearch);
+subscribe("subject", attempt(resume));
+subscribe("front", watches);
+subscribe("user", () => (followed = null));

@@ -1,0 +1,44 @@
+//! A model's parameters, for the page's form.
+
+use clap::Arg;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::entry::Entry;
+use crate::selection::{Selection, parser};
+
+/// A parameter with a single value.
+#[derive(Debug, Serialize)]
+pub struct Parameter {
+    /// With its dashes.
+    pub flag: String,
+    help: String,
+    pub value: Value,
+    /// The possible values, if the flag lists them.
+    pub choices: Vec<String>,
+}
+
+/// The parameters of a selection, in the order of the command's help.
+pub fn parameters(entry: &dyn Entry, selection: &Selection) -> Vec<Parameter> {
+    let matches = selection.matches(entry).ok();
+    let values = matches.and_then(|matches| entry.parameters(selection.subject(), &matches));
+    let parameter = |flag: &Arg| {
+        let long = flag
+            .get_long()
+            .filter(|_| flag.get_action().takes_values())?;
+        let values = values.as_ref()?;
+        let value = (values.get(long.replace('-', "_"))).or(values.get(flag.get_id().as_str()))?;
+        let choices = flag.get_value_parser().possible_values();
+        let choices = choices.into_iter().flatten();
+        (!value.is_array() && !value.is_object()).then(|| Parameter {
+            flag: format!("--{long}"),
+            help: flag.get_help().map(ToString::to_string).unwrap_or_default(),
+            value: value.clone(),
+            choices: choices.map(|choice| choice.get_name().to_owned()).collect(),
+        })
+    };
+    parser(entry)
+        .get_arguments()
+        .filter_map(parameter)
+        .collect()
+}

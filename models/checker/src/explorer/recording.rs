@@ -1,0 +1,76 @@
+//! Pages that show recorded runs without a server.
+
+use serde_json::{Value, json};
+
+use super::assets;
+use super::opened::Opened;
+use super::titled::Titles;
+use crate::address::{NoSuchRun, RunNumbers};
+use crate::entry::Entry;
+use crate::report::json_line;
+use crate::sequence::style;
+use crate::shown::Colours;
+use crate::svg::escaped;
+
+/// The width of the page's column for the diagram, in pixels.
+const DIAGRAM_WIDTH: u16 = 420;
+
+/// The responses that a page would request from the server.
+#[derive(Default)]
+pub struct RecordedPage {
+    runs: Vec<Value>,
+    tour: Option<Value>,
+}
+
+/// The names and contents of the files that all pages share. They belong in the parent directory.
+pub fn shared_files() -> [(&'static str, String); 2] {
+    let (light, dark) = (style(Colours::Light), style(Colours::Dark));
+    let diagrams = format!("{light}@media (prefers-color-scheme: dark) {{{dark}}}\n");
+    [
+        ("page.css", assets::STYLE.to_owned() + &diagrams),
+        ("page.js", assets::script()),
+    ]
+}
+
+impl RecordedPage {
+    /// Adds a run of the model that `query` selects. The page opens at the first run.
+    pub fn add(
+        &mut self,
+        (entry, opened): (&dyn Entry, &Opened),
+        query: &str,
+        numbers: &RunNumbers,
+    ) -> Result<(), NoSuchRun> {
+        let (titles, exhibit) = (Titles::of(Some(entry)), &opened.exhibit);
+        let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
+        // Without a server, the reader cannot leave the run.
+        run.states.iter_mut().for_each(|it| it.next.clear());
+        scenes.iter_mut().for_each(|it| it.interventions.clear());
+        // The shared style sheet has the diagram's colours for both schemes.
+        let diagram = exhibit.diagram(numbers, DIAGRAM_WIDTH, Colours::Light)?;
+        let diagram = diagram.map(|svg| svg.replacen(&escaped(&style(Colours::Light)), "", 1));
+        self.runs.push(json!({
+            "query": query,
+            "numbers": numbers.to_string(),
+            "subject": titles.subject(opened),
+            "run": titles.run(run),
+            "scenes": scenes,
+            "diagram": diagram,
+        }));
+        Ok(())
+    }
+
+    pub fn set_tour(&mut self, tour: Value) {
+        self.tour = Some(tour);
+    }
+
+    /// The page. `back` is the relative URL of the page that links to it.
+    pub fn html(self, back: &str) -> String {
+        let data = json_line(&json!({ "back": back, "runs": self.runs, "tour": self.tour }));
+        // A model's text must not end the script element.
+        let data = data.replace('<', "\\u003c");
+        let recording =
+            format!("<script type=\"application/json\" id=\"recording\">{data}</script>");
+        (assets::INDEX.replace("\"/page.", "\"../page."))
+            .replace("</body>", &format!("{recording}\n</body>"))
+    }
+}

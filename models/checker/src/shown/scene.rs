@@ -1,0 +1,62 @@
+//! The data behind the Explorer's picture of a cluster.
+//!
+//! A process is identified by the position of its [`Panel`](super::Panel) in the state.
+
+use serde::Serialize;
+
+/// A sender and a receiver.
+pub type Link = (usize, usize);
+
+/// The network and the timers in one state.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Scene {
+    /// The messages in flight. On an ordered link, the oldest comes first.
+    pub messages: Vec<InFlight>,
+    /// The links that a partition blocks.
+    pub blocked: Vec<Link>,
+    /// Each running timer: its process, and the words of the action that fires it.
+    pub timers: Vec<(usize, String)>,
+}
+
+/// A message in flight.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct InFlight {
+    /// The sender.
+    pub from: usize,
+    /// The receiver.
+    pub to: usize,
+    /// The message as text. The picture labels it with the first word.
+    pub words: String,
+}
+
+impl InFlight {
+    /// A message on this link.
+    pub fn new((from, to): Link, words: impl Into<String>) -> Self {
+        let words = words.into();
+        Self { from, to, words }
+    }
+}
+
+/// The effect of an action on the picture. It decides where the user clicks to take the action.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+#[serde(tag = "type", rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Intervention {
+    /// The network delivers this message.
+    Deliver(InFlight),
+    /// The network loses this message.
+    Drop(InFlight),
+    /// The action's process crashes.
+    Crash,
+    /// The action's process restarts.
+    Recover,
+    /// The network partitions.
+    Partition {
+        /// The links that the partition blocks.
+        blocked: Vec<Link>,
+    },
+    /// The partition heals.
+    Heal,
+}

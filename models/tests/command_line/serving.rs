@@ -1,0 +1,147 @@
+//! The Explorer's server, started by the command line: its guards, its limits and its links.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Command, Stdio};
+
+use serde_json::Value;
+
+use super::{assert_refused, models};
+
+/// An instance that no test can exhaust.
+const HUGE: &str = "raft --servers 5 --terms 9 --commands 3";
+
+struct Explorer {
+    process: Child,
+    host: String,
+}
+
+impl Explorer {
+    fn start(arguments: &str) -> Self {
+        Self::start_after(":", arguments)
+    }
+
+    /// Runs a shell command first, in the same process.
+    fn start_after(command: &str, arguments: &str) -> Self {
+        let script = format!("{command}; exec \"$0\" explore {arguments} --address 127.0.0.1:0");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script, env!("CARGO_BIN_EXE_quorate-models")]);
+        let mut process = shell.stdout(Stdio::piped()).spawn().unwrap();
+        let mut url = String::new();
+        let mut output = BufReader::new(process.stdout.take().unwrap());
+        output.read_line(&mut url).unwrap();
+        let host = url.trim().trim_start_matches("http://").replace('/', "");
+        Self { process, host }
+    }
+
+    /// The whole response to a request such as `GET /`.
+    fn send(&self, request: &str, headers: &str) -> String {
+        let mut connection = TcpStream::connect(&self.host).unwrap();
+        write!(connection, "{request} HTTP/1.1\r\n{headers}\r\n\r\n").unwrap();
+        let mut response = String::new();
+        connection.read_to_string(&mut response).unwrap();
+        response
+    }
+
+    fn json(&self, request: &str) -> Value {
+        let response = self.send(request, &format!("Host: {}", self.host));
+        let (_, body) = response.split_once("\r\n\r\n").unwrap();
+        serde_json::from_str(body).unwrap_or_default()
+    }
+
+    fn poll(&self, request: &str, has_ended: impl Fn(&Value) -> bool) -> Value {
+        let mut responses = std::iter::repeat_with(|| self.json(request));
+        responses.find(has_ended).unwrap()
+    }
+}
+
+impl Drop for Explorer {
+    fn drop(&mut self) {
+        self.process.kill().unwrap();
+        self.process.wait().unwrap();
+    }
+}
+
+#[test]
+fn a_foreign_host_or_origin_starts_no_search_unless_the_host_is_allowed() {
+    let explorer = Explorer::start("2pc --instance small --allow-host lab.example");
+    for request in ["POST /api/search", "POST /.runtocompletion", "GET /"] {
+        let refused = explorer.send(request, "Host: other.example");
+        assert!(refused.starts_with("HTTP/1.1 403"), "{refused}");
+        assert!(refused.contains("--allow-host other.example"), "{refused}");
+        let refused = explorer.send(request, "Host: localhost\r\nOrigin: http://other.example");
+        assert!(refused.starts_with("HTTP/1.1 403"), "{refused}");
+    }
+    let search = explorer.json("GET /api/search");
+    assert!(search["running"] == false && search["states"] == 0);
+    let headers = "Host: lab.example\r\nOrigin: http://lab.example";
+    let accepted = explorer.send("POST /api/search", headers);
+    assert!(accepted.starts_with("HTTP/1.1 200"), "{accepted}");
+    assert_refused(&["explore", "--allow-host", "http://a"], &["host name"]);
+}
+
+#[test]
+fn the_limits_of_the_command_line_stop_both_searches() {
+    for (flags, why) in [
+        ("--threads 1 --time 1", "at the time limit"),
+        ("--memory 4", "at the memory limit"),
+    ] {
+        let explorer = Explorer::start(&format!("{HUGE} {flags}"));
+        explorer.json("POST /.runtocompletion");
+        let has_stopped = |status: &Value| status["recent_path"].to_string().contains("stopped");
+        let status = explorer.poll("GET /.status", has_stopped);
+        assert_eq!(status["recent_path"], format!("The search stopped {why}."));
+        assert_eq!(status["done"], false, "it must not say that safety holds");
+
+        explorer.json("POST /api/search");
+        let search = explorer.poll("GET /api/search", |search| search["running"] == false);
+        assert_eq!(search["stopped"], why);
+    }
+}
+
+#[test]
+fn the_server_responds_again_after_it_has_run_out_of_file_descriptors() {
+    let explorer = Explorer::start_after("ulimit -n 12", "2pc");
+    let connect = || TcpStream::connect(&explorer.host).unwrap();
+    let idle: Vec<TcpStream> = std::iter::repeat_with(connect).take(40).collect();
+    if cfg!(target_os = "linux") {
+        let descriptors = format!("/proc/{}/fd", explorer.process.id());
+        while std::fs::read_dir(&descriptors).unwrap().count() < 12 {
+            std::thread::yield_now();
+        }
+    }
+    drop(idle);
+    let subject = explorer.json("GET /api/subject");
+    assert_eq!(subject["about"]["model"], "two-phase-commit");
+}
+
+#[test]
+fn staterights_page_opens_without_the_slash_and_keeps_the_query() {
+    let response = Explorer::start("").send("GET /stateright?model=raft", "Host: localhost");
+    assert!(response.starts_with("HTTP/1.1 307"), "{response}");
+    assert!(response.contains("Location: /stateright/?model=raft\r\n"));
+}
+
+#[test]
+fn the_front_page_has_cards_unless_the_command_line_names_a_model() {
+    let shows_cards =
+        |arguments| Explorer::start(arguments).json("GET /api/front")["shows_cards"].take();
+    assert_eq!([shows_cards(""), shows_cards("raft")], [true, false]);
+    let parameters = Explorer::start("raft --servers 2 --pre-vote").json("GET /api/parameters");
+    let query = "model=raft&instance=default&--servers=2&--pre-vote=true";
+    assert_eq!(parameters["query"], query);
+}
+
+#[test]
+fn a_printed_link_opens_its_run_in_an_explorer_of_another_model() {
+    let check = "check raft --instance split-votes --ahead-max 4";
+    let text = models(&check.split(' ').collect::<Vec<_>>()).stdout;
+    let text = String::from_utf8(text).unwrap();
+    assert!(text.contains("the link is full"), "{text}");
+    let (_, link) = text.split_once("http://127.0.0.1:3000/?").unwrap();
+    let (query, run) = link.lines().next().unwrap().split_once("#/steps/").unwrap();
+    assert_eq!(query, "model=raft&instance=split-votes&--ahead-max=4");
+    let run = Explorer::start("paxos").json(&format!("GET /api/run/{run}&{query}"));
+    let last = run["states"].as_array().unwrap().last().unwrap();
+    assert!(last["claims"].to_string().contains("violated"), "{last}");
+}
