@@ -448,7 +448,7 @@ async fn opens_a_mutant_without_a_run(page: &Page) -> Result {
 }
 
 async fn shows_a_full_link(page: &Page) -> Result {
-    page.show("?model=raft&instance=split-votes#/steps/0/0/0/0/2")
+    page.show("?model=raft&instance=split-votes#/steps/0/0/0/0/2/3/6/2/5/3/1/1/1/1?cycle=1")
         .await?;
     let step = page.text("#steps [aria-current]").await?;
     assert!(step.contains("a full link loses"), "{step}");

@@ -60,8 +60,9 @@ impl Change {
                 Vec::from_iter(higher.map(|higher| higher.to_string()))
             }
             Value::Bool(is_on) => vec![(!is_on).to_string()],
-            value => (parameter.choices.iter().cloned())
-                .filter(|choice| value != choice)
+            value => (parameter.choices.iter())
+                .filter(|choice| value != *choice)
+                .cloned()
                 .collect(),
         };
         let change = |to| Self {

@@ -129,7 +129,9 @@ impl Writer<'_> {
         let mut traces = Vec::new();
         for (number, property) in (1..).zip(&report.properties) {
             let name = format!("{name}.{number}");
-            traces.push(self.trace(&selection, property.address.as_deref(), &name, &file)?);
+            // The counterexample of a reduction is a run of the unreduced model.
+            let address = (property.address.as_deref()).filter(|_| property.kind != "reduction");
+            traces.push(self.trace(&selection, address, &name, &file)?);
         }
         self.write(
             &file,
@@ -157,7 +159,7 @@ impl Writer<'_> {
     }
 
     /// Writes the page and the ITF file of the counterexample at an address. `None` if there is no
-    /// counterexample, or if it is a run of another model, as for the check of a reduction.
+    /// counterexample, or if it cannot be replayed. The instance's page then shows it as text.
     fn trace(
         &self,
         selection: &Selection,
