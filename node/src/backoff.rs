@@ -26,6 +26,8 @@ pub(crate) enum Clue {
     Unanswered,
     /// The node has given a reason.
     Reason,
+    /// The node or the client has refused the other's credentials.
+    Denied,
 }
 
 /// The latest failure at each node. A client tries the nodes in turn, so the very last failure is
@@ -39,10 +41,24 @@ impl Failures {
         self.0.push((node, clue, why));
     }
 
+    /// Whether this node has denied its latest request.
+    pub(crate) fn has_denied(&self, node: ProcessId) -> bool {
+        (self.0.iter()).any(|(other, clue, _)| *other == node && *clue == Clue::Denied)
+    }
+
+    /// Whether one of so many nodes has denied the request, and all others have too or are down. A
+    /// single denial is not final, because only that node's certificate may have expired.
+    pub(crate) fn is_denied_by_all(&self, nodes: usize) -> bool {
+        let count = |clue| self.0.iter().filter(|(_, its, _)| *its == clue).count();
+        let denied = count(Clue::Denied);
+        denied > 0 && denied + count(Clue::Unreachable) >= nodes
+    }
+
     /// The failure that explains most, or the latest of several.
     pub(crate) fn cause(self) -> String {
         match self.0.into_iter().max_by_key(|(_, clue, _)| *clue) {
             Some((node, Clue::Reason, why)) => format!("node {}: {why}", node.0),
+            Some((node, Clue::Denied, why)) => format!("{why} (at node {})", node.0),
             Some((.., why)) => why,
             None => String::new(),
         }

@@ -1,9 +1,10 @@
 //! Runs Quorate's protocols on real disks and TCP sockets, and provides their services and clients.
 //!
-//! Three modules are independent of the protocol:
+//! Four modules are independent of the protocol:
 //!
 //! * [`storage`] stores the records that a process writes.
 //! * [`transport`] carries messages between nodes, and requests from clients.
+//! * [`tls`] authenticates and encrypts those connections.
 //! * [`runtime`] is the event loop that connects a process to its storage and transport.
 //!
 //! [`deployment`] combines them to run a protocol of your own, and adds a service and a client.
@@ -29,4 +30,5 @@ pub mod registers;
 pub mod replication;
 pub mod runtime;
 pub mod storage;
+pub mod tls;
 pub mod transport;

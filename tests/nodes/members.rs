@@ -47,7 +47,7 @@ fn the_heartbeat_timer_of_a_follower_lasts_the_minimum_election_timeout() {
     let disk = serde_json::from_str("\"disk\"").unwrap();
     let peers = Peers::new(me, disk, Roster::new(&addresses, &Disks::new()));
     let store = KeyValue::new(me, settings.clone());
-    let mut service = MemberService::new(store, "cluster", addresses, peers);
+    let mut service = MemberService::new(store, "cluster", addresses, peers, None);
     let mut cluster = Cluster::without_disks(service.protocol(Limits::default()).unwrap(), 0);
     cluster.expire(me, Timer::Election);
     cluster.settle();

@@ -1,7 +1,7 @@
 //! The network between processes on this machine: each link a proxy that can be cut, or slowed down.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -44,7 +44,16 @@ impl Link {
     ///
     /// If no port is free.
     pub async fn to(target: SocketAddr) -> io::Result<Self> {
-        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        Self::at(Ipv4Addr::LOCALHOST, target).await
+    }
+
+    /// Like [`Link::to`], at a free port of this address.
+    ///
+    /// # Errors
+    ///
+    /// If no port is free, or the address is not one of this machine.
+    pub async fn at(host: Ipv4Addr, target: SocketAddr) -> io::Result<Self> {
+        let listener = TcpListener::bind((host, 0)).await?;
         let address = listener.local_addr()?;
         let (condition, watched) = watch::channel(Condition::Good);
         let task = tokio::spawn(forward_all(listener, target, watched)).abort_handle();

@@ -16,6 +16,7 @@ use super::service::Answer;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
 use crate::backoff::{Backoff, Clue, has_time};
 use crate::pending::FULL;
+use crate::tls::{Files, Tls};
 use crate::transport::{Address, CallError, Calls};
 
 /// A client of a [`Deployment`]. Threads may share it.
@@ -30,8 +31,12 @@ pub struct Client<P: Protocol> {
 impl<P: Protocol> Client<P> {
     pub(super) fn new(deployment: &Deployment<P>) -> Result<Self, Error> {
         let addresses = deployment.addresses.clone();
+        let tls = deployment.tls.as_ref().map(|(directory, name)| {
+            Tls::for_client(Files::of_client(directory, name), &deployment.name)
+        });
+        let tls = tls.transpose()?;
         Ok(Self {
-            calls: Calls::new(&deployment.name, PROTOCOL, addresses.clone()),
+            calls: Calls::new(&deployment.name, PROTOCOL, addresses.clone()).with_tls(tls),
             addresses,
             timeout: deployment.timeout,
             event_loop: event_loop()?,

@@ -7,7 +7,7 @@ use quorate::protocol::ProcessId;
 use thiserror::Error;
 
 use crate::transport::{self, Address, CallError, NotAnAddress};
-use crate::{runtime, storage};
+use crate::{runtime, storage, tls};
 
 /// Why a deployment is invalid, a node does not run, or a request fails.
 #[derive(Debug, Error)]
@@ -56,7 +56,8 @@ pub enum Error {
     /// A node's address can be reached from other machines.
     #[error(
         "{0} can be reached from other machines, but traffic is neither encrypted nor \
-         authenticated: listen on 127.0.0.1, or call `allow_remote` on a trusted network"
+         authenticated: listen on 127.0.0.1, call `tls`, or call `allow_remote` on a trusted \
+         network"
     )]
     Remote(Address),
     /// A node cannot listen on its address.
@@ -67,6 +68,9 @@ pub enum Error {
         /// The cause.
         error: transport::Error,
     },
+    /// A certificate or a key cannot be used.
+    #[error(transparent)]
+    Tls(#[from] tls::Error),
     /// The system refuses a thread or a file descriptor.
     #[error("cannot start an event loop: {0}")]
     EventLoop(io::Error),

@@ -14,7 +14,7 @@
 //! identifies the others, and nodes refuse a peer whose store comes from another call of `create`.
 
 use std::fmt::{self, Debug};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -49,6 +49,8 @@ pub struct Deployment<P: Protocol> {
     timeout: Duration,
     pending_max: usize,
     allows_remote: bool,
+    /// The directory with the certificates, and the name of the client.
+    tls: Option<(PathBuf, String)>,
 }
 
 impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
@@ -88,6 +90,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             timeout: Duration::from_secs(5),
             pending_max: 1024,
             allows_remote: false,
+            tls: None,
         })
     }
 
@@ -118,11 +121,20 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         self
     }
 
-    /// Lets nodes listen on addresses that other machines can reach. Traffic is neither encrypted
-    /// nor authenticated, so the network must be trusted.
+    /// Lets nodes listen on addresses that other machines can reach. Without [TLS](Self::tls),
+    /// traffic is neither encrypted nor authenticated, so the network must be trusted.
     #[must_use]
     pub fn allow_remote(mut self) -> Self {
         self.allows_remote = true;
+        self
+    }
+
+    /// Requires mutual TLS, which also lets nodes listen on any address. Nodes and clients load
+    /// their [`Files`](crate::tls::Files) from `directory` when they start. Clients use the
+    /// certificate of the named `client`, and need the role `write` for every request.
+    #[must_use]
+    pub fn tls(mut self, directory: impl AsRef<Path>, client: &str) -> Self {
+        self.tls = Some((directory.as_ref().to_owned(), client.to_owned()));
         self
     }
 
@@ -142,7 +154,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// # Errors
     ///
     /// If there is no such node, its store is missing, damaged, in use or another node's, or it
-    /// cannot listen on its address.
+    /// cannot listen on its address or use its certificate.
     pub fn start(&self, node: ProcessId, directory: impl AsRef<Path>) -> Result<Server, Error> {
         Server::start(self, node, directory.as_ref())
     }
@@ -151,7 +163,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     ///
     /// # Errors
     ///
-    /// If the system lacks the resources for an event loop.
+    /// If the system lacks the resources for an event loop, or the TLS files are unusable.
     pub fn client(&self) -> Result<Client<P>, Error> {
         Client::new(self)
     }

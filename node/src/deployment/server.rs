@@ -9,7 +9,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::service::Service;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop, stores};
-use crate::runtime::{self, Node, NodeSettings};
+use crate::runtime::{self, Node, NodeSettings, Readiness};
+use crate::tls::{Files, Mode, Tls};
 use crate::transport::{self, Hello, Speaker, bind};
 
 /// The size of the log at which a checkpoint replaces it. Records may be only a few bytes long, and
@@ -34,8 +35,18 @@ impl Server {
         let addresses = &deployment.addresses;
         let address = address_of(addresses, me)?.clone();
         let (store, disks) = stores::open(&deployment.name, me, addresses.len(), directory)?;
+        let tls = deployment.tls.as_ref().map(|(directory, _)| {
+            Tls::for_node(
+                Files::of_node(directory, me),
+                &deployment.name,
+                me,
+                Mode::Require,
+            )
+        });
+        let tls = tls.transpose()?;
+        let allows_remote = deployment.allows_remote || tls.is_some();
         let event_loop = event_loop()?;
-        let listener = match event_loop.block_on(bind(&address, deployment.allows_remote)) {
+        let listener = match event_loop.block_on(bind(&address, allows_remote)) {
             Ok(listener) => listener,
             Err(transport::Error::NotLoopback { .. }) => return Err(Error::Remote(address)),
             Err(error) => return Err(Error::Listen { address, error }),
@@ -64,7 +75,9 @@ impl Server {
         let signal = stop.clone();
         let thread = thread::Builder::new()
             .name(format!("node-{}", me.0))
-            .spawn(move || event_loop.block_on(node.run(signal)));
+            .spawn(move || {
+                event_loop.block_on(node.run_with_peers(signal, &Readiness::default(), None, tls))
+            });
         let thread = Some(thread.map_err(Error::EventLoop)?);
         Ok(Self { stop, thread })
     }

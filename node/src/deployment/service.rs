@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Deployment;
 use crate::runtime;
+use crate::tls::ClientRole;
 use crate::transport::{Caller, Outbox, Request};
 
 /// A node's response to a client.
@@ -51,7 +52,10 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
         let timeout = self.deployment.timeout;
         let expired = (self.pending).partition_point(|call| call.since.elapsed() >= timeout);
         self.pending.drain(..expired);
-        let caller = Caller::new(client, request.number);
+        // Any request may change the state.
+        let Some(caller) = Caller::new(client, request.number).require(ClientRole::Write) else {
+            return;
+        };
         if self.queued.len() + self.pending.len() >= self.deployment.pending_max {
             return caller.answer(Answer::<P::Output>::Full);
         }

@@ -15,6 +15,7 @@ use super::routing::Router;
 use super::{Backup, Chunk, Command, Query, Reply};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::pending::FULL;
+use crate::tls::Tls;
 use crate::transport::{Address, CallError, NoAnswer, Roster, Speaker};
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
@@ -76,6 +77,13 @@ impl Client {
     #[must_use]
     pub fn with_turn(self, turn: Duration) -> Self {
         Self { turn, ..self }
+    }
+
+    /// Connects with these credentials, or in plain text if there are none.
+    #[must_use]
+    pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
+        self.router.calls = self.router.calls.with_tls(tls);
+        self
     }
 
     /// Starts with the members in this roster, instead of the nodes given to [`Client::new`].
@@ -244,7 +252,9 @@ impl Client {
                 }
                 Ok(other) => return Err(CallError::senseless(&other)),
                 // The connection may have broken.
-                Err(why) if has_time(deadline) => backoff.pause(why.is_overload()).await,
+                Err(why) if has_time(deadline) && !why.is_denied() => {
+                    backoff.pause(why.is_overload()).await
+                }
                 Err(why) => return Err(CallError::not_done(why)),
             }
         }
@@ -335,8 +345,14 @@ impl Client {
                     )
                 );
             failures.record(node, trouble.clue(), trouble.to_string());
+            let is_denied = match trouble {
+                Trouble::Refused(Refusal::NotLeader {
+                    leader: Some(leader),
+                }) => failures.has_denied(leader),
+                _ => failures.is_denied_by_all(self.router.count()),
+            };
             // What cannot be answered any more is not asked.
-            if is_final || !has_time(deadline) {
+            if is_final || is_denied || !has_time(deadline) {
                 let why = match is_final {
                     true => trouble.to_string(),
                     false => failures.cause(),

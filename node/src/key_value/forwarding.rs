@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::extension::{Call, Request};
 use super::{Answer, Operation, PROTOCOL, Refusal};
+use crate::tls::Tls;
 use crate::transport::{Address, Caller, Calls};
 
 /// The most requests that wait for the leader.
@@ -24,9 +25,9 @@ pub(super) struct Forwarder {
 }
 
 impl Forwarder {
-    pub(super) fn new(cluster: &str) -> Self {
+    pub(super) fn new(cluster: &str, tls: Option<Tls>) -> Self {
         Self {
-            calls: Arc::new(Calls::new(cluster, PROTOCOL, Vec::<Address>::new())),
+            calls: Arc::new(Calls::new(cluster, PROTOCOL, Vec::<Address>::new()).with_tls(tls)),
             slots: Arc::new(Semaphore::new(PENDING_MAX)),
         }
     }

@@ -10,6 +10,7 @@ use quorate::raft::{
     Sending, State, Timer,
 };
 
+use super::access::authorise_call;
 use super::changes::Update;
 use super::extension::{Call, MemberRequest, Overview, Progress, Response};
 use super::forwarding::Forwarder;
@@ -17,6 +18,7 @@ use super::planning::{Objection, Planner, Step};
 use super::{Change, KeyValue, Map, Operation, Protocol, Refusal};
 use crate::runtime::Service;
 use crate::storage::{self, Version1Log};
+use crate::tls::Tls;
 use crate::transport::{self, Address, Caller, Outbox, Peers, Program, Roster};
 
 /// The most committed entries that a learner may lack when it is promoted.
@@ -47,8 +49,15 @@ pub struct MemberService {
 }
 
 impl MemberService {
-    /// Wraps the service of a node. `file` has the addresses in the cluster file.
-    pub fn new(store: KeyValue, cluster: &str, file: Vec<Address>, peers: Peers) -> Self {
+    /// Wraps the service of a node. `file` has the addresses in the cluster file. The node
+    /// forwards requests to the leader with its own `tls`.
+    pub fn new(
+        store: KeyValue,
+        cluster: &str,
+        file: Vec<Address>,
+        peers: Peers,
+        tls: Option<Tls>,
+    ) -> Self {
         let roster = peers.roster();
         Self {
             store,
@@ -56,7 +65,7 @@ impl MemberService {
             roster,
             peers,
             file,
-            forwarder: Forwarder::new(cluster),
+            forwarder: Forwarder::new(cluster, tls),
             proposal: None,
             is_marked: false,
             heard: BTreeMap::new(),
@@ -218,10 +227,13 @@ impl Service<Protocol> for MemberService {
 
     fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
         let caller = Caller::new(client, request.number);
-        let (version, call) = request.query.0.into_parts();
+        let (version, mut call) = request.query.0.into_parts();
         if !matches!(call, Call::Operation(_)) {
             self.update_roster(state);
         }
+        let Some(caller) = authorise_call(caller, &mut call, &self.roster) else {
+            return;
+        };
         match (version, call) {
             (Some(version), _) if version < self.roster.version => {
                 caller.answer(Response::Outdated(Box::new(Roster::clone(&self.roster))));

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use quorate::raft::Raft;
 
+mod access;
 mod backup;
 mod changes;
 mod client;

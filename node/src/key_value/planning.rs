@@ -75,7 +75,8 @@ pub(super) enum Objection {
     StillUp(u16, Address),
     #[error(
         "{0} can be reached from other machines, but traffic is neither encrypted nor \
-         authenticated: use a loopback address, or set allow-remote = true on all nodes"
+         authenticated: use a loopback address, or require TLS or set allow-remote = true on all \
+         nodes"
     )]
     Remote(Address),
     #[error(

@@ -75,6 +75,10 @@ impl Router {
         self.known().members.iter().filter_map(member).collect()
     }
 
+    pub(super) fn count(&self) -> usize {
+        self.known().members.len()
+    }
+
     pub(super) fn is_member(&self, node: ProcessId) -> bool {
         self.known().members.contains(&node)
     }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 
+use super::access::authorise;
 use super::backup::BackupSource;
 use super::forwarding::naming_only;
 use super::reclaim::Reclaim;
@@ -496,12 +497,10 @@ where
     type Request = transport::Request<Operation>;
 
     fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
-        self.serve(
-            state,
-            Caller::new(client, request.number),
-            request.query,
-            None,
-        );
+        let mut operation = request.query;
+        if let Some(caller) = authorise(Caller::new(client, request.number), &mut operation) {
+            self.serve(state, caller, operation, None);
+        }
     }
 
     fn arrived(&mut self, state: &State<Map>, from: ProcessId, message: &Message<Map>) {

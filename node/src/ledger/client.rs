@@ -7,6 +7,7 @@ use tokio::time::Instant;
 use super::service::{ACCOUNT_MAX, Answer, CHANGES_MAX, Operation, Status};
 use crate::backoff::{Backoff, has_time};
 use crate::pending::{DISK_NEARLY_FULL, FULL};
+use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::atomic_commit::{COORDINATOR, Decision};
 use quorate::ledger::{Amount, Change, Obstacle, shard_of};
@@ -32,6 +33,13 @@ impl Client {
         Self { calls, patience }
     }
 
+    /// Connects with these credentials, or in plain text if there are none.
+    #[must_use]
+    pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
+        self.calls = self.calls.with_tls(tls);
+        self
+    }
+
     /// The nodes, by number.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         self.calls.nodes()
@@ -55,7 +63,7 @@ impl Client {
             match self.calls.ask(COORDINATOR, &operation, deadline).await {
                 Ok(Answer::Full) if has_time(deadline) => backoff.pause(true).await,
                 Ok(answer) => break answer,
-                Err(why @ NoAnswer::NotConnected(_)) if has_time(deadline) => {
+                Err(why @ NoAnswer::NotConnected(_)) if has_time(deadline) && !why.is_denied() => {
                     backoff.pause(why.is_overload()).await;
                 }
                 Err(why) => return Err(why.into()),
@@ -93,6 +101,7 @@ impl Client {
                 Ok(Answer::Balance(Err(obstacle))) => return Err(CallError::not_done(obstacle)),
                 Ok(Answer::Full) => (FULL.to_owned(), true),
                 Ok(other) => return Err(unexpected(&other)),
+                Err(why) if why.is_denied() => return Err(why.into()),
                 Err(why) => (why.to_string(), why.is_overload()),
             };
             if !has_time(deadline) {

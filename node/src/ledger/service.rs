@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::pending::PendingRequests;
 use crate::runtime::Service;
 use crate::storage::{self, DiskSpace, Version1Log};
+use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox};
 use quorate::atomic_commit::{Decision, TransactionId};
 use quorate::ledger::{
@@ -226,7 +227,13 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
     type Request = transport::Request<Operation>;
 
     fn ask(&mut self, state: &State<P::State>, client: &Arc<Outbox>, request: Self::Request) {
-        let caller = Caller::new(client, request.number);
+        let role = match request.query {
+            Operation::Transfer(_) => ClientRole::Write,
+            Operation::Balance(_) | Operation::Status => ClientRole::Read,
+        };
+        let Some(caller) = Caller::new(client, request.number).require(role) else {
+            return;
+        };
         let fits = |account: &String| account.len() <= ACCOUNT_MAX;
         // By chance, so that none is that of before a crash.
         let ticket = fastrand::u64(..);

@@ -10,6 +10,7 @@ use tokio::time::Instant;
 use super::service::{Answer, NAME_MAX, Name, Operation, PROTOCOL, Status, VALUE_MAX};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::pending::{DISK_NEARLY_FULL, FULL};
+use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 
@@ -44,6 +45,13 @@ impl Client {
             patience,
             next,
         }
+    }
+
+    /// Connects with these credentials, or in plain text if there are none.
+    #[must_use]
+    pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
+        self.calls = self.calls.with_tls(tls);
+        self
     }
 
     /// The nodes, by number.
@@ -118,7 +126,8 @@ impl Client {
             let next = (node.0 + 1) % self.calls.count();
             self.next.store(next, Ordering::Relaxed);
             let are_full = full_disks.len() == usize::from(self.calls.count());
-            if are_full || !has_time(deadline) {
+            let is_denied = failures.is_denied_by_all(self.calls.count().into());
+            if are_full || is_denied || !has_time(deadline) {
                 return Err(CallError::new(is_unknown, failures.cause()));
             }
             backoff.pause(is_overload).await;

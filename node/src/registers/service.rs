@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::pending::PendingRequests;
 use crate::runtime;
 use crate::storage::{self, DiskSpace, Version1Log};
+use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox};
 use quorate::paxos::{self, Rules};
 use quorate::protocol::RecordOf;
@@ -134,7 +135,13 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
     type Request = transport::Request<Operation>;
 
     fn ask(&mut self, state: &State<Name, Bytes>, client: &Arc<Outbox>, request: Self::Request) {
-        let caller = Caller::new(client, request.number);
+        let role = match request.query {
+            Operation::Write { .. } => ClientRole::Write,
+            Operation::Read(_) | Operation::Status => ClientRole::Read,
+        };
+        let Some(caller) = Caller::new(client, request.number).require(role) else {
+            return;
+        };
         // By chance, so that none is that of before a crash.
         let ticket = fastrand::u64(..);
         let is_write = matches!(request.query, Operation::Write { .. });

@@ -8,6 +8,7 @@ use tokio::time::Instant;
 use super::{Answer, NAME_MAX, Objects, Operation, Status, VALUE_MAX};
 use crate::backoff::{Backoff, has_time};
 use crate::pending::{DISK_NEARLY_FULL, FULL};
+use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 use quorate::replication::{self, Response};
@@ -41,6 +42,13 @@ impl<O: Objects> Client<O> {
             node,
             patience,
         }
+    }
+
+    /// Connects with these credentials, or in plain text if there are none.
+    #[must_use]
+    pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
+        self.calls = self.calls.with_tls(tls);
+        self
     }
 
     /// The nodes, by number.
@@ -134,7 +142,7 @@ impl<O: Objects> Client<O> {
                 }
                 Ok(Answer::Full) => (FULL.to_owned(), true),
                 Ok(other @ Answer::Status(_)) => return Err(CallError::senseless(&other)),
-                Err(ref why @ NoAnswer::NotConnected(ref error)) => (
+                Err(ref why @ NoAnswer::NotConnected(ref error)) if !why.is_denied() => (
                     format!("node {} cannot be reached: {error}", self.node.0),
                     why.is_overload(),
                 ),

@@ -12,6 +12,7 @@ use super::Objects;
 use crate::pending::PendingRequests;
 use crate::runtime;
 use crate::storage::DiskSpace;
+use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox};
 use quorate::protocol::Protocol;
 use quorate::replication::{self, Output, Request, Response, Ticket};
@@ -145,7 +146,17 @@ where
     type Request = transport::Request<Operation<O::Write>>;
 
     fn ask(&mut self, _: &P::State, client: &Arc<Outbox>, request: Self::Request) {
-        let caller = Caller::new(client, request.number);
+        let role = match request.query {
+            Operation::Request {
+                operation: replication::Operation::Read,
+                ..
+            }
+            | Operation::Status => ClientRole::Read,
+            Operation::Request { .. } => ClientRole::Write,
+        };
+        let Some(caller) = Caller::new(client, request.number).require(role) else {
+            return;
+        };
         let (key, operation) = match request.query {
             Operation::Request { name, operation } => (name, operation),
             Operation::Status => {

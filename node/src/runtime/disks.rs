@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use tokio::net::TcpListener;
 
 use crate::storage::{Disks, Error, Store};
-use crate::transport::{Address, Hello, Speaker, TransportSettings, introduce};
+use crate::tls::Tls;
+use crate::transport::{Address, Hello, Speaker, TransportSettings, introduce_with_tls};
 use quorate::protocol::ProcessId;
 
 /// The disks of all nodes, as the node `me` has kept them. A new node is introduced to the others first, for which all must be up.
@@ -20,6 +21,23 @@ pub async fn disks(
     listener: &TcpListener,
     peers: &BTreeMap<ProcessId, Address>,
     settings: &TransportSettings,
+) -> Result<Disks, Error> {
+    disks_with_tls(store, me, hello, listener, peers, settings, None).await
+}
+
+/// Like [`disks`], for a node that may use TLS.
+///
+/// # Errors
+///
+/// If the store fails, or belongs to a cluster with another number of nodes.
+pub async fn disks_with_tls(
+    store: &Store,
+    me: ProcessId,
+    hello: &Hello,
+    listener: &TcpListener,
+    peers: &BTreeMap<ProcessId, Address>,
+    settings: &TransportSettings,
+    tls: Option<&Tls>,
 ) -> Result<Disks, Error> {
     if let Some(known) = store.disks()? {
         let nodes = peers.len() + 1;
@@ -42,5 +60,5 @@ pub async fn disks(
         ..hello.clone()
     };
     let keep = |disks: &Disks| store.keep_disks(me, disks);
-    introduce(hello, listener, peers, settings, keep).await
+    introduce_with_tls(hello, listener, peers, settings, tls, keep).await
 }

@@ -30,7 +30,7 @@ mod readiness;
 mod timers;
 mod trace;
 
-pub use disks::disks;
+pub use disks::{disks, disks_with_tls};
 pub use error::Error;
 pub use node::{Node, NodeSettings};
 pub use process::{Given, Host, Log, Process};
@@ -44,6 +44,9 @@ pub trait Service<P: Protocol>: Send + 'static {
     type Request: DeserializeOwned + Send + 'static;
 
     /// A client asks something, and is to be answered there. What the process is asked for it is collected.
+    ///
+    /// With TLS, the client may have any role. The service must
+    /// [require](crate::transport::Caller::require) the role that the request needs.
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: Self::Request);
 
     /// A message has arrived for the process, which is stepped with it next.

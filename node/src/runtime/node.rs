@@ -13,6 +13,7 @@ use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Readiness, Service, Trace};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
+use crate::tls::Tls;
 use crate::transport::{Address, Hello, Inboxes, Peers, ReplyTo, Transport, TransportSettings};
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
 
@@ -124,11 +125,12 @@ where
         stop: CancellationToken,
         readiness: &Readiness,
     ) -> Result<(), Error> {
-        self.run_with_peers(stop, readiness, None).await
+        self.run_with_peers(stop, readiness, None, None).await
     }
 
     /// Like [`Node::run_reporting`]. If there are `peers`, the node connects to the members in
-    /// their roster instead of [`Node::peers`], and stores the roster whenever it changes.
+    /// their roster instead of [`Node::peers`], and stores the roster whenever it changes. With
+    /// `tls`, the node authenticates its peers and clients.
     ///
     /// # Errors
     ///
@@ -138,11 +140,12 @@ where
         stop: CancellationToken,
         readiness: &Readiness,
         peers: Option<Peers>,
+        tls: Option<Tls>,
     ) -> Result<(), Error> {
         let integrity = self.store.integrity();
         let result = tokio::select! {
             biased;
-            result = self.recover_and_run(stop, readiness, peers) => result,
+            result = self.recover_and_run(stop, readiness, peers, tls) => result,
             error = integrity.failure() => Err(error.into()),
         };
         readiness.set(false);
@@ -155,6 +158,7 @@ where
         stop: CancellationToken,
         readiness: &Readiness,
         peers: Option<Peers>,
+        tls: Option<Tls>,
     ) -> Result<(), Error> {
         let service = &self.service;
         if (self.store).migrate::<P>(self.me, |log| service.migrate(log))? {
@@ -182,6 +186,7 @@ where
             self.listener,
             &self.peers,
             peers.as_ref(),
+            tls.as_ref(),
             &self.settings.transport,
             inboxes,
         );

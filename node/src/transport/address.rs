@@ -27,6 +27,11 @@ pub struct Address {
 pub struct NotAnAddress(String);
 
 impl Address {
+    /// The host name or the IP address, without brackets.
+    pub fn host(&self) -> &str {
+        self.host.trim_matches(['[', ']'])
+    }
+
     /// The port.
     pub fn port(&self) -> u16 {
         self.port

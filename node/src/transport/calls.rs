@@ -13,13 +13,18 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+use super::error::DENIED;
 use super::{
-    Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, lock,
+    Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, frame, lock,
 };
 use crate::backoff::Clue;
 use crate::storage::Disks;
+use crate::tls::{ClientRole, Principal, Tls};
 use quorate::protocol::ProcessId;
 use thiserror::Error;
+
+/// The number of a response that denies a request. The request's number and the reason follow.
+const DENIAL: u64 = u64::MAX;
 
 /// A request, and by which number whoever asks knows the response.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -53,6 +58,32 @@ impl Caller {
         Self { client, number }
     }
 
+    /// The holder of the client's certificate, or `None` if the client uses plain text.
+    pub fn principal(&self) -> Option<&Principal> {
+        self.client.principal.as_ref()
+    }
+
+    /// Returns the caller if it has this role, and denies its request otherwise. A client that was
+    /// admitted in plain text has every role, and a node has none.
+    #[must_use]
+    pub fn require(self, required: ClientRole) -> Option<Self> {
+        match self.principal() {
+            None => Some(self),
+            Some(Principal::Client { role, .. }) if *role >= required => Some(self),
+            Some(principal) => {
+                self.deny(format_args!("{principal} lacks the role {required}"));
+                None
+            }
+        }
+    }
+
+    pub(crate) fn deny(&self, why: impl Display) {
+        let why = why.to_string();
+        tracing::debug!(why, "request denied");
+        metrics::counter!("quorate_requests_denied_total").increment(1);
+        Self::new(&self.client, DENIAL).answer((self.number, why));
+    }
+
     /// Answers it. If whoever has asked is gone, or does not read, it will ask again.
     pub fn answer(&self, answer: impl Serialize) {
         let number = self.number;
@@ -65,7 +96,7 @@ impl Caller {
 /// Why there is no answer.
 #[derive(Debug)]
 pub enum NoAnswer {
-    /// It was not asked.
+    /// The request was not sent, or the node has [denied](Error::Denied) it.
     NotConnected(Arc<Error>),
     /// The connection ended after it was asked.
     Broken,
@@ -87,10 +118,15 @@ impl NoAnswer {
         match self {
             Self::NotConnected(error) => match **error {
                 Error::Network(_) | Error::Silent | Error::Closed => Clue::Unreachable,
+                Error::Denied { .. } => Clue::Denied,
                 _ => Clue::Reason,
             },
             Self::Broken | Self::Silent => Clue::Unanswered,
         }
+    }
+
+    pub(crate) fn is_denied(&self) -> bool {
+        self.clue() == Clue::Denied
     }
 
     /// Whether it may have been done what was asked.
@@ -102,6 +138,7 @@ impl NoAnswer {
 impl Display for NoAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::NotConnected(error) if self.is_denied() => write!(f, "{error}"),
             Self::NotConnected(error) => write!(f, "cannot connect: {error}"),
             Self::Broken => write!(f, "the connection was lost before a response arrived"),
             Self::Silent => write!(f, "timed out waiting for a response"),
@@ -149,6 +186,12 @@ impl CallError {
         Self::new(true, format!("unexpected response: {answer:?}"))
     }
 
+    /// Whether the request had no effect because of a certificate, a missing role, or a mismatch
+    /// between TLS and plain text. Repeating the request does not help.
+    pub fn is_denied(&self) -> bool {
+        matches!(self, Self::NotDone { why } if why.starts_with(DENIED))
+    }
+
     /// Why the last attempt failed.
     pub fn why(&self) -> &str {
         match self {
@@ -172,6 +215,7 @@ pub struct Calls<A> {
     /// The addresses that were learned later. They override `nodes`.
     learned: Mutex<HashMap<ProcessId, Address>>,
     settings: TransportSettings,
+    tls: Option<Tls>,
     connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
     /// The latest attempt to connect to each node, while requests wait for it. They share it, so that they take one of the node's places.
     dialling: Mutex<HashMap<ProcessId, WeakShared<Dial<A>>>>,
@@ -191,7 +235,7 @@ pub(crate) struct Calling<A> {
     _running: DropGuard,
 }
 
-type PendingCalls<A> = HashMap<u64, oneshot::Sender<A>>;
+type PendingCalls<A> = HashMap<u64, oneshot::Sender<Result<A, Error>>>;
 
 impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     /// To the nodes of this cluster, which run this protocol, in the order of their numbers.
@@ -211,8 +255,15 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             learned: Mutex::default(),
             dialling: Mutex::default(),
             settings: TransportSettings::default(),
+            tls: None,
             connections: Mutex::default(),
         }
+    }
+
+    /// Connects with these credentials, or in plain text if there are none.
+    #[must_use]
+    pub fn with_tls(self, tls: Option<Tls>) -> Self {
+        Self { tls, ..self }
     }
 
     /// The nodes, by number.
@@ -313,9 +364,11 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             speaker,
             ..self.hello.clone()
         };
+        let tls = self.tls.clone();
         Box::pin(async move {
             let address = address.ok_or(Error::Stranger { node })?;
-            let connection = Connection::dial(&address, &hello, &settings).await?;
+            let connection =
+                Connection::dial_with_tls(&address, &hello, &settings, tls.as_ref()).await?;
             match connection.hello.speaker {
                 Speaker::Node(found) if found == node => {
                     Ok(Arc::new(Calling::new(connection, &settings)))
@@ -370,7 +423,8 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             return Err(NoAnswer::NotConnected(error.into()));
         }
         match timeout_at(deadline, receiver).await {
-            Ok(answer) => answer.map_err(|_| NoAnswer::Broken),
+            Ok(Ok(answer)) => answer.map_err(|denial| NoAnswer::NotConnected(denial.into())),
+            Ok(Err(_)) => Err(NoAnswer::Broken),
             Err(_) => {
                 self.forget(number);
                 Err(NoAnswer::Silent)
@@ -416,7 +470,7 @@ async fn hand_out<A: DeserializeOwned>(
     waiting: &Mutex<Option<PendingCalls<A>>>,
 ) -> Error {
     loop {
-        let response = match receiver.next::<Response<A>>().await {
+        let response = match receiver.next_with(decode_response).await {
             Ok(Some(response)) => response,
             Ok(None) => return Error::Closed,
             Err(error) => return error,
@@ -429,4 +483,16 @@ async fn hand_out<A: DeserializeOwned>(
             let _ = sender.send(response.answer);
         }
     }
+}
+
+fn decode_response<A: DeserializeOwned>(bytes: &[u8]) -> Result<Response<Result<A, Error>>, Error> {
+    let (number, rest) = postcard::take_from_bytes(bytes).map_err(Error::Malformed)?;
+    let (number, answer) = match number {
+        DENIAL => {
+            let (number, why): (u64, String) = frame::decode(rest)?;
+            (number, Err(Error::Denied { why }))
+        }
+        _ => (number, Ok(frame::decode(rest)?)),
+    };
+    Ok(Response { number, answer })
 }

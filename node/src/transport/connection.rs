@@ -1,19 +1,21 @@
 //! One connection, from its first frame on.
 
+use std::future::pending;
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
-use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::time::timeout;
 
 use super::hello::{Answer, HELLO_MAX, NAME, first, read};
 use super::peers::Greeting;
 use super::room::FREE;
+use super::stream::{self, Halves, Reader, Writer};
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
+use crate::tls::{Authenticated, Principal, Tls, explain};
 
 /// A connection, by which both sides have said who they are.
 #[derive(Debug)]
@@ -29,16 +31,18 @@ pub struct Connection {
 /// The end by which frames come.
 #[derive(Debug)]
 pub struct Receiver {
-    stream: BufReader<OwnedReadHalf>,
+    stream: BufReader<Box<dyn Reader>>,
     /// Bytes of the longest frame that is read.
     frame_max: usize,
     /// The last frame.
     frame: Vec<u8>,
+    /// The other side's certificate, or `None` for plain text.
+    other: Option<Arc<Authenticated>>,
 }
 
 /// The end by which frames go.
 #[derive(Debug)]
-pub struct Sender(OwnedWriteHalf);
+pub struct Sender(Box<dyn Writer>);
 
 /// The first frame that a node sends after its hello.
 pub(super) enum Opening<Message> {
@@ -58,16 +62,33 @@ impl Connection {
         hello: &Hello,
         settings: &TransportSettings,
     ) -> Result<Self, Error> {
+        Self::dial_with_tls(address, hello, settings, None).await
+    }
+
+    /// Like [`Connection::dial`]. With `tls`, the certificate must name the node that responds.
+    ///
+    /// # Errors
+    ///
+    /// Also [`Error::Denied`], if either side refuses the other's credentials.
+    pub async fn dial_with_tls(
+        address: &Address,
+        hello: &Hello,
+        settings: &TransportSettings,
+        tls: Option<&Tls>,
+    ) -> Result<Self, Error> {
         let dial = async {
-            let stream = TcpStream::connect(&address.look_up().await?[..]).await?;
-            let (mut receiver, mut sender) = ends(stream, settings)?;
-            sender.0.write_all(&first(hello)?).await?;
+            let (halves, other) = stream::dial(address, settings, tls).await?;
+            let (mut receiver, mut sender) = ends(halves);
+            receiver.other = other.map(Arc::new);
+            sender.write(&first(hello)?).await?;
             let answer = receiver.frame().await?.ok_or(Error::Closed)?;
-            let found = read::<Answer>(answer)?.map_err(|why| Error::Refused { why })?;
+            let found = read::<Answer>(answer)?.map_err(Error::refusal)?;
+            check_speaker(&found, receiver.principal())?;
             hello.check(&found)?;
             Ok(Self::new(found, (receiver, sender), settings))
         };
-        within(settings.hello_timeout, dial).await
+        // In TLS 1.3, the refusal of a caller's certificate arrives after the caller's handshake.
+        within(settings.hello_timeout, dial).await.map_err(explain)
     }
 
     /// Answers whoever has dialled, unless `check` refuses it. `check` returns the answer.
@@ -75,20 +96,25 @@ impl Connection {
         stream: TcpStream,
         hello: &Hello,
         settings: &TransportSettings,
-        check: impl Fn(&Hello) -> Result<Hello, Error>,
+        tls: Option<&Tls>,
+        check: impl Fn(&Hello, Option<&Principal>) -> Result<Hello, Error>,
     ) -> Result<Self, Error> {
         let answer = async {
-            let (mut receiver, mut sender) = ends(stream, settings)?;
-            let frame = receiver.frame().await?.ok_or(Error::Closed)?;
-            let found = read::<Hello>(frame).and_then(|found| {
+            let (halves, other) = stream::accept(stream, settings, tls).await?;
+            let (mut receiver, mut sender) = ends(halves);
+            let found = read::<Hello>(receiver.frame().await?.ok_or(Error::Closed)?);
+            let found = other.and_then(|other| {
+                receiver.other = other.map(Arc::new);
+                let found = found?;
+                check_speaker(&found, receiver.principal())?;
                 hello.check(&found)?;
-                Ok((check(&found)?, found))
+                Ok((check(&found, receiver.principal())?, found))
             });
             let answer: Answer = match &found {
                 Ok((answer, _)) => Ok(answer.clone()),
                 Err(error) => Err(error.to_string()),
             };
-            sender.0.write_all(&first(&answer)?).await?;
+            sender.write(&first(&answer)?).await?;
             Ok(Self::new(found?.1, (receiver, sender), settings))
         };
         within(settings.hello_timeout, answer).await
@@ -108,17 +134,48 @@ impl Connection {
     }
 }
 
+/// Checks that a hello which names a node comes from the holder of that node's certificate.
+fn check_speaker(hello: &Hello, principal: Option<&Principal>) -> Result<(), Error> {
+    match hello.speaker.node().zip(principal) {
+        Some((node, found)) if *found != Principal::Node(node) => Err(Error::denied(format_args!(
+            "the certificate has the wrong name: {found} cannot speak for node {}",
+            node.0
+        ))),
+        _ => Ok(()),
+    }
+}
+
 impl Receiver {
+    /// The holder of the other side's certificate, or `None` for plain text.
+    pub(super) fn principal(&self) -> Option<&Principal> {
+        self.other.as_ref().map(|other| &other.principal)
+    }
+
+    /// Waits until the other side's certificate would be refused in a new handshake.
+    pub(super) fn until_invalid(&self) -> impl Future<Output = Error> + use<> {
+        let other = self.other.clone();
+        async move {
+            match other {
+                Some(other) => other.until_invalid().await,
+                None => pending().await,
+            }
+        }
+    }
+
     /// The next that comes; nothing once the other side has ended.
     ///
     /// # Errors
     ///
     /// If it is not what was expected, or the connection breaks: there is nothing more to come.
     pub async fn next<T: DeserializeOwned>(&mut self) -> Result<Option<T>, Error> {
-        match self.frame().await? {
-            Some(frame) => frame::decode(frame).map(Some),
-            None => Ok(None),
-        }
+        self.next_with(frame::decode).await
+    }
+
+    pub(super) async fn next_with<T>(
+        &mut self,
+        decode: fn(&[u8]) -> Result<T, Error>,
+    ) -> Result<Option<T>, Error> {
+        self.frame().await?.map(decode).transpose()
     }
 
     /// Like [`Receiver::next`], for the first frame of a peer.
@@ -129,7 +186,7 @@ impl Receiver {
             Some(greeting) => frame::decode(greeting).map(Opening::Greeting),
             None => frame::decode(frame).map(Opening::Message),
         };
-        self.frame().await?.map(decode).transpose()
+        self.next_with(decode).await
     }
 
     /// The next request of the client with this outbox, and its length. A long one must arrive within `time`. It keeps room for its length, which the caller gives back.
@@ -161,8 +218,12 @@ impl Receiver {
 
     /// The length of the next frame; nothing once the other side has ended.
     async fn length(&mut self) -> Result<Option<usize>, Error> {
-        if self.stream.fill_buf().await?.is_empty() {
-            return Ok(None);
+        match self.stream.fill_buf().await {
+            Ok([]) => return Ok(None),
+            Ok(_) => {}
+            // Frames have lengths, so TLS's closing alert is not needed to detect truncation.
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
+            Err(error) => return Err(error.into()),
         }
         let (length, max) = (self.stream.read_u32_le().await? as usize, self.frame_max);
         match length <= max {
@@ -175,7 +236,7 @@ impl Receiver {
 /// Reads `length` bytes into `frame`. Memory is taken as they arrive, whatever length the other side has announced: `grows` is told the
 /// capacity before and after.
 async fn read_body(
-    stream: &mut BufReader<OwnedReadHalf>,
+    stream: &mut BufReader<Box<dyn Reader>>,
     frame: &mut Vec<u8>,
     length: usize,
     grows: impl Fn(usize, usize),
@@ -197,12 +258,17 @@ async fn read_body(
 }
 
 impl Sender {
+    async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.0.write_all(bytes).await?;
+        self.0.flush().await
+    }
+
     /// Sends a greeting. It begins with bytes with which no message of Raft begins.
     pub(super) async fn greet(&mut self, greeting: &Greeting) -> Result<(), Error> {
         let name = <[u8; NAME.len()]>::try_from(NAME).expect("the lengths are equal");
         let mut bytes = Vec::new();
         frame::put(&mut bytes, &(name, greeting), usize::MAX)?;
-        Ok(self.0.write_all(&bytes).await?)
+        Ok(self.write(&bytes).await?)
     }
 
     /// Sends all that is put into the outbox, until the connection breaks.
@@ -214,7 +280,7 @@ impl Sender {
         let mut frames = Vec::new();
         loop {
             frames = outbox.take(frames).await;
-            if let Err(error) = self.0.write_all(&frames).await {
+            if let Err(error) = self.write(&frames).await {
                 return Error::Network(error);
             }
         }
@@ -222,27 +288,14 @@ impl Sender {
 }
 
 /// Both ends of a stream. So long as there was no [`Hello`], little is read.
-fn ends(stream: TcpStream, settings: &TransportSettings) -> Result<(Receiver, Sender), Error> {
-    // Frames are written many at a time.
-    stream.set_nodelay(true)?;
-    // The system counts whole seconds.
-    let silence = settings.stall_timeout.max(Duration::from_secs(1));
-    let keepalive = TcpKeepalive::new()
-        .with_time(silence)
-        .with_interval(silence);
-    let socket = SockRef::from(&stream);
-    socket.set_tcp_keepalive(&keepalive)?;
-    // Else a connection that was cut for long is repaired late: each time that something is sent again, it waits twice as
-    // long for an answer.
-    #[cfg(target_os = "linux")]
-    socket.set_tcp_user_timeout(Some(settings.stall_timeout))?;
-    let (read, write) = stream.into_split();
+fn ends((reader, writer): Halves) -> (Receiver, Sender) {
     let receiver = Receiver {
-        stream: BufReader::with_capacity(FREE, read),
+        stream: BufReader::with_capacity(FREE, reader),
         frame_max: HELLO_MAX,
         frame: Vec::new(),
+        other: None,
     };
-    Ok((receiver, Sender(write)))
+    (receiver, Sender(writer))
 }
 
 pub(super) async fn within<T>(

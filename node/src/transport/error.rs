@@ -1,10 +1,14 @@
 //! Why a connection is closed, or nothing is sent by it.
 
+use std::fmt::Display;
 use std::io;
 
 use super::{Address, VERSION};
 use quorate::protocol::ProcessId;
 use thiserror::Error;
+
+/// The beginning of a denial's text, on the wire and in a [`CallError`](super::CallError).
+pub(super) const DENIED: &str = "access denied: ";
 
 /// Why a connection is closed, or nothing is sent by it.
 #[derive(Debug, Error)]
@@ -16,7 +20,8 @@ pub enum Error {
     /// This address can be reached from elsewhere, and nobody has allowed that.
     #[error(
         "{address} can be reached from other machines, but traffic is neither encrypted nor \
-         authenticated: listen on 127.0.0.1, or set allow-remote = true on a trusted network"
+         authenticated: listen on 127.0.0.1, require TLS, or set allow-remote = true on a trusted \
+         network"
     )]
     NotLoopback {
         /// The address.
@@ -164,12 +169,41 @@ pub enum Error {
         /// The highest number of connections.
         max: usize,
     },
+    /// One identity has its whole share of the connections.
+    #[error("{identity} has {max} connections already: raise `connections` in [clients]")]
+    TooManyOfIdentity {
+        /// The holder of the certificate.
+        identity: String,
+        /// The highest number of connections of one identity.
+        max: usize,
+    },
+    /// One side has refused the other's credentials. A retry would be refused too.
+    #[error("{DENIED}{}", .why.replace(char::is_control, " "))]
+    Denied {
+        /// The cause.
+        why: String,
+    },
     /// The other side does not want to speak.
     #[error("the node refused the connection: {}", .why.replace(char::is_control, " "))]
     Refused {
         /// The reason that the other side gives.
         why: String,
     },
+}
+
+impl Error {
+    pub(crate) fn denied(why: impl Display) -> Self {
+        let why = why.to_string();
+        Self::Denied { why }
+    }
+
+    /// The error for a refusal that a node has sent.
+    pub(super) fn refusal(why: String) -> Self {
+        match why.strip_prefix(DENIED) {
+            Some(why) => Self::denied(why),
+            None => Self::Refused { why },
+        }
+    }
 }
 
 fn other(found: &Option<ProcessId>) -> String {

@@ -22,10 +22,13 @@ use futures_util::stream::FuturesUnordered;
 use quorate::protocol::ProcessId;
 use tokio::net::TcpListener;
 use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
 
 use super::listener::accept;
+use super::slots::{Slots, host, occupy};
 use super::{Address, Connection, Error, Hello, Limit, Speaker, TransportSettings, lock};
 use crate::storage::Disks;
+use crate::tls::{Principal, Tls};
 
 /// The disks that a new node knows.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
@@ -86,6 +89,17 @@ pub async fn introduce<E>(
     settings: &TransportSettings,
     keep: impl Fn(&Disks) -> Result<(), E>,
 ) -> Result<Disks, E> {
+    introduce_with_tls(hello, listener, peers, settings, None, keep).await
+}
+
+pub(crate) async fn introduce_with_tls<E>(
+    hello: Hello,
+    listener: &TcpListener,
+    peers: &BTreeMap<ProcessId, Address>,
+    settings: &TransportSettings,
+    tls: Option<&Tls>,
+    keep: impl Fn(&Disks) -> Result<(), E>,
+) -> Result<Disks, E> {
     let mut introduction = Introduction::new(hello.disks.clone(), peers.len() + 1);
     let shown = Mutex::new(hello);
     let hello = || lock(&shown).clone();
@@ -93,7 +107,7 @@ pub async fn introduce<E>(
     let meet_all = async {
         loop {
             for (peer, address) in peers {
-                match meet(*peer, address, &hello(), settings).await {
+                match meet(*peer, address, &hello(), settings, tls).await {
                     Ok(answer) => {
                         introduction.on_accepted(*peer, &answer);
                         lock(&not_met).remove(peer);
@@ -121,7 +135,7 @@ pub async fn introduce<E>(
         }
     };
     tokio::select! {
-        never = answer_all(listener, &hello, &not_met, peers, settings) => match never {},
+        never = answer_all(listener, &hello, &not_met, peers, settings, tls) => match never {},
         disks = meet_all => disks,
     }
 }
@@ -132,8 +146,11 @@ async fn meet(
     address: &Address,
     hello: &Hello,
     settings: &TransportSettings,
+    tls: Option<&Tls>,
 ) -> Result<Hello, Error> {
-    let answer = Connection::dial(address, hello, settings).await?.hello;
+    let answer = Connection::dial_with_tls(address, hello, settings, tls)
+        .await?
+        .hello;
     match answer.speaker.node() {
         Some(found) if found == peer => Ok(answer),
         found => Err(Error::OtherNode {
@@ -150,8 +167,9 @@ async fn answer_all(
     not_met: &Mutex<BTreeMap<ProcessId, String>>,
     peers: &BTreeMap<ProcessId, Address>,
     settings: &TransportSettings,
+    tls: Option<&Tls>,
 ) -> Infallible {
-    let check = |found: &Hello| match found.speaker {
+    let check = |found: &Hello, _: Option<&Principal>| match found.speaker {
         Speaker::Node(node) | Speaker::NewNode(node) if !peers.contains_key(&node) => {
             Err(Error::Stranger { node })
         }
@@ -167,15 +185,18 @@ async fn answer_all(
         }
         Speaker::NewNode(_) => Ok(hello()),
     };
+    let mut slots = Slots::new(settings.greetings_max);
     let (mut answers, failures) = (FuturesUnordered::new(), Limit::default());
     loop {
         tokio::select! {
-            (stream, _) = accept(listener, &failures), if answers.len() < settings.greetings_max => {
-                answers.push(async move {
-                    Connection::answer(stream, &hello(), settings, check).await
-                });
+            (stream, from) = accept(listener, &failures) => {
+                let token = CancellationToken::new();
+                slots.add(host(from), from, token.clone());
+                answers.push(occupy(token, async move {
+                    Connection::answer(stream, &hello(), settings, tls, check).await
+                }));
             }
-            Some(_) = answers.next() => {}
+            Some(()) = answers.next() => {}
         }
     }
 }

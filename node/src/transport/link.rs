@@ -10,6 +10,7 @@ use super::{
     Address, Connection, Counters, Error, Hello, Outbox, Peers, Program, Roster, Speaker,
     TransportSettings, count,
 };
+use crate::tls::Tls;
 use quorate::protocol::ProcessId;
 
 /// The connection to one peer. It is dialled again whenever it breaks.
@@ -18,6 +19,7 @@ pub(super) struct Link {
     pub(super) peer: ProcessId,
     /// `None` if the members are fixed.
     pub(super) peers: Option<Peers>,
+    pub(super) tls: Option<Tls>,
     pub(super) outbox: Arc<Outbox>,
     pub(super) counters: Arc<Counters>,
     pub(super) settings: TransportSettings,
@@ -112,7 +114,9 @@ impl Link {
     }
 
     async fn dial(&self, address: &Address) -> Result<Connection, Error> {
-        let connection = Connection::dial(address, &self.hello, &self.settings).await?;
+        let tls = self.tls.as_ref();
+        let connection =
+            Connection::dial_with_tls(address, &self.hello, &self.settings, tls).await?;
         match connection.hello.speaker {
             Speaker::Node(found) if found == self.peer => Ok(connection),
             Speaker::NewNode(found) if found == self.peer => Err(Error::New),
@@ -131,6 +135,7 @@ async fn send_until_it_breaks(connection: Connection, outbox: &Outbox) -> Error 
         ..
     } = connection;
     tokio::select! {
+        error = receiver.until_invalid() => error,
         error = sender.send_all(outbox) => error,
         // Nothing comes by a connection that this side has dialled, but its end.
         end = receiver.next::<()>() => end.err().unwrap_or(Error::Closed),

@@ -1,6 +1,7 @@
 //! What comes in: other nodes, and clients.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, HashMap};
+use std::hash::Hash;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -8,25 +9,32 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
-use tokio::task::AbortHandle;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::task::yield_now;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::connection::Opening;
 use super::room::FREE;
+use super::slots::{Slots, host, occupy};
 use super::{
     Address, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Peers, Receiver, ReplyTo,
     Room, Roster, Sender, Speaker, TransportSettings, count, lock,
 };
+use crate::tls::{Principal, Tls};
 use quorate::protocol::ProcessId;
 
 /// How long to wait when the system cannot accept a connection: it may lack files.
 const AFTER_REFUSAL: Duration = Duration::from_millis(100);
 /// The highest number of connections of one peer. Another one closes the oldest, which the peer has given up.
 pub(super) const OF_PEER_MAX: usize = 4;
-/// The highest number of connections of operators. Another one closes the oldest.
+/// The highest number of connections of operators. Another one closes the oldest of the identity
+/// that has the most.
 pub(super) const OPERATORS_MAX: usize = 16;
+/// The most TLS handshakes that begin before established connections are served again.
+const HANDSHAKE_BATCH: usize = 4;
+/// The number of identities that it takes to fill all slots for clients.
+const SHARES: usize = 4;
 
 /// Listens at an address of this machine alone, unless others are [allowed](Address::is_local).
 ///
@@ -61,18 +69,21 @@ pub(super) async fn accept(listener: &TcpListener, failures: &Limit) -> (TcpStre
     }
 }
 
-/// Connections that run, the oldest first, each with the address of the other side.
-type Tasks = VecDeque<(SocketAddr, AbortHandle)>;
+/// A client's slot among all clients, and its slot within its identity's share.
+type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 
 /// The peers that a node accepts, and the channels for their messages and for clients' requests.
 pub(super) struct Reception<Message, Request> {
     pub(super) hello: Hello,
     /// The connections of each peer. They take no places of clients.
-    pub(super) peers: BTreeMap<ProcessId, Mutex<Tasks>>,
+    pub(super) peers: BTreeMap<ProcessId, Mutex<Slots<()>>>,
     /// `None` if the members are fixed. Otherwise `peers` has every possible id.
     pub(super) members: Option<Peers>,
     /// The connections of operators. They take no places of clients either.
-    pub(super) operators: Mutex<Tasks>,
+    pub(super) operators: Mutex<Slots<Option<String>>>,
+    /// The share of each identity that has connections as a client.
+    pub(super) identities: Mutex<HashMap<String, Arc<Semaphore>>>,
+    pub(super) tls: Option<Tls>,
     /// The places for clients.
     pub(super) clients: Arc<Semaphore>,
     /// The room for their long requests and answers.
@@ -125,34 +136,64 @@ where
     }
 
     async fn receive_at(self: &Arc<Self>, listener: &TcpListener) {
-        let (mut greetings, failures) = (Tasks::new(), Limit::default());
+        let (mut greetings, failures) = (Slots::new(self.settings.greetings_max), Limit::default());
         loop {
-            let (stream, from) = accept(listener, &failures).await;
-            let greeting = self.spawn(Arc::clone(self).greet(stream, from));
-            self.keep_newest(
-                &mut greetings,
-                self.settings.greetings_max,
-                (from, greeting),
-            );
+            for _ in 0..HANDSHAKE_BATCH {
+                let (stream, from) = accept(listener, &failures).await;
+                let greeting = self.spawn(Arc::clone(self).greet(stream, from));
+                self.keep(&mut greetings, host(from), from, greeting);
+            }
+            if self.tls.is_some() {
+                yield_now().await;
+            }
         }
     }
 
-    /// Runs a task until the node stops.
-    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
-        let stop = self.stop.clone();
-        tokio::spawn(stop.run_until_cancelled_owned(task)).abort_handle()
+    /// Runs a task until the node stops, or the returned token is cancelled.
+    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) -> CancellationToken {
+        let token = self.stop.child_token();
+        tokio::spawn(occupy(token.clone(), task));
+        token
     }
 
-    /// Adds a connection. If there are too many, the oldest is closed.
-    fn keep_newest(&self, tasks: &mut Tasks, max: usize, task: (SocketAddr, AbortHandle)) {
-        tasks.retain(|(_, task)| !task.is_finished());
-        if tasks.len() >= max
-            && let Some((from, oldest)) = tasks.pop_front()
-        {
-            oldest.abort();
-            self.refuse(from, &Error::TooManyConnections { max });
+    /// Gives a connection a slot, and counts the connection that it displaces as refused.
+    fn keep<S: Eq + Hash>(
+        &self,
+        slots: &mut Slots<S>,
+        source: S,
+        from: SocketAddr,
+        task: CancellationToken,
+    ) {
+        if let Some(displaced) = slots.add(source, from, task) {
+            self.refuse(displaced, &Error::TooManyConnections { max: slots.max });
         }
-        tasks.push_back(task);
+    }
+
+    fn client_slot(&self, principal: Option<&Principal>) -> Result<ClientSlot, Error> {
+        let max = self.settings.connections_max;
+        let own = principal.map(|principal| {
+            let (identity, max) = (principal.to_string(), max.div_ceil(SHARES));
+            let mut identities = lock(&self.identities);
+            identities.retain(|_, share| Arc::strong_count(share) > 1);
+            let share = (identities.entry(identity.clone()))
+                .or_insert_with(|| Arc::new(Semaphore::new(max.min(Semaphore::MAX_PERMITS))));
+            let free = Arc::clone(share).try_acquire_owned();
+            free.map_err(|_| Error::TooManyOfIdentity { identity, max })
+        });
+        let own = own.transpose()?;
+        let free = Arc::clone(&self.clients).try_acquire_owned();
+        Ok((free.map_err(|_| Error::TooManyConnections { max })?, own))
+    }
+
+    /// Keeps a removed node from calling as a client. As a peer, it still gets the roster that
+    /// tells it of its removal.
+    fn check_not_removed(&self, principal: Option<&Principal>) -> Result<(), Error> {
+        match (principal, &self.members) {
+            (Some(&Principal::Node(node)), Some(peers)) if peers.roster().is_removed(node) => {
+                Err(Error::denied(Error::Removed { node }))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Counts a connection that is refused. Logs the reason: as a detail, if there was another one just before.
@@ -179,25 +220,26 @@ where
     /// Answers a hello, and starts the task for what follows.
     async fn greet(self: Arc<Self>, stream: TcpStream, from: SocketAddr) {
         let place = OnceLock::new();
-        let check = |found: &Hello| match found.speaker {
+        let check = |found: &Hello, principal: Option<&Principal>| match found.speaker {
             Speaker::Node(node) | Speaker::NewNode(node) if !self.peers.contains_key(&node) => {
                 Err(Error::Stranger { node })
             }
             Speaker::Node(_) | Speaker::NewNode(_) => Ok(self.hello.clone()),
-            Speaker::Operator => Ok(self.hello_to_client()),
-            Speaker::Client => {
-                let max = self.settings.connections_max;
-                let free = Arc::clone(&self.clients).try_acquire_owned();
-                let free = free.map_err(|_| Error::TooManyConnections { max })?;
-                place.set(free).map_err(|_| Error::Closed)?;
+            Speaker::Client | Speaker::Operator => {
+                self.check_not_removed(principal)?;
+                if found.speaker == Speaker::Client {
+                    let free = self.client_slot(principal)?;
+                    place.set(free).map_err(|_| Error::Closed)?;
+                }
                 Ok(self.hello_to_client())
             }
         };
+        let tls = self.tls.as_ref();
         let Connection {
             hello,
             receiver,
             mut sender,
-        } = match Connection::answer(stream, &self.hello, &self.settings, check).await {
+        } = match Connection::answer(stream, &self.hello, &self.settings, tls, check).await {
             Ok(connection) => connection,
             // A TCP probe connects, and closes or resets the connection without a hello.
             Err(Error::Closed) => return self.end(from, Ok(())),
@@ -210,24 +252,28 @@ where
         match hello.speaker {
             Speaker::Node(peer) => {
                 let task = self.spawn(async move {
-                    let end = reception.receive_peer(peer, receiver, &mut sender).await;
+                    let end = tokio::select! {
+                        biased;
+                        error = receiver.until_invalid() => Err(error),
+                        end = reception.receive_peer(peer, receiver, &mut sender) => end,
+                    };
                     reception.end(from, end);
                     // Until then, the peer must not take the connection for closed.
                     drop(sender);
                 });
-                let mut tasks = lock(&self.peers[&peer]);
-                self.keep_newest(&mut tasks, OF_PEER_MAX, (from, task));
+                self.keep(&mut lock(&self.peers[&peer]), (), from, task);
             }
             // A new node needs the answer to its hello, and sends no messages.
             Speaker::NewNode(_) => {}
             Speaker::Client | Speaker::Operator => {
+                let identity = receiver.principal().map(Principal::to_string);
                 let task = self.spawn(async move {
                     let end = reception.serve(receiver, sender).await;
                     reception.end(from, end);
                     drop(place);
                 });
                 if hello.speaker == Speaker::Operator {
-                    self.keep_newest(&mut lock(&self.operators), OPERATORS_MAX, (from, task));
+                    self.keep(&mut lock(&self.operators), identity, from, task);
                 }
             }
         }
@@ -271,9 +317,10 @@ where
 
     /// Receives a client's requests, and sends it the answers.
     async fn serve(&self, receiver: Receiver, mut sender: Sender) -> Result<(), Error> {
-        let outbox = Outbox::of_client(&self.settings, &self.room);
+        let outbox = Outbox::of_client(&self.settings, &self.room, receiver.principal().cloned());
         let ended = tokio::select! {
             biased;
+            error = receiver.until_invalid() => Err(error),
             () = outbox.evicted() => Err(Error::Evicted),
             error = sender.send_all(&outbox) => Err(error),
             ended = self.receive_requests(&outbox, receiver) => ended,

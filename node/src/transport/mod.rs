@@ -5,6 +5,7 @@
 //! reached, or does not keep up, what does not fit into its [`Outbox`] is dropped and counted, and nothing grows.
 //!
 //! The peers are either fixed, or follow a [`Roster`]: see [`Peers`].
+//! With [`Tls`], the frames travel inside TLS.
 //!
 //! # On the wire
 //!
@@ -30,6 +31,8 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
+use crate::tls::Tls;
+
 mod address;
 mod calls;
 mod connection;
@@ -44,12 +47,15 @@ mod outbox;
 mod peers;
 mod room;
 mod roster;
+mod slots;
+mod stream;
 
 pub use address::{Address, NotAnAddress};
 pub use calls::{CallError, Caller, Calls, NoAnswer, Request, Response};
 pub use connection::{Connection, Receiver, Sender};
 pub use error::Error;
 pub use hello::{Hello, Speaker, VERSION};
+pub(crate) use introduction::introduce_with_tls;
 pub use introduction::{Introduction, introduce};
 pub use listener::bind;
 pub use outbox::Outbox;
@@ -59,6 +65,7 @@ pub use roster::{Member, Roster};
 
 use limit::Limit;
 use room::Room;
+use slots::Slots;
 
 /// How much a node says and hears, and how long it waits.
 #[derive(Clone, Debug)]
@@ -68,8 +75,10 @@ pub struct TransportSettings {
     /// Bytes that wait to be sent by one connection. What is more is dropped.
     pub outbox_max: usize,
     /// Connections of clients. While there are so many, further ones are refused. Peers and operators have places of their own.
+    /// With TLS, one identity may hold a quarter of them.
     pub connections_max: usize,
-    /// Connections without a hello. At a node that runs, another one closes the oldest of them, so that silent strangers do not keep others out.
+    /// Connections that have not finished their handshake. Another one closes the oldest of the
+    /// host that has the most, so that silent strangers do not keep others out.
     pub greetings_max: usize,
     /// Bytes of clients' long requests, and of answers that they have not read, over all connections. A quarter is for requests that wait for the node.
     /// When the rest is full, the slowest connection is closed.
@@ -169,7 +178,7 @@ pub struct Counters {
 }
 
 /// Locks what stays in order even if a thread panics.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -198,7 +207,7 @@ impl Transport {
         Message: DeserializeOwned + Send + 'static,
         Request: DeserializeOwned + Send + 'static,
     {
-        Self::start_with(hello, listener, peers, None, settings, inboxes)
+        Self::start_with(hello, listener, peers, None, None, settings, inboxes)
     }
 
     /// Like [`Transport::start`]. If there are `members`, their roster replaces the `fixed` peers.
@@ -207,6 +216,7 @@ impl Transport {
         listener: TcpListener,
         fixed: &BTreeMap<ProcessId, Address>,
         members: Option<&Peers>,
+        tls: Option<&Tls>,
         settings: &TransportSettings,
         inboxes: Inboxes<Message, Request>,
     ) -> Self
@@ -231,6 +241,7 @@ impl Transport {
                 hello: hello.clone(),
                 peer,
                 peers: members.cloned(),
+                tls: tls.cloned(),
                 outbox,
                 counters: Arc::clone(&counters),
                 settings: settings.clone(),
@@ -247,11 +258,14 @@ impl Transport {
                 }
             };
         }
+        let of_peer = || Mutex::new(Slots::new(listener::OF_PEER_MAX));
         let reception = listener::Reception {
             hello: hello.clone(),
-            peers: peers.iter().map(|peer| (*peer, Mutex::default())).collect(),
+            peers: peers.iter().map(|peer| (*peer, of_peer())).collect(),
             members: members.cloned(),
-            operators: Mutex::default(),
+            tls: tls.cloned(),
+            operators: Mutex::new(Slots::new(listener::OPERATORS_MAX)),
+            identities: Mutex::default(),
             clients: Arc::new(Semaphore::new(
                 settings.connections_max.min(Semaphore::MAX_PERMITS),
             )),

@@ -7,6 +7,7 @@ use tokio::sync::Notify;
 
 use super::room::{FREE, Room, Share};
 use super::{Error, TransportSettings, frame, lock};
+use crate::tls::Principal;
 
 /// Bytes of memory that stay with a connection when nothing waits, unless they would need room.
 const CAPACITY_MAX: usize = 1 << 20;
@@ -21,6 +22,8 @@ pub struct Outbox {
     /// The room of a client's connection.
     share: Option<Share>,
     evicted: Notify,
+    /// The client, if it has connected with TLS.
+    pub(super) principal: Option<Principal>,
 }
 
 #[derive(Debug)]
@@ -38,12 +41,17 @@ impl Outbox {
     }
 
     /// Of a client's connection. What it does not read needs room.
-    pub(super) fn of_client(settings: &TransportSettings, room: &Room) -> Arc<Self> {
+    pub(super) fn of_client(
+        settings: &TransportSettings,
+        room: &Room,
+        principal: Option<Principal>,
+    ) -> Arc<Self> {
         Arc::new_cyclic(|outbox| Self {
             bytes_max: settings
                 .outbox_max
                 .min(FREE.max(settings.clients_bytes_max / 8)),
             share: Some(room.share(outbox.clone())),
+            principal,
             ..Self::new(settings)
         })
     }
@@ -61,6 +69,7 @@ impl Outbox {
             bytes_max: settings.outbox_max,
             share: None,
             evicted: Notify::new(),
+            principal: None,
         }
     }
 

@@ -162,6 +162,10 @@ impl Peers {
         node: ProcessId,
         greeting: Option<Greeting>,
     ) -> Result<Program, Error> {
+        // A removed node may still hold a valid certificate, and could readmit itself by a roster.
+        if self.roster().is_removed(node) {
+            return Err(Error::Removed { node });
+        }
         let disk = greeting.map(|greeting| {
             self.learn(greeting.roster);
             greeting.disk

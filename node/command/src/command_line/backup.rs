@@ -11,6 +11,7 @@ use anyhow::{Context, Result, bail};
 use quorate::protocol::ProcessId;
 use quorate::raft::Index;
 use quorate_node::key_value::{Backup, Client, Summary};
+use quorate_node::transport::CallError;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -166,7 +167,9 @@ pub(crate) fn check(arguments: &ClientArguments) -> Result<Exit> {
             let are_all = nodes.values().all(Result::is_ok);
             let index = common(nodes.values().flatten());
             // A node that is down, or lags, may still answer.
-            if (!are_all || index.is_none()) && Instant::now() + PAUSE < deadline {
+            let mut errors = nodes.values().filter_map(|hashes| hashes.as_ref().err());
+            let may_change = !errors.any(CallError::is_denied);
+            if (!are_all || index.is_none()) && may_change && Instant::now() + PAUSE < deadline {
                 sleep(PAUSE).await;
                 continue;
             }
@@ -176,13 +179,12 @@ pub(crate) fn check(arguments: &ClientArguments) -> Result<Exit> {
 }
 
 /// The hash of a node's map at each of the latest indices, or the reason why it is not known.
-type Hashes = Result<BTreeMap<Index, u64>, String>;
+type Hashes = Result<BTreeMap<Index, u64>, CallError>;
 
 async fn hashes(client: &Client) -> BTreeMap<ProcessId, Hashes> {
     let all = client.ask_members(async |node| {
         let hashes = client.hashes(node).await;
-        let hashes = hashes.map(|hashes| hashes.into_iter().collect());
-        hashes.map_err(|error| error.why().to_owned())
+        hashes.map(|hashes| hashes.into_iter().collect())
     });
     let all = all.await.into_iter();
     all.map(|(node, _, hashes)| (node, hashes)).collect()
@@ -205,6 +207,7 @@ fn report(
     nodes: BTreeMap<ProcessId, Hashes>,
 ) -> Result<Exit> {
     let mut rows = Rows::new(&["node", "index", "hash"]);
+    let failure = Exit::unanswered(nodes.values().filter_map(|hashes| hashes.as_ref().err()));
     let (mut found, mut are_all) = (BTreeSet::new(), true);
     for (node, hashes) in nodes {
         are_all &= hashes.is_ok();
@@ -216,16 +219,19 @@ fn report(
             found.extend(hash);
             [Value::from(index), hash.map(hex).into()]
         });
-        rows.add([node.0.into()], cells);
+        rows.add(
+            [node.0.into()],
+            cells.map_err(|error| error.why().to_owned()),
+        );
     }
     rows.print(format)?;
     if common.is_none() {
         note("quorate: the nodes have no index in common: a node is down, lagging or starting");
-        return Ok(Exit::Unavailable);
+        return Ok(failure);
     }
     if found.len() > 1 {
         note("quorate: the nodes differ: stop the minority, and keep its disks for diagnosis");
         return Ok(Exit::NotMet);
     }
-    Ok(Exit::done_if(are_all, Exit::Unavailable))
+    Ok(Exit::done_if(are_all, failure))
 }

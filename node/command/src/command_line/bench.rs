@@ -15,6 +15,7 @@ use super::measurement::Bench;
 use super::output::{Exit, Format, note, print_json, print_line, print_table};
 use super::recording::Recording;
 use super::running::Running;
+use super::security::TlsSettings;
 use crate::command_line::single_threaded;
 
 mod cut;
@@ -92,6 +93,9 @@ pub(crate) struct Arguments {
     /// Also count syncs and messages, at a small cost in performance.
     #[arg(long)]
     metrics: bool,
+    /// Use mutual TLS for all connections.
+    #[arg(long, conflicts_with_all = ["cut", "failover", "snapshots", "replacement"])]
+    tls: bool,
     /// A new directory on a real disk, which is removed afterwards.
     #[arg(long, default_value = "quorate-bench")]
     directory: PathBuf,
@@ -217,6 +221,7 @@ fn cluster(arguments: &Arguments) -> Result<Cluster> {
     // Nothing parts them here, and nothing that counts is lost.
     cluster.commit.assume_synchronous = true;
     cluster.objects = arguments.objects.settings(protocol)?;
+    cluster.tls = arguments.tls.then(TlsSettings::default);
     cluster.check()?;
     Ok(cluster)
 }
@@ -267,12 +272,13 @@ async fn measure_one(
     let directory = arguments.directory.join("cluster");
     fs::create_dir(&directory)?;
     let file = directory.join("cluster.toml");
-    make(cluster, &directory, &file)?;
+    let mut cluster = make(cluster, &directory, &file)?;
+    cluster.load_client(&file, None)?;
     let log = arguments.log();
     let mut running = Running::start(&directory, &file, cluster.numbers(), Some(&log))?;
     let processes = running.processes();
     let measured = tokio::select! {
-        measured = measure_cluster(arguments, cluster, title, processes, recorder) => measured,
+        measured = measure_cluster(arguments, &cluster, title, processes, recorder) => measured,
         ended = running.first_to_end() => Err(ended),
     };
     running.stop().await;

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use futures_util::future::OptionFuture;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Backup, PROTOCOL};
@@ -17,8 +18,10 @@ use tokio::time::sleep;
 use super::config::{Cluster, ObjectArguments, Protocol};
 use super::host::Data;
 use super::output::{Exit, Format, note, print_json};
+use super::renewal::Hangups;
 use super::roster_file::RosterFile;
 use super::running::{Running, data};
+use super::security::{self, TlsSettings};
 use super::{data_loss, host, single_threaded};
 
 /// The shortest time between two notes that the cluster does not serve yet.
@@ -54,6 +57,9 @@ pub(crate) struct Arguments {
     /// Serve Prometheus metrics on the ports after the nodes' own.
     #[arg(long)]
     metrics: bool,
+    /// Require mutual TLS, and create an authority and all certificates.
+    #[arg(long)]
+    tls: bool,
     /// The output format. With JSON, `cluster` prints its addresses.
     #[arg(long, default_value = "text")]
     pub(crate) format: Format,
@@ -72,6 +78,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
         true => existing(arguments, &file)?,
         false => create(arguments, &file, None)?,
     };
+    cluster.load_client(&file, None)?;
     if cluster.roster.is_none() {
         restore_roster_file(&mut cluster, &arguments.directory, &file)?;
     }
@@ -82,6 +89,8 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
         signal(SignalKind::interrupt())?,
         signal(SignalKind::terminate())?,
     );
+    // Without TLS there is nothing to reload, and SIGHUP keeps its default action.
+    let mut hangups = cluster.tls.is_some().then(Hangups::catch).transpose()?;
     let mut running = Running::default();
     let is_told = async {
         tokio::select! {
@@ -95,6 +104,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
             tokio::select! {
                 biased;
                 changed = with_other_members(&cluster, &file) => cluster = changed,
+                Some(()) = OptionFuture::from(hangups.as_mut().map(Hangups::next)) => running.hang_up(),
                 () = running.keep_up(&arguments.directory, &file) => {}
             }
             match_members(&mut running, &cluster, &arguments.directory, &file).await?;
@@ -168,6 +178,10 @@ async fn match_members(
     }
     for &node in members.iter().filter(|node| !started.contains(node)) {
         let joins = !cluster.numbers().contains(&node);
+        if joins && let Err(error) = cluster.certify_added(file, node) {
+            // The other nodes must keep running.
+            note(format_args!("node {node} has no certificate: {error:#}"));
+        }
         running.add(node, joins, directory, file, None)?;
     }
     Ok(())
@@ -264,6 +278,7 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
                 .room_bytes
                 .is_some_and(|bytes| bytes != cluster.room_bytes),
         ),
+        ("--tls", arguments.tls && cluster.tls.is_none()),
         ("--metrics", arguments.metrics && cluster.metrics.is_empty()),
         (
             "--assume-synchronous",
@@ -314,6 +329,7 @@ fn create(arguments: &Arguments, file: &Path, backup: Option<&Backup>) -> Result
     cluster.commit.assume_synchronous = arguments.assume_synchronous;
     cluster.objects = arguments.objects.settings(cluster.protocol)?;
     cluster.room_bytes = arguments.room_bytes.unwrap_or(cluster.room_bytes);
+    cluster.tls = arguments.tls.then(TlsSettings::default);
     cluster.check()?;
     if arguments.port == Some(0) {
         // The nodes keep them, so that clients find them again.
@@ -365,7 +381,9 @@ fn prepare(directory: &Path) -> Result<File> {
         match name.to_str() {
             Some(UNFINISHED) => {}
             _ if is_lost_and_found(&entry) => {}
-            Some(name) if is_node(name) => fs::remove_dir_all(entry.path())?,
+            Some(name) if is_node(name) || name == security::DIRECTORY => {
+                fs::remove_dir_all(entry.path())?
+            }
             _ => bail!(
                 "the directory is not empty, and has no cluster.toml: use another --directory"
             ),
@@ -402,6 +420,7 @@ fn make_with(
         cluster.disks.push(store.incarnation()?);
         store.close()?;
     }
+    cluster.create_certificates(file)?;
     let mark = directory.join(UNFINISHED);
     cluster.write(&mark)?;
     fs::rename(mark, file)?;

@@ -12,8 +12,11 @@ use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
 use quorate::protocol::ProcessId;
 use quorate_node::storage::{Disks, FixedSettings, Incarnation};
+use quorate_node::tls::Tls;
 use quorate_node::transport::{Address, Roster, TransportSettings};
 use serde::{Deserialize, Serialize};
+
+use super::security::TlsSettings;
 
 /// A cluster.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -32,7 +35,7 @@ pub(crate) struct Cluster {
     /// Each node's metrics address. An empty list disables metrics.
     #[serde(default)]
     pub(crate) metrics: Vec<Address>,
-    /// Whether other addresses than loopback are allowed. Nothing is encrypted or authenticated.
+    /// Whether other addresses than loopback are allowed even without TLS.
     #[serde(default)]
     pub(crate) allow_remote: bool,
     /// The bytes that each new node preallocates. Its log can grow beyond them, but more slowly.
@@ -56,6 +59,12 @@ pub(crate) struct Cluster {
     /// The settings of replicated objects.
     #[serde(default)]
     pub(crate) objects: ObjectSettings,
+    /// `None` for a cluster in plain text.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tls: Option<TlsSettings>,
+    /// The certificate of this process, once it has been loaded.
+    #[serde(skip)]
+    pub(crate) credentials: Option<Tls>,
     /// The contents of the roster file, if the members have changed.
     #[serde(skip)]
     pub(crate) roster: Option<Roster>,
@@ -399,6 +408,8 @@ impl Cluster {
             commit: CommitSettings::default(),
             paxos: PaxosSettings::default(),
             objects: ObjectSettings::default(),
+            tls: None,
+            credentials: None,
             roster: None,
         })
     }

@@ -88,7 +88,7 @@ impl Host<'_> {
         }
         self.roster_file.remove_unless_of(&roster.first_disks());
         let peers = Peers::new(self.me, store.incarnation()?, roster);
-        let peers = peers.with_remote(self.cluster.allow_remote);
+        let peers = peers.with_remote(self.cluster.allows_remote_nodes());
         Ok(match self.has_fixed_listener {
             true => (store, peers),
             false => (store, peers.with_listener_at(self.address.clone())),
@@ -149,7 +149,10 @@ impl Host<'_> {
             tokio::spawn(stop_at_removal(members.clone(), me, stop.clone()));
         }
         tracing::info!(node = me.0, address = %self.address, "serving");
-        let ran = node.run_with_peers(stop, &self.readiness, members).await;
+        let tls = cluster.credentials.clone();
+        let ran = node
+            .run_with_peers(stop, &self.readiness, members, tls)
+            .await;
         ran.map_err(|error| match error {
             runtime::Error::Storage(error) => explain(&error),
             error => Error::from(error),
@@ -163,13 +166,14 @@ impl Host<'_> {
         let named = self.cluster.disks();
         let disks = if named.is_empty() {
             let (hello, peers) = (self.hello(Disks::new()), self.listed_peers());
-            runtime::disks(
+            runtime::disks_with_tls(
                 store,
                 self.me,
                 &hello,
                 &self.listener,
                 &peers,
                 &self.transport,
+                self.cluster.credentials.as_ref(),
             )
             .await
         } else {

@@ -122,7 +122,7 @@ struct Operator {
 
 impl Operator {
     fn new(arguments: ClientArguments) -> Result<Self> {
-        let cluster = Cluster::read_with(&arguments.config, &["keys"])?;
+        let cluster = Cluster::read_with(&arguments, &["keys"])?;
         Ok(Self {
             client: cluster.key_client(arguments.timeout),
             file: RosterFile::beside(&arguments.config, &cluster.name),

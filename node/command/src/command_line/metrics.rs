@@ -26,6 +26,10 @@ const COUNTERS: &[(&str, &str)] = &[
         "Messages received from peers.",
     ),
     ("quorate_messages_sent_total", "Messages sent to peers."),
+    (
+        "quorate_requests_denied_total",
+        "Requests denied because the client's certificate lacks a role.",
+    ),
     ("quorate_requests_total", "Requests received from clients."),
     (
         "quorate_snapshots_total",
@@ -36,6 +40,10 @@ const COUNTERS: &[(&str, &str)] = &[
 ];
 
 const GAUGES: &[(&str, &str)] = &[
+    (
+        "quorate_certificate_expiry_timestamp_seconds",
+        "Unix time at which this node's certificate or an intermediate authority expires.",
+    ),
     (
         "quorate_log_lines_dropped",
         "Same value as quorate_log_lines_dropped_total.",

@@ -14,8 +14,10 @@ use quorate_node::transport::CallError;
 use runtime::single_threaded;
 use services::{keys, ledger, objects};
 
+mod authority;
 mod backup;
 mod bench;
+mod certificate;
 mod cluster;
 mod config;
 mod data;
@@ -29,9 +31,11 @@ mod output;
 mod prometheus;
 mod recording;
 mod recover;
+mod renewal;
 mod roster_file;
 mod running;
 mod runtime;
+mod security;
 mod serve;
 mod services;
 mod setting;
@@ -210,7 +214,7 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
         /// Read this stopped node's data directory instead of a running cluster.
-        #[arg(long, value_name = "DIR", conflicts_with_all = ["config", "timeout"])]
+        #[arg(long, value_name = "DIR", conflicts_with_all = ["config", "identity", "timeout"])]
         from: Option<PathBuf>,
         #[command(flatten)]
         client: ClientArguments,
@@ -263,6 +267,11 @@ enum Command {
         #[command(subcommand)]
         command: member::Command,
     },
+    /// Issue or revoke the certificates of a cluster.
+    Certificate {
+        #[command(subcommand)]
+        command: certificate::Command,
+    },
     /// Print the status of each node.
     ///
     /// With Raft, exits with 4 if there is no leader or its disk is nearly full.
@@ -270,6 +279,8 @@ enum Command {
     /// Also exits with 4 if a Raft node runs on an older copy of its data.
     ///
     /// With other protocols, exits with 4 if a node is down or its disk is nearly full.
+    ///
+    /// With TLS, warns about certificates that expire within 30 days.
     Status {
         #[command(flatten)]
         client: ClientArguments,
@@ -289,6 +300,9 @@ struct ClientArguments {
     /// The cluster file, as written by `quorate cluster`.
     #[arg(long, default_value = "quorate-data/cluster.toml")]
     config: PathBuf,
+    /// With TLS: the client's name [default: `identity` in the file].
+    #[arg(long, value_name = "NAME", value_parser = security::client_name)]
+    identity: Option<String>,
     /// The total timeout in seconds, including retries.
     #[arg(long, default_value = "10", value_parser = seconds)]
     timeout: Duration,
@@ -446,6 +460,7 @@ pub(crate) fn run() -> ExitCode {
         } => objects::count(&client, name, number),
         Command::TransferLeadership { to, client } => keys::transfer_leadership(&client, to),
         Command::Member { command } => member::run(command),
+        Command::Certificate { command } => certificate::run(&command),
         Command::Status { client } => status(&client),
         Command::Completions { shell } => completions(shell),
     };
@@ -453,6 +468,7 @@ pub(crate) fn run() -> ExitCode {
         note(format_args!("quorate: {error:#}"));
         match error.downcast_ref() {
             Some(CallError::Unknown { .. }) => Exit::Unknown,
+            Some(error) if error.is_denied() => Exit::Denied,
             Some(CallError::NotDone { .. }) => Exit::Unavailable,
             None => Exit::Failed,
         }
@@ -462,8 +478,11 @@ pub(crate) fn run() -> ExitCode {
 
 /// Prints how each node of a cluster is, whatever it runs.
 fn status(arguments: &ClientArguments) -> anyhow::Result<Exit> {
-    let cluster = config::Cluster::read(&arguments.config)?;
-    cluster.service().status(arguments)
+    let mut cluster = config::Cluster::read(&arguments.config)?;
+    cluster.load_client(&arguments.config, arguments.identity.as_deref())?;
+    let exit = cluster.service().status(&cluster, arguments)?;
+    cluster.credentials.iter().for_each(renewal::warn_of_expiry);
+    Ok(exit)
 }
 
 fn completions(shell: Shell) -> anyhow::Result<Exit> {

@@ -217,9 +217,19 @@ pub(crate) enum Exit {
     Absent = 5,
     /// The condition was not met.
     NotMet = 6,
+    /// A certificate was refused or lacks a role, or only one side uses TLS. Nothing has changed.
+    Denied = 7,
 }
 
 impl Exit {
+    /// The status of a command that lacks responses because of these errors.
+    pub(crate) fn unanswered<'a>(errors: impl IntoIterator<Item = &'a CallError>) -> Self {
+        match errors.into_iter().any(CallError::is_denied) {
+            true => Self::Denied,
+            false => Self::Unavailable,
+        }
+    }
+
     /// Done, if this is so.
     pub(crate) fn done_if(is_done: bool, otherwise: Self) -> Self {
         match is_done {

@@ -15,7 +15,9 @@ use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use quorate_node::runtime::Readiness;
+use quorate_node::tls::Tls;
 use quorate_node::transport::{self, Address};
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 use tokio::time::{interval, sleep, timeout};
@@ -29,7 +31,7 @@ const TIME_MAX: Duration = Duration::from_secs(5);
 /// The time between two summaries of what was measured. Otherwise measurements would need memory until somebody asks.
 const SUMMARY: Duration = Duration::from_secs(5);
 
-/// Measures from now on, and answers whoever asks at this address.
+/// Measures from now on, and answers at this address. With `tls`, callers need a certificate.
 ///
 /// # Errors
 ///
@@ -37,11 +39,12 @@ const SUMMARY: Duration = Duration::from_secs(5);
 pub(crate) async fn serve(
     address: &Address,
     allows_remote: bool,
+    tls: Option<Tls>,
     readiness: Readiness,
 ) -> Result<()> {
     let listener = transport::bind(address, allows_remote).await?;
     let measured = Metrics::install()?;
-    tokio::spawn(answer_all(listener, measured.clone(), readiness));
+    tokio::spawn(answer_all(listener, tls, measured.clone(), readiness));
     tokio::spawn(async move {
         let mut summary = interval(SUMMARY);
         loop {
@@ -52,7 +55,12 @@ pub(crate) async fn serve(
     Ok(())
 }
 
-async fn answer_all(listener: TcpListener, measured: Metrics, readiness: Readiness) -> Infallible {
+async fn answer_all(
+    listener: TcpListener,
+    tls: Option<Tls>,
+    measured: Metrics,
+    readiness: Readiness,
+) -> Infallible {
     let mut answers: VecDeque<JoinHandle<_>> = VecDeque::new();
     loop {
         match listener.accept().await {
@@ -65,7 +73,7 @@ async fn answer_all(listener: TcpListener, measured: Metrics, readiness: Readine
                 }
                 let answer = timeout(
                     TIME_MAX,
-                    answer(stream, measured.clone(), readiness.clone()),
+                    admit(stream, tls.clone(), measured.clone(), readiness.clone()),
                 );
                 answers.push_back(tokio::spawn(answer));
             }
@@ -75,17 +83,52 @@ async fn answer_all(listener: TcpListener, measured: Metrics, readiness: Readine
     }
 }
 
-async fn answer(stream: TcpStream, measured: Metrics, readiness: Readiness) -> hyper::Result<()> {
+async fn admit(
+    stream: TcpStream,
+    tls: Option<Tls>,
+    measured: Metrics,
+    readiness: Readiness,
+) -> Result<()> {
+    let Some(tls) = tls else {
+        return answer(Box::new(stream), Some(measured), readiness).await;
+    };
+    let mut first = [0];
+    stream.peek(&mut first).await?;
+    // HTTP begins with the name of a method, and TLS with a control character.
+    if first[0].is_ascii_alphabetic() {
+        return answer(Box::new(stream), None, readiness).await;
+    }
+    answer(
+        Box::new(tls.accept(stream).await?),
+        Some(measured),
+        readiness,
+    )
+    .await
+}
+
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// A caller that should have used TLS gets no `measured`, and is refused.
+async fn answer(
+    stream: Box<dyn Stream>,
+    measured: Option<Metrics>,
+    readiness: Readiness,
+) -> Result<()> {
     let service = service_fn(async |request: Request<Incoming>| {
         let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
-        let (status, body) = match request.uri().path() {
-            "/metrics" if is_read => match measured.report().await {
+        let (status, body) = match (request.uri().path(), &measured) {
+            (_, None) => (
+                StatusCode::BAD_REQUEST,
+                "this port requires HTTPS and a client certificate\n".into(),
+            ),
+            ("/metrics", Some(measured)) if is_read => match measured.report().await {
                 Some(report) => (StatusCode::OK, Bytes::from(report)),
                 None => (StatusCode::INTERNAL_SERVER_ERROR, Bytes::new()),
             },
             // This task shares its thread with the node, so an answer shows that the node is alive.
-            "/health" if is_read => (StatusCode::OK, "ok\n".into()),
-            "/ready" if is_read => match readiness.is_ready() {
+            ("/health", _) if is_read => (StatusCode::OK, "ok\n".into()),
+            ("/ready", _) if is_read => match readiness.is_ready() {
                 true => (StatusCode::OK, "ready\n".into()),
                 false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n".into()),
             },
@@ -99,5 +142,5 @@ async fn answer(stream: TcpStream, measured: Metrics, readiness: Readiness) -> h
     });
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).keep_alive(false);
-    http.serve_connection(TokioIo::new(stream), service).await
+    Ok(http.serve_connection(TokioIo::new(stream), service).await?)
 }

@@ -97,6 +97,7 @@ impl Cluster {
     /// A client of the key-value store.
     pub(crate) fn key_client(&self, patience: Duration) -> Client {
         let client = Client::new(&self.name, self.nodes.clone(), patience);
+        let client = client.with_tls(self.credentials.clone());
         match &self.roster {
             Some(roster) => client.with_roster(roster),
             None => client,

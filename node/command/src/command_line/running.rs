@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Error, Result, anyhow};
 use futures_util::future::{join_all, select_all};
+use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -91,6 +92,15 @@ impl Running {
     /// The process ids of the running nodes.
     pub(crate) fn processes(&self) -> Vec<u32> {
         self.nodes.values().filter_map(|it| it.child.id()).collect()
+    }
+
+    /// Sends SIGHUP to the running nodes.
+    pub(crate) fn hang_up(&self) {
+        let ids = self.processes().into_iter();
+        for process in ids.filter_map(|id| Pid::from_raw(id.try_into().ok()?)) {
+            // A node that has just exited loads its certificates when it restarts.
+            let _ = kill_process(process, Signal::HUP);
+        }
     }
 
     /// Waits until a node ends, which is an error.

@@ -11,7 +11,6 @@ use metrics::{counter, gauge};
 use quorate::protocol::ProcessId;
 use quorate_node::runtime::Readiness;
 use quorate_node::transport::{self, Address};
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 use tracing_appender::non_blocking::{ErrorCounter, NonBlockingBuilder};
 use tracing_subscriber::EnvFilter;
@@ -19,6 +18,7 @@ use tracing_subscriber::EnvFilter;
 use super::config::{Cluster, Protocol};
 use super::host::{self, Host};
 use super::output::Exit;
+use super::renewal::Hangups;
 use super::roster_file::RosterFile;
 use super::{join, prometheus};
 use crate::command_line::single_threaded;
@@ -93,7 +93,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         LogFormat::Text => log.init(),
         LogFormat::Json => log.json().init(),
     }
-    let cluster = Cluster::read(&arguments.config)?;
+    let mut cluster = Cluster::read(&arguments.config)?;
     let is_listed = usize::from(arguments.node) < cluster.nodes.len();
     if arguments.join && cluster.protocol != Protocol::Raft {
         bail!("--join applies to raft, not to {}", cluster.protocol);
@@ -113,6 +113,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
             cluster.nodes.len() - 1
         );
     }
+    cluster.load_node(&arguments.config, ProcessId(arguments.node))?;
     // One thread: it is one process, and whoever reads and writes for it takes turns with it.
     let runtime = single_threaded()?;
     // Each line of the log says which node it is of. All tasks run on this thread.
@@ -156,20 +157,9 @@ async fn count_dropped(dropped: &ErrorCounter) -> Infallible {
     }
 }
 
-/// Log rotation and service managers send SIGHUP, whose default action would kill the node.
-fn ignore_hangups() -> io::Result<()> {
-    let mut hangups = signal(SignalKind::hangup())?;
-    tokio::spawn(async move {
-        while hangups.recv().await.is_some() {
-            tracing::info!("ignored SIGHUP: restart the node to apply changes to the cluster file");
-        }
-    });
-    Ok(())
-}
-
 async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     let me = ProcessId(arguments.node);
-    ignore_hangups().context("cannot handle SIGHUP")?;
+    let hangups = Hangups::catch().context("cannot handle SIGHUP")?;
     // A new cluster may have the name of an earlier one, whose roster file is still there.
     let hint = cluster.roster.as_ref().filter(|_| !arguments.new);
     if hint.is_some_and(|roster| roster.is_removed(me)) {
@@ -189,9 +179,13 @@ async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         }
     };
     let address = arguments.listen.clone().unwrap_or(address);
-    let bound = transport::bind(&address, cluster.allow_remote).await;
+    let bound = transport::bind(&address, cluster.allows_remote_nodes()).await;
     let listener = bound.with_context(|| format!("node {} cannot listen on {address}", me.0))?;
-    if cluster.allow_remote {
+    if cluster.tls.is_some() && !cluster.requires_tls() {
+        tracing::warn!(
+            "this node still accepts plain text from anyone: finish with mode = \"require\""
+        );
+    } else if cluster.allow_remote && cluster.tls.is_none() {
         tracing::warn!(
             "allow-remote = true: anyone who can reach this node can read and change all data, \
              because nothing is encrypted or authenticated"
@@ -199,9 +193,21 @@ async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     }
     let readiness = Readiness::default();
     if let Some(address) = (arguments.listen_metrics.as_ref()).or(cluster.metrics.get(me.index())) {
-        let served = prometheus::serve(address, cluster.allow_remote, readiness.clone()).await;
+        let tls = cluster
+            .credentials
+            .clone()
+            .filter(|_| cluster.metrics_require_tls());
+        let served = prometheus::serve(
+            address,
+            cluster.allows_remote_metrics(),
+            tls,
+            readiness.clone(),
+        )
+        .await;
         served.with_context(|| format!("node {} cannot serve metrics on {address}", me.0))?;
     }
+    // Gauges are recorded only from here on.
+    tokio::spawn(hangups.handle(cluster.credentials.clone()));
     let service = cluster.service();
     let host = Host {
         me,

@@ -76,7 +76,8 @@ impl Service for Keys {
         Box::pin(async move {
             let (store, peers) = host.open_member().await?;
             let Cluster { name, nodes, .. } = host.cluster;
-            let service = MemberService::new(service, name, nodes.clone(), peers.clone());
+            let tls = host.cluster.credentials.clone();
+            let service = MemberService::new(service, name, nodes.clone(), peers.clone(), tls);
             let (protocol, disks) = (service.protocol(limits)?, peers.roster().first_disks());
             (host.serve(store, disks, Some(peers), protocol, service, settings)).await
         })
@@ -84,11 +85,11 @@ impl Service for Keys {
 
     fn serves<'a>(&self, cluster: &'a Cluster, _: &'a [u16]) -> LocalBoxFuture<'a, bool> {
         let client = cluster.key_client(SERVES_WITHIN);
-        Box::pin(async move { Arc::new(client).session().await.is_ok() })
+        Box::pin(async move { super::is_response(Arc::new(client).session().await) })
     }
 
-    fn status(&self, arguments: &ClientArguments) -> Result<Exit> {
-        status(arguments)
+    fn status(&self, cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
+        single_threaded()?.block_on(status(cluster, arguments))
     }
 
     fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>> {
@@ -264,81 +265,81 @@ pub(crate) fn transfer_leadership(arguments: &ClientArguments, to: Option<u16>) 
 }
 
 /// Prints the status of each node.
-fn status(arguments: &ClientArguments) -> Result<Exit> {
-    ask(arguments, async |client| {
-        let status = async |node| client.status(node).await;
-        let all = client.ask_members(status).await;
-        let leads = |status: &&Status| status.role == Role::Leader;
-        let leader = all
-            .iter()
-            .flat_map(|(.., status)| status)
-            .filter(leads)
-            .max_by_key(|status| status.term);
-        let forgetful = leader.map_or(&[][..], |leader| &leader.forgetful);
-        let mut rows = Rows::new(&[
-            "node",
-            "address",
-            "role",
-            "term",
-            "committed",
-            "log",
-            "snapshot",
-            "keys",
-            "behind the leader",
-            "disk",
-        ])
-        .with_headings(&[
-            "node",
-            "address",
-            "role",
-            "term",
-            "commit index",
-            "last index",
-            "snapshot index",
-            "keys",
-            "lag",
-            "disk",
-        ]);
-        for (node, address, status) in &all {
-            let cells = status.as_ref().map(|status| {
-                // By the leader's own status: the nodes' statuses are of different moments.
-                let behind = leader.map(|leader| {
-                    let mut matched = leader.matched.iter();
-                    let matched = matched.find(|(of, _)| of == node);
-                    matched.map_or(0, |(_, matched)| leader.last.saturating_sub(*matched))
-                });
-                [
-                    role(status.role).into(),
-                    status.term.into(),
-                    status.commit.into(),
-                    status.last.into(),
-                    status.snapshot.into(),
-                    status.keys.into(),
-                    behind.map_or("no leader answered".into(), Value::from),
-                    match forgetful.contains(node) {
-                        true => "older copy".into(),
-                        false => disk(status.is_disk_low),
-                    },
-                ]
+async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
+    let client = cluster.key_client(arguments.timeout);
+    let status = async |node| client.status(node).await;
+    let all = client.ask_members(status).await;
+    let leads = |status: &&Status| status.role == Role::Leader;
+    let leader = all
+        .iter()
+        .flat_map(|(.., status)| status)
+        .filter(leads)
+        .max_by_key(|status| status.term);
+    let forgetful = leader.map_or(&[][..], |leader| &leader.forgetful);
+    let mut rows = Rows::new(&[
+        "node",
+        "address",
+        "role",
+        "term",
+        "committed",
+        "log",
+        "snapshot",
+        "keys",
+        "behind the leader",
+        "disk",
+    ])
+    .with_headings(&[
+        "node",
+        "address",
+        "role",
+        "term",
+        "commit index",
+        "last index",
+        "snapshot index",
+        "keys",
+        "lag",
+        "disk",
+    ]);
+    for (node, address, status) in &all {
+        let cells = status.as_ref().map(|status| {
+            // By the leader's own status: the nodes' statuses are of different moments.
+            let behind = leader.map(|leader| {
+                let mut matched = leader.matched.iter();
+                let matched = matched.find(|(of, _)| of == node);
+                matched.map_or(0, |(_, matched)| leader.last.saturating_sub(*matched))
             });
-            rows.add_node(*node, address, cells.map_err(Clone::clone));
-        }
-        rows.print(arguments.format)?;
-        for node in forgetful {
-            let warning = format!(
-                "node {0} has lost entries that it had acknowledged: its disk is an older \
+            [
+                role(status.role).into(),
+                status.term.into(),
+                status.commit.into(),
+                status.last.into(),
+                status.snapshot.into(),
+                status.keys.into(),
+                behind.map_or("no leader answered".into(), Value::from),
+                match forgetful.contains(node) {
+                    true => "older copy".into(),
+                    false => disk(status.is_disk_low),
+                },
+            ]
+        });
+        rows.add_node(*node, address, cells.map_err(Clone::clone));
+    }
+    rows.print(arguments.format)?;
+    for node in forgetful {
+        let warning = format!(
+            "node {0} has lost entries that it had acknowledged: its disk is an older \
                  copy.\nStop the node, because it could help elect a leader that lacks these \
                  entries.\nThen run `quorate member replace {0}`.",
-                node.0
-            );
-            match arguments.format {
-                Format::Text => print_line(warning)?,
-                Format::Json => note(warning),
-            }
+            node.0
+        );
+        match arguments.format {
+            Format::Text => print_line(warning)?,
+            Format::Json => note(warning),
         }
-        let is_well = leader.is_some_and(|leader| !leader.is_disk_low) && forgetful.is_empty();
-        Ok(Exit::done_if(is_well, Exit::Unavailable))
-    })
+    }
+    let is_well = leader.is_some_and(|leader| !leader.is_disk_low) && forgetful.is_empty();
+    let errors = all.iter().filter_map(|(.., status)| status.as_ref().err());
+    Ok(Exit::done_if(is_well, Exit::unanswered(errors)))
 }
 
 fn role(role: Role) -> &'static str {
@@ -363,7 +364,7 @@ pub(crate) fn ask(
     arguments: &ClientArguments,
     what: impl AsyncFnOnce(Arc<Client>) -> Result<Exit>,
 ) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.config, &["keys"])?;
+    let cluster = Cluster::read_with(arguments, &["keys"])?;
     let runtime = single_threaded()?;
     let client = cluster.key_client(arguments.timeout);
     runtime.block_on(what(Arc::new(client)))
@@ -371,8 +372,7 @@ pub(crate) fn ask(
 
 /// Keys are put and got.
 async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
-    let (name, nodes) = (&bench.cluster.name, &bench.cluster.nodes);
-    let clients = bench.shared(|| Client::new(name, nodes.clone(), PATIENCE));
+    let clients = bench.shared(|| bench.cluster.key_client(PATIENCE));
     let sessions = clients.iter().map(Client::session);
     let mut sessions = bench.clients(try_join_all(sessions).await?);
     let same = Bytes::from(vec![b'x'; bench.value_bytes]);

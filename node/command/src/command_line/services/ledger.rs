@@ -98,12 +98,12 @@ impl Service for Accounts {
     fn serves<'a>(&self, cluster: &'a Cluster, lost: &'a [u16]) -> LocalBoxFuture<'a, bool> {
         let client = client(cluster, SERVES_WITHIN);
         Box::pin(all_answer(cluster, lost, async move |node| {
-            client.status(node).await.is_ok()
+            super::is_response(client.status(node).await)
         }))
     }
 
-    fn status(&self, arguments: &ClientArguments) -> Result<Exit> {
-        status(arguments)
+    fn status(&self, cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
+        single_threaded()?.block_on(status(cluster, arguments))
     }
 
     fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>> {
@@ -215,7 +215,7 @@ pub(crate) fn in_doubt(arguments: &ClientArguments) -> Result<Exit> {
         let mut rows = Rows::new(&["shard", "transaction", "account", "by"])
             .with_headings(&["shard", "transaction", "account", "change"])
             .with_keys(2);
-        let mut are_up = true;
+        let mut errors = Vec::new();
         for (node, _, status) in statuses(&client).await {
             if node == COORDINATOR {
                 continue;
@@ -234,8 +234,8 @@ pub(crate) fn in_doubt(arguments: &ClientArguments) -> Result<Exit> {
                     }
                 }
                 Err(error) => {
-                    are_up = false;
                     note(format_args!("quorate: shard {}: {error}", node.0));
+                    errors.push(error);
                 }
             }
         }
@@ -243,58 +243,58 @@ pub(crate) fn in_doubt(arguments: &ClientArguments) -> Result<Exit> {
         if !is_empty {
             rows.print(arguments.format)?;
         }
-        Ok(match are_up {
+        Ok(match errors.is_empty() {
             true => Exit::done_if(is_empty, Exit::NotMet),
-            false => Exit::Unavailable,
+            false => Exit::unanswered(&errors),
         })
     })
 }
 
 /// Prints the status of each node.
-fn status(arguments: &ClientArguments) -> Result<Exit> {
-    ask(arguments, async |client| {
-        let mut rows = Rows::new(&[
-            "node",
-            "address",
-            "role",
-            "under way",
-            "in doubt",
-            "remembered",
-            "accounts",
-            "disk",
-        ])
-        .with_headings(&[
-            "node",
-            "address",
-            "role",
-            "active",
-            "in doubt",
-            "remembered",
-            "accounts",
-            "disk",
-        ]);
-        let mut are_well = true;
-        for (node, address, status) in statuses(&client).await {
-            let role = match node {
-                COORDINATOR => "coordinator",
-                _ => "shard",
-            };
-            are_well &= status.as_ref().is_ok_and(|status| !status.is_disk_low);
-            let cells = status.map(|status| {
-                [
-                    role.into(),
-                    status.under_way.into(),
-                    status.in_doubt.len().into(),
-                    status.remembered.into(),
-                    status.accounts.into(),
-                    disk(status.is_disk_low),
-                ]
-            });
-            rows.add_node(node, address, cells);
-        }
-        rows.print(arguments.format)?;
-        Ok(Exit::done_if(are_well, Exit::Unavailable))
-    })
+async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
+    let client = client(cluster, arguments.timeout);
+    let mut rows = Rows::new(&[
+        "node",
+        "address",
+        "role",
+        "under way",
+        "in doubt",
+        "remembered",
+        "accounts",
+        "disk",
+    ])
+    .with_headings(&[
+        "node",
+        "address",
+        "role",
+        "active",
+        "in doubt",
+        "remembered",
+        "accounts",
+        "disk",
+    ]);
+    let (mut are_well, all) = (true, statuses(&client).await);
+    let failure = Exit::unanswered(all.iter().filter_map(|(.., status)| status.as_ref().err()));
+    for (node, address, status) in all {
+        let role = match node {
+            COORDINATOR => "coordinator",
+            _ => "shard",
+        };
+        are_well &= status.as_ref().is_ok_and(|status| !status.is_disk_low);
+        let cells = status.map(|status| {
+            [
+                role.into(),
+                status.under_way.into(),
+                status.in_doubt.len().into(),
+                status.remembered.into(),
+                status.accounts.into(),
+                disk(status.is_disk_low),
+            ]
+        });
+        rows.add_node(node, address, cells);
+    }
+    rows.print(arguments.format)?;
+    Ok(Exit::done_if(are_well, failure))
 }
 
 async fn statuses(client: &Client) -> Vec<(ProcessId, String, Result<Status, CallError>)> {
@@ -310,13 +310,14 @@ async fn statuses(client: &Client) -> Vec<(ProcessId, String, Result<Status, Cal
 pub(crate) fn client(cluster: &Cluster, patience: Duration) -> Client {
     let protocol = cluster.service().handshake();
     Client::new(&cluster.name, protocol, cluster.nodes.clone(), patience)
+        .with_tls(cluster.credentials.clone())
 }
 
 fn ask(
     arguments: &ClientArguments,
     what: impl AsyncFnOnce(Client) -> Result<Exit>,
 ) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.config, &["accounts"])?;
+    let cluster = Cluster::read_with(arguments, &["accounts"])?;
     let runtime = single_threaded()?;
     runtime.block_on(what(client(&cluster, arguments.timeout)))
 }

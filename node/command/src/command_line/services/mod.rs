@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures_util::future::LocalBoxFuture;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_command::load::Measured;
+use quorate_node::tls::Principal;
 use quorate_node::transport::CallError;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -55,7 +56,7 @@ pub(crate) trait Service {
     fn serves<'a>(&self, cluster: &'a Cluster, lost: &'a [u16]) -> LocalBoxFuture<'a, bool>;
 
     /// Prints the status of each node.
-    fn status(&self, arguments: &ClientArguments) -> Result<Exit>;
+    fn status(&self, cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit>;
 
     /// Measures its operations under load.
     fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>>;
@@ -156,9 +157,11 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Reads the file of a cluster that has these objects for its clients.
-    pub(crate) fn read_with(file: &Path, wanted: &[&str]) -> Result<Self> {
-        let cluster = Self::read(file)?;
+    /// Reads the file of a cluster that has these objects for its clients, and loads the client's
+    /// certificate.
+    pub(crate) fn read_with(arguments: &ClientArguments, wanted: &[&str]) -> Result<Self> {
+        let file = &arguments.config;
+        let mut cluster = Self::read(file)?;
         let offers = cluster.service().objects();
         if !wanted.contains(&offers) {
             bail!(
@@ -168,6 +171,7 @@ impl Cluster {
                 wanted.join(" or ")
             );
         }
+        cluster.load_client(file, arguments.identity.as_deref())?;
         Ok(cluster)
     }
 
@@ -179,16 +183,29 @@ impl Cluster {
         let too_many = format!("{nodes} nodes are too many: the maximum is {max}");
         expect(nodes <= max, "nodes", too_many)?;
         let mut known = BTreeSet::new();
-        for (setting, addresses) in [("nodes", &self.nodes), ("metrics", &self.metrics)] {
+        for (setting, addresses, allows_remote, tls) in [
+            (
+                "nodes",
+                &self.nodes,
+                self.allows_remote_nodes(),
+                "mode = \"require\"",
+            ),
+            (
+                "metrics",
+                &self.metrics,
+                self.allows_remote_metrics(),
+                "metrics = true",
+            ),
+        ] {
             for address in addresses {
                 let is_twice = format!("{address} appears twice: each node needs its own address");
                 expect(known.insert(address), setting, is_twice)?;
                 let is_remote = format!(
                     "{address} can be reached from other machines, but traffic is neither \
-                     encrypted nor authenticated: use loopback addresses, or set allow-remote = \
-                     true on a trusted network"
+                     encrypted nor authenticated: use loopback addresses, set {tls} in [tls], \
+                     or set allow-remote = true on a trusted network"
                 );
-                expect(address.is_local() || self.allow_remote, setting, is_remote)?;
+                expect(address.is_local() || allows_remote, setting, is_remote)?;
             }
         }
         expect(
@@ -201,6 +218,10 @@ impl Cluster {
             "metrics",
             "`metrics` must be empty or have one address per node",
         )?;
+        if let Some(tls) = &self.tls {
+            let checked = Principal::check_name(&tls.identity);
+            checked.map_err(|why| WrongSetting::new("tls.identity", why))?;
+        }
         expect_positive("clients.connections", self.clients.connections as u64)?;
         expect_positive("clients.idle-seconds", self.clients.idle_seconds)?;
         let RaftSettings {
@@ -221,6 +242,11 @@ impl Cluster {
 
 /// How long they have until they serve.
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
+
+/// A denial shows that a node runs, so `quorate cluster` also starts with a revoked identity.
+fn is_response<T>(result: Result<T, CallError>) -> bool {
+    result.map_or_else(|error| error.is_denied(), |_| true)
+}
 
 /// Waits until each node but the `lost` ones answers, or for too long: then it returns false.
 async fn all_answer(

@@ -146,11 +146,11 @@ impl Service for Objects {
         }
     }
 
-    fn status(&self, arguments: &ClientArguments) -> Result<Exit> {
+    fn status(&self, cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
         match self {
-            Self::MergedSets => status::<Sets>(arguments, self.objects()),
-            Self::MergedCounters => status::<Counters>(arguments, self.objects()),
-            _ => status::<Registers>(arguments, self.objects()),
+            Self::MergedSets => status::<Sets>(cluster, arguments),
+            Self::MergedCounters => status::<Counters>(cluster, arguments),
+            _ => status::<Registers>(cluster, arguments),
         }
     }
 
@@ -267,12 +267,13 @@ where
 pub(crate) fn client<K: Kind>(cluster: &Cluster, node: ProcessId, patience: Duration) -> Client<K> {
     let (name, protocol) = (&cluster.name, cluster.service().handshake());
     Client::new(name, protocol, cluster.nodes.clone(), node, patience)
+        .with_tls(cluster.credentials.clone())
 }
 
 async fn all_serve<K: Kind>(cluster: &Cluster, lost: &[u16]) -> bool {
     let client = client::<K>(cluster, ProcessId(0), SERVES_WITHIN);
     all_answer(cluster, lost, async |node| {
-        client.status(node).await.is_ok()
+        super::is_response(client.status(node).await)
     })
     .await
 }
@@ -283,7 +284,7 @@ pub(crate) fn write(
     name: String,
     value: ValueArguments,
 ) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.client.config, &["registers"])?;
+    let cluster = Cluster::read_with(&arguments.client, &["registers"])?;
     let value = value.read(false)?;
     if cluster.protocol == Protocol::Paxos {
         return registers::write(any_node(arguments)?, name, value);
@@ -297,7 +298,7 @@ pub(crate) fn add(
     name: String,
     element: String,
 ) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.client.config, &["sets"])?;
+    let cluster = Cluster::read_with(&arguments.client, &["sets"])?;
     change::<Sets>(arguments, &cluster, name, SetWrite::Add(element.into()))
 }
 
@@ -307,20 +308,20 @@ pub(crate) fn remove(
     name: String,
     element: String,
 ) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.client.config, &["sets"])?;
+    let cluster = Cluster::read_with(&arguments.client, &["sets"])?;
     change::<Sets>(arguments, &cluster, name, SetWrite::Remove(element.into()))
 }
 
 /// Adds a number to a counter.
 pub(crate) fn count(arguments: &ObjectClientArguments, name: String, number: i64) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.client.config, &["counters"])?;
+    let cluster = Cluster::read_with(&arguments.client, &["counters"])?;
     change::<Counters>(arguments, &cluster, name, number)
 }
 
 /// Prints an object.
 pub(crate) fn read(arguments: &ObjectClientArguments, name: String) -> Result<Exit> {
     let kinds = ["registers", "sets", "counters"];
-    let cluster = Cluster::read_with(&arguments.client.config, &kinds)?;
+    let cluster = Cluster::read_with(&arguments.client, &kinds)?;
     if cluster.protocol == Protocol::Paxos {
         return registers::read(any_node(arguments)?, name);
     }
@@ -388,7 +389,8 @@ fn ask<K: Kind>(
     }
 }
 
-/// The client whose node answers first. If none does, the error has each node's reason.
+/// The client whose node answers first. If none does, the error is a denial, or has each
+/// node's reason.
 async fn first_to_answer<K: Kind>(
     clients: impl Iterator<Item = Client<K>>,
 ) -> Result<Client<K>, CallError> {
@@ -396,17 +398,18 @@ async fn first_to_answer<K: Kind>(
     let mut attempts: FuturesUnordered<_> = attempts
         .map(async |(node, client)| (node, client.connect().await, client))
         .collect();
-    let mut reasons = Vec::new();
+    let (mut reasons, mut denial) = (Vec::new(), None);
     while let Some((node, connected, client)) = attempts.next().await {
         match connected {
             Ok(()) => return Ok(client),
+            Err(error) if error.is_denied() => denial = Some(error),
             Err(error) => reasons.push(format!("node {node}: {}", error.why())),
         }
     }
     reasons.sort();
-    Err(CallError::NotDone {
+    Err(denial.unwrap_or_else(|| CallError::NotDone {
         why: reasons.join("; "),
-    })
+    }))
 }
 
 /// Prints the elements of a set, one in each line.
@@ -425,21 +428,21 @@ fn print_number(format: Format, number: impl Display) -> Result<Exit> {
 }
 
 /// Prints the status of each node.
-fn status<K: Kind>(arguments: &ClientArguments, objects: &str) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.config, &[objects])?;
+fn status<K: Kind>(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
     let runtime = single_threaded()?;
-    let client = client::<K>(&cluster, ProcessId(0), arguments.timeout);
+    let client = client::<K>(cluster, ProcessId(0), arguments.timeout);
     let nodes: Vec<_> = client.nodes().collect();
     let all = runtime.block_on(join_all(nodes.iter().map(|(node, _)| client.status(*node))));
     let mut rows = Rows::new(&["node", "address", "pending requests", "disk"]);
     let is_well = |status: &Result<Status, _>| status.as_ref().is_ok_and(|it| !it.is_disk_low);
+    let failure = Exit::unanswered(all.iter().filter_map(|status| status.as_ref().err()));
     let are_well = all.iter().all(is_well);
     for ((node, address), status) in nodes.iter().zip(all) {
         let cells = status.map(|status| [status.pending.into(), disk(status.is_disk_low)]);
         rows.add_node(*node, address, cells);
     }
     rows.print(arguments.format)?;
-    Ok(Exit::done_if(are_well, Exit::Unavailable))
+    Ok(Exit::done_if(are_well, failure))
 }
 
 /// How many objects there are under load.

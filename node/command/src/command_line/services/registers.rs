@@ -69,12 +69,12 @@ impl Service for Registers {
     fn serves<'a>(&self, cluster: &'a Cluster, lost: &'a [u16]) -> LocalBoxFuture<'a, bool> {
         let client = client(cluster, SERVES_WITHIN);
         Box::pin(all_answer(cluster, lost, async move |node| {
-            client.status(node).await.is_ok()
+            super::is_response(client.status(node).await)
         }))
     }
 
-    fn status(&self, arguments: &ClientArguments) -> Result<Exit> {
-        status(arguments)
+    fn status(&self, cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
+        single_threaded()?.block_on(status(cluster, arguments))
     }
 
     fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>> {
@@ -140,47 +140,48 @@ pub(crate) fn read(arguments: &ClientArguments, name: String) -> Result<Exit> {
 }
 
 /// Prints the status of each node.
-fn status(arguments: &ClientArguments) -> Result<Exit> {
-    ask(arguments, async |client| {
-        let nodes: Vec<_> = client.nodes().collect();
-        let all = join_all(nodes.iter().map(|(node, _)| client.status(*node))).await;
-        let is_well = |status: &Result<Status, _>| status.as_ref().is_ok_and(|it| !it.is_disk_low);
-        let are_well = all.iter().all(is_well);
-        let mut rows = Rows::new(&["node", "address", "chosen", "open", "waiting", "disk"])
-            .with_headings(&[
-                "node",
-                "address",
-                "chosen",
-                "undecided",
-                "pending requests",
-                "disk",
-            ]);
-        for ((node, address), status) in nodes.iter().zip(all) {
-            let cells = status.map(|status| {
-                [
-                    status.chosen.into(),
-                    status.open.into(),
-                    status.waiting.into(),
-                    disk(status.is_disk_low),
-                ]
-            });
-            rows.add_node(*node, address, cells);
-        }
-        rows.print(arguments.format)?;
-        Ok(Exit::done_if(are_well, Exit::Unavailable))
-    })
+async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> {
+    let client = client(cluster, arguments.timeout);
+    let nodes: Vec<_> = client.nodes().collect();
+    let all = join_all(nodes.iter().map(|(node, _)| client.status(*node))).await;
+    let is_well = |status: &Result<Status, _>| status.as_ref().is_ok_and(|it| !it.is_disk_low);
+    let failure = Exit::unanswered(all.iter().filter_map(|status| status.as_ref().err()));
+    let are_well = all.iter().all(is_well);
+    let mut rows = Rows::new(&["node", "address", "chosen", "open", "waiting", "disk"])
+        .with_headings(&[
+            "node",
+            "address",
+            "chosen",
+            "undecided",
+            "pending requests",
+            "disk",
+        ]);
+    for ((node, address), status) in nodes.iter().zip(all) {
+        let cells = status.map(|status| {
+            [
+                status.chosen.into(),
+                status.open.into(),
+                status.waiting.into(),
+                disk(status.is_disk_low),
+            ]
+        });
+        rows.add_node(*node, address, cells);
+    }
+    rows.print(arguments.format)?;
+    Ok(Exit::done_if(are_well, failure))
 }
 
 /// A client of a cluster that has registers.
 pub(crate) fn client(cluster: &Cluster, patience: Duration) -> Client {
     Client::new(&cluster.name, cluster.nodes.clone(), patience)
+        .with_tls(cluster.credentials.clone())
 }
 
 fn ask(
     arguments: &ClientArguments,
     what: impl AsyncFnOnce(Client) -> Result<Exit>,
 ) -> Result<Exit> {
-    let cluster = Cluster::read_with(&arguments.config, &["registers"])?;
+    let cluster = Cluster::read_with(arguments, &["registers"])?;
     let runtime = single_threaded()?;
     runtime.block_on(what(client(&cluster, arguments.timeout)))
 }

@@ -1,0 +1,189 @@
+//! The certificate authority that `quorate` creates for a cluster.
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{ErrorKind, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context, Result, anyhow, bail};
+use quorate::protocol::ProcessId;
+use quorate_node::tls::{self, ClientRole, Files, Principal};
+use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
+use rcgen::{
+    BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, SanType,
+};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject;
+
+use super::config::Cluster;
+
+/// The file with the authority's private key.
+pub(crate) const KEY: &str = "ca.key";
+/// The default lifetime of a node's or a client's certificate.
+pub(crate) const DAYS: u32 = 365;
+const AUTHORITY_DAYS: u32 = 20 * 365;
+/// Certificates are backdated, because the clocks of other machines may be behind.
+const SKEW: Duration = Duration::from_secs(3600);
+const SECRET: u32 = 0o600;
+const PUBLIC: u32 = 0o644;
+
+/// An authority whose key is on this machine.
+pub(crate) struct Authority<'a> {
+    directory: &'a Path,
+    cluster: &'a Cluster,
+    issuer: Issuer<'static, KeyPair>,
+}
+
+impl<'a> Authority<'a> {
+    /// Creates an authority, and adds it to those that the directory already trusts.
+    pub(crate) fn create(directory: &'a Path, cluster: &'a Cluster) -> Result<Self> {
+        let (key_file, trusted) = (directory.join(KEY), directory.join(Files::AUTHORITIES));
+        if key_file.exists() {
+            bail!(
+                "{} already exists: to replace the authority, move that file away first",
+                key_file.display()
+            );
+        }
+        let created = DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(directory);
+        created.with_context(|| format!("cannot create {}", directory.display()))?;
+        let key = KeyPair::generate()?;
+        let certificate = authority_parameters(&key).self_signed(&key)?.pem();
+        let earlier = match fs::read_to_string(&trusted) {
+            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
+            read => read.with_context(|| format!("cannot read {}", trusted.display()))? + "\n",
+        };
+        write(&trusted, &(earlier + &certificate), PUBLIC)?;
+        write(&key_file, &key.serialize_pem(), SECRET)?;
+        Self::open(directory, cluster)
+    }
+
+    pub(crate) fn open(directory: &'a Path, cluster: &'a Cluster) -> Result<Self> {
+        let (key_file, trusted) = (directory.join(KEY), directory.join(Files::AUTHORITIES));
+        if !key_file.exists() {
+            bail!(
+                "{} does not exist: issue certificates on the machine that has it, or create an \
+                 authority with `quorate certificate authority`",
+                key_file.display()
+            );
+        }
+        let key = read_key(&key_file)?;
+        let name = authority_name(&key);
+        let has_name = |it: CertificateDer| it.windows(name.len()).any(|it| it == name.as_bytes());
+        let certificates = CertificateDer::pem_file_iter(&trusted);
+        let certificates =
+            certificates.with_context(|| format!("cannot read {}", trusted.display()));
+        if !certificates?.flatten().any(has_name) {
+            bail!(
+                "{} has no authority that `quorate` created with {KEY}: use your own authority's \
+                 tools to issue its certificates",
+                trusted.display()
+            );
+        }
+        Ok(Self {
+            directory,
+            cluster,
+            issuer: Issuer::new(authority_parameters(&key), key),
+        })
+    }
+
+    /// The certificate also names the node's hosts, which HTTPS clients of the metrics port check.
+    pub(crate) fn issue_node(&self, node: u16, more_hosts: &[String], days: u32) -> Result<Files> {
+        let mut members = self.cluster.members().into_iter();
+        let address = members.find(|(id, _)| *id == node).map(|(_, it)| it);
+        let addresses = address
+            .into_iter()
+            .chain(self.cluster.metrics.get(usize::from(node)));
+        let hosts = addresses.map(|address| address.host().to_owned());
+        let mut hosts = Vec::from_iter(hosts.chain(more_hosts.iter().cloned()));
+        hosts.dedup();
+        let mut parameters = CertificateParams::new(hosts).context("a host name is invalid")?;
+        parameters.extended_key_usages = vec![ServerAuth, ClientAuth];
+        let files = Files::of_node(self.directory, ProcessId(node));
+        self.issue(parameters, &Principal::Node(ProcessId(node)), days, files)
+    }
+
+    pub(crate) fn issue_client(&self, name: &str, role: ClientRole, days: u32) -> Result<Files> {
+        let mut parameters = CertificateParams::default();
+        parameters.extended_key_usages = vec![ClientAuth];
+        let files = Files::of_client(self.directory, name);
+        let name = name.to_owned();
+        self.issue(parameters, &Principal::Client { name, role }, days, files)
+    }
+
+    /// A renewal keeps a key that is not revoked. It therefore replaces one file atomically, and
+    /// revoking the latest certificate also revokes the earlier ones.
+    fn issue(
+        &self,
+        mut parameters: CertificateParams,
+        principal: &Principal,
+        days: u32,
+        files: Files,
+    ) -> Result<Files> {
+        let renews = files.key.exists()
+            && files.certificate.exists()
+            && !tls::is_revoked(&files.certificate, &files.revoked)?;
+        if !renews {
+            write(&files.key, &KeyPair::generate()?.serialize_pem(), SECRET)?;
+        }
+        describe(&mut parameters, principal.to_string(), days);
+        let uri = principal.uri(&self.cluster.name).try_into()?;
+        parameters.subject_alt_names.push(SanType::URI(uri));
+        parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        parameters.is_ca = IsCa::ExplicitNoCa;
+        parameters.use_authority_key_identifier_extension = true;
+        // By default the serial number derives from the key, and a renewal would repeat it.
+        parameters.serial_number = Some(fastrand::u64(1..).into());
+        let certificate = parameters.signed_by(&read_key(&files.key)?, &self.issuer)?;
+        write(&files.certificate, &certificate.pem(), PUBLIC)?;
+        Ok(files)
+    }
+}
+
+/// The name derives from the key, so issuing needs no parser for the authority's certificate.
+fn authority_name(key: &KeyPair) -> String {
+    let bytes = key.public_key_raw().iter().rev().take(8);
+    let id = String::from_iter(bytes.map(|byte| format!("{byte:02x}")));
+    format!("Quorate authority {id}")
+}
+
+fn authority_parameters(key: &KeyPair) -> CertificateParams {
+    let mut parameters = CertificateParams::default();
+    describe(&mut parameters, authority_name(key), AUTHORITY_DAYS);
+    parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+    parameters
+}
+
+/// Sets the common name and the validity period.
+fn describe(parameters: &mut CertificateParams, name: String, days: u32) {
+    parameters.distinguished_name.push(DnType::CommonName, name);
+    let now = SystemTime::now();
+    parameters.not_before = (now - SKEW).into();
+    parameters.not_after = (now + Duration::from_hours(24) * days).into();
+}
+
+fn read_key(file: &Path) -> Result<KeyPair> {
+    let what = || format!("cannot read {}", file.display());
+    let text = fs::read_to_string(file).with_context(what)?;
+    // The parser's errors may quote the key.
+    let key = KeyPair::from_pem(&text).map_err(|_| anyhow!("expected an unencrypted PKCS #8 key"));
+    key.with_context(what)
+}
+
+/// Replaces a file atomically, because a node may reload it at any time.
+fn write(file: &Path, text: &str, mode: u32) -> Result<()> {
+    let unfinished = file.with_added_extension(format!("{:08x}", fastrand::u32(..)));
+    let write = || {
+        let mut options = File::options();
+        let mut opened = (options.write(true).create_new(true).mode(mode)).open(&unfinished)?;
+        opened.write_all(text.as_bytes())?;
+        opened.sync_all()?;
+        fs::rename(&unfinished, file)?;
+        File::open(std::path::absolute(file)?.with_file_name(""))?.sync_all()
+    };
+    write().with_context(|| format!("cannot write {}", file.display()))
+}

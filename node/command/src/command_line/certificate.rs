@@ -1,0 +1,127 @@
+//! The commands that issue and revoke certificates.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use clap::{Args, Subcommand, value_parser};
+use quorate::protocol::ProcessSet;
+use quorate_node::tls::{self, ClientRole, Files};
+use serde_json::json;
+
+use super::authority::{self, Authority, DAYS};
+use super::config::Cluster;
+use super::output::{Exit, Format};
+use super::security::client_name;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Create a certificate authority, and add it to ca.pem.
+    Authority {
+        #[command(flatten)]
+        options: Options,
+    },
+    /// Issue or renew the certificates of nodes.
+    Node {
+        /// The nodes' ids [default: all members].
+        #[arg(value_name = "ID", value_parser = value_parser!(u16).range(..ProcessSet::PROCESSES_MAX as i64))]
+        nodes: Vec<u16>,
+        /// Another host name or IP address, for clients of the metrics port.
+        #[arg(long)]
+        host: Vec<String>,
+        #[command(flatten)]
+        lifetime: Lifetime,
+        #[command(flatten)]
+        options: Options,
+    },
+    /// Issue or renew the certificate of a client.
+    Client {
+        /// The name, which the client passes to --identity.
+        #[arg(value_parser = client_name)]
+        name: String,
+        /// The permissions: read, write or admin.
+        #[arg(long)]
+        role: ClientRole,
+        #[command(flatten)]
+        lifetime: Lifetime,
+        #[command(flatten)]
+        options: Options,
+    },
+    /// Revoke a certificate, and all others for the same key.
+    Revoke {
+        /// The certificate's file.
+        file: PathBuf,
+        #[command(flatten)]
+        options: Options,
+    },
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Lifetime {
+    /// The number of days until the certificate expires.
+    #[arg(long, default_value_t = DAYS, value_parser = value_parser!(u32).range(1..=3650))]
+    days: u32,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Options {
+    /// The cluster file. Certificates are in `tls` beside it, by default.
+    #[arg(long, default_value = "quorate-data/cluster.toml")]
+    config: PathBuf,
+    /// The output format.
+    #[arg(long, default_value = "text")]
+    format: Format,
+}
+
+pub(crate) fn run(command: &Command) -> Result<Exit> {
+    let (Command::Authority { options }
+    | Command::Node { options, .. }
+    | Command::Client { options, .. }
+    | Command::Revoke { options, .. }) = command;
+    let cluster = Cluster::read(&options.config)?;
+    let directory = cluster.tls_directory(&options.config);
+    let print = |certificate: &Path, key: &Path| {
+        let (certificate, key) = (certificate.to_string_lossy(), key.to_string_lossy());
+        let json = json!({"certificate": certificate, "key": key});
+        (options.format).print(format!("certificate: {certificate}; key: {key}"), json)
+    };
+    match command {
+        Command::Authority { .. } => {
+            Authority::create(&directory, &cluster)?;
+            print(
+                &directory.join(Files::AUTHORITIES),
+                &directory.join(authority::KEY),
+            )?;
+        }
+        Command::Node {
+            nodes,
+            host,
+            lifetime,
+            ..
+        } => {
+            let authority = Authority::open(&directory, &cluster)?;
+            let members = Vec::from_iter(cluster.members().into_iter().map(|(node, _)| node));
+            for node in if nodes.is_empty() { &members } else { nodes } {
+                let files = authority.issue_node(*node, host, lifetime.days)?;
+                print(&files.certificate, &files.key)?;
+            }
+        }
+        Command::Client {
+            name,
+            role,
+            lifetime,
+            ..
+        } => {
+            let authority = Authority::open(&directory, &cluster)?;
+            let files = authority.issue_client(name, *role, lifetime.days)?;
+            print(&files.certificate, &files.key)?;
+        }
+        Command::Revoke { file, .. } => {
+            let list = directory.join(Files::REVOKED);
+            tls::revoke(file, &list)?;
+            let list = list.to_string_lossy();
+            let text = format!("revoked: copy {list} to every node, and send each one SIGHUP");
+            options.format.print(text, json!({"list": list}))?;
+        }
+    }
+    Ok(Exit::Done)
+}

@@ -1,0 +1,64 @@
+//! Which certificates allow which calls, and whose sessions they use.
+
+use quorate::raft::ClientId;
+use ring::digest::{SHA256, digest};
+
+use super::extension::Call;
+use super::{Change, Operation};
+use crate::tls::{ClientRole, Principal};
+use crate::transport::{Caller, Roster};
+
+fn required_role(operation: &Operation) -> ClientRole {
+    match operation {
+        Operation::Read(_) | Operation::Status | Operation::Hashes => ClientRole::Read,
+        Operation::Open { .. } | Operation::Execute { .. } => ClientRole::Write,
+        Operation::TransferLeadership { .. }
+        | Operation::BeginBackup { .. }
+        | Operation::CopyPart { .. } => ClientRole::Admin,
+    }
+}
+
+/// Returns the caller if it may request the operation, and denies the request otherwise.
+///
+/// The id that an authenticated client has chosen is replaced by a hash of its name. The client
+/// therefore cannot use another's sessions, and all its sessions count against one share.
+pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Caller> {
+    let caller = caller.require(required_role(operation))?;
+    let id = match operation {
+        Operation::Open { client } => client,
+        Operation::Execute { origin, .. } => &mut origin.client,
+        _ => return Some(caller),
+    };
+    if let Some(Principal::Client { name, .. }) = caller.principal() {
+        *id = client_id(name);
+    }
+    Some(caller)
+}
+
+/// Like [`authorise`], for a cluster that can change its members. A node may register its own
+/// store. A member may also forward operations, which it has authorised itself.
+pub(super) fn authorise_call(caller: Caller, call: &mut Call, roster: &Roster) -> Option<Caller> {
+    let Some(&Principal::Node(from)) = caller.principal() else {
+        return match call {
+            Call::Operation(operation) => authorise(caller, operation),
+            Call::Overview => caller.require(ClientRole::Read),
+            Call::Change(_) => caller.require(ClientRole::Admin),
+        };
+    };
+    let why = match call {
+        _ if roster.is_removed(from) => "was removed from the cluster",
+        Call::Overview => return Some(caller),
+        Call::Change(Change::Join { node, .. }) if *node == from => return Some(caller),
+        Call::Change(_) => "lacks the role admin: use a client's certificate",
+        Call::Operation(_) if roster.member(from).is_some() => return Some(caller),
+        Call::Operation(_) => "is not a member",
+    };
+    caller.deny(format_args!("node {} {why}", from.0));
+    None
+}
+
+/// Sessions in the log and in snapshots hold this id, so the hash must never change.
+fn client_id(name: &str) -> ClientId {
+    let hash = digest(&SHA256, name.as_bytes());
+    ClientId(*hash.as_ref().first_chunk().expect("SHA-256 has 32 bytes"))
+}

@@ -1,0 +1,96 @@
+//! The fields of a certificate that Quorate reads. Errors continue a sentence whose subject is the
+//! certificate.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use ring::digest::{SHA256, digest};
+use rustls::pki_types::CertificateDer;
+use rustls::{CertificateError, Error};
+use time::OffsetDateTime;
+use webpki::EndEntityCert;
+use yasna::tags::TAG_UTCTIME;
+use yasna::{ASN1Result, BERReader};
+
+use super::Principal;
+
+fn parse<'a>(certificate: &'a CertificateDer<'a>) -> Result<EndEntityCert<'a>, String> {
+    EndEntityCert::try_from(certificate)
+        .map_err(|error| format!("is not a valid X.509 v3 certificate ({error})"))
+}
+
+pub(super) fn principal(certificate: &CertificateDer, cluster: &str) -> Result<Principal, String> {
+    let uris = Vec::from_iter(parse(certificate)?.valid_uri_names());
+    Principal::among(&uris, cluster)
+}
+
+/// The SHA-256 hash of the public key, in hexadecimal. A hash of the whole certificate would not
+/// identify it, because anyone can turn an ECDSA signature into another valid one.
+pub(super) fn key_hash(certificate: &CertificateDer) -> Result<String, String> {
+    let hash = digest(&SHA256, &parse(certificate)?.subject_public_key_info());
+    let bytes = hash.as_ref().iter();
+    Ok(bytes.map(|byte| format!("{byte:02x}")).collect())
+}
+
+/// The earliest `notAfter` in a chain.
+pub(super) fn expiry(chain: &[CertificateDer]) -> Option<SystemTime> {
+    let times = chain.iter().filter_map(|it| not_after(it).ok());
+    times.min().map(SystemTime::from)
+}
+
+/// Finds the end of the validity period (RFC 5280, section 4.1), which webpki does not expose.
+fn not_after(certificate: &[u8]) -> ASN1Result<OffsetDateTime> {
+    let field = |sequence: &[u8], index: usize| -> ASN1Result<Vec<u8>> {
+        let fields = yasna::parse_der(sequence, |it| it.collect_sequence_of(|it| it.read_der()))?;
+        Ok(fields.into_iter().nth(index).unwrap_or_default())
+    };
+    let validity = field(&field(certificate, 0)?, 4)?;
+    yasna::parse_der(&field(&validity, 1)?, |time: BERReader| {
+        Ok(match time.lookahead_tag()? {
+            TAG_UTCTIME => *time.read_utctime()?.datetime(),
+            _ => *time.read_generalized_time()?.datetime(),
+        })
+    })
+}
+
+/// Formats a certificate's time for messages, such as `2031-05-04 13:07 UTC`.
+///
+/// # Panics
+///
+/// If the year has more than four digits, which no certificate can express.
+pub fn format_time(time: SystemTime) -> String {
+    let time = OffsetDateTime::from(time);
+    format!(
+        "{} {:02}:{:02} UTC",
+        time.date(),
+        time.hour(),
+        time.minute()
+    )
+}
+
+/// The reason why a certificate has failed verification.
+pub(super) fn defect(error: &Error) -> String {
+    let at = |seconds| format_time(UNIX_EPOCH + Duration::from_secs(seconds));
+    let Error::InvalidCertificate(error) = error else {
+        return format!("is invalid: {error}");
+    };
+    match error {
+        CertificateError::ExpiredContext { not_after, .. } => {
+            format!("expired on {}: renew it", at(not_after.as_secs()))
+        }
+        CertificateError::NotValidYetContext { not_before, .. } => {
+            let start = at(not_before.as_secs());
+            format!("is not valid before {start}: check the clocks")
+        }
+        CertificateError::UnknownIssuer | CertificateError::BadSignature => {
+            "is from an unknown authority: check ca.pem, and append intermediate authorities to \
+             the certificate"
+                .to_owned()
+        }
+        CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. } => {
+            "has the wrong extended key usage: a client needs clientAuth, and a node also \
+             serverAuth"
+                .to_owned()
+        }
+        other => format!("is invalid: {other}"),
+    }
+}

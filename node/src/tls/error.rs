@@ -1,0 +1,23 @@
+//! The error for unusable files.
+
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+
+use thiserror::Error;
+
+/// A certificate, a key or a revocation list cannot be used. The text never quotes a key.
+#[derive(Debug, Error)]
+#[error("cannot use {}: {why}", file.display())]
+pub struct Error {
+    file: PathBuf,
+    why: String,
+}
+
+impl Error {
+    pub(super) fn new(file: &Path, why: impl Display) -> Self {
+        Self {
+            file: file.to_owned(),
+            why: why.to_string(),
+        }
+    }
+}

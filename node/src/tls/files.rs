@@ -1,0 +1,143 @@
+//! The files that hold certificates, keys and revocations.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read, Write};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use quorate::protocol::ProcessId;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+
+use super::{Error, certificate};
+
+/// Bytes of the longest file.
+const BYTES_MAX: u64 = 16 << 20;
+
+/// The files of one node or client. Certificates and keys are in PEM.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Files {
+    /// The trusted authorities.
+    pub authorities: PathBuf,
+    /// The certificate, followed by its intermediate authorities.
+    pub certificate: PathBuf,
+    /// The unencrypted private key. Other users must have no access to it.
+    pub key: PathBuf,
+    /// The list that [`revoke`] writes. It may be missing.
+    pub revoked: PathBuf,
+}
+
+impl Files {
+    /// The usual name of the file with the trusted authorities.
+    pub const AUTHORITIES: &str = "ca.pem";
+    /// The usual name of the revocation list.
+    pub const REVOKED: &str = "revoked.txt";
+
+    /// The usual files in a directory, with `node-ID.pem` and `node-ID.key`.
+    pub fn of_node(directory: &Path, node: ProcessId) -> Self {
+        Self::named(directory, &format!("node-{}", node.0))
+    }
+
+    /// The usual files in a directory, with `client-NAME.pem` and `client-NAME.key`.
+    pub fn of_client(directory: &Path, name: &str) -> Self {
+        Self::named(directory, &format!("client-{name}"))
+    }
+
+    fn named(directory: &Path, stem: &str) -> Self {
+        Self {
+            authorities: directory.join(Self::AUTHORITIES),
+            certificate: directory.join(format!("{stem}.pem")),
+            key: directory.join(format!("{stem}.key")),
+            revoked: directory.join(Self::REVOKED),
+        }
+    }
+}
+
+fn read(file: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    match File::open(file)?.take(BYTES_MAX).read_to_end(&mut bytes)? as u64 {
+        BYTES_MAX => Err(ErrorKind::FileTooLarge.into()),
+        _ => Ok(bytes),
+    }
+}
+
+/// The result is never empty.
+pub(super) fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
+    let bytes = read(file).map_err(|error| Error::new(file, error))?;
+    // The parser's errors quote the file, which may also hold a key.
+    let parsed: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
+    let certificates = parsed.ok().filter(|it| !it.is_empty());
+    certificates.ok_or_else(|| Error::new(file, "expected certificates in PEM"))
+}
+
+pub(super) fn read_key(file: &Path) -> Result<PrivateKeyDer<'static>, Error> {
+    let metadata = fs::metadata(file).map_err(|error| Error::new(file, error))?;
+    // Service managers pass a secret as a file that root owns and the service's group may read.
+    let forbidden = if metadata.uid() == 0 { 0o037 } else { 0o077 };
+    if metadata.mode() & forbidden != 0 {
+        let why = "other users have access to this private key: run `chmod 600` on it";
+        return Err(Error::new(file, why));
+    }
+    let bytes = read(file).map_err(|error| Error::new(file, error))?;
+    PrivateKeyDer::from_pem_slice(&bytes)
+        .map_err(|_| Error::new(file, "expected an unencrypted private key in PEM"))
+}
+
+/// The hashes of the revoked keys. Each line has one, or none; `#` begins a comment.
+pub(super) fn read_revoked(list: &Path) -> Result<BTreeSet<String>, Error> {
+    let bytes = match read(list) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+        bytes => bytes.map_err(|error| Error::new(list, error))?,
+    };
+    let mut hashes = BTreeSet::new();
+    for (number, line) in (1..).zip(String::from_utf8_lossy(&bytes).lines()) {
+        let hash = line.split_once('#').map_or(line, |(hash, _)| hash).trim();
+        if hash.len() == 64 && hash.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            hashes.insert(hash.to_ascii_lowercase());
+        } else if !hash.is_empty() {
+            let why = format!("line {number} is not the SHA-256 hash of a public key");
+            return Err(Error::new(list, why));
+        }
+    }
+    Ok(hashes)
+}
+
+fn key_hash(file: &Path) -> Result<String, Error> {
+    let hash = certificate::key_hash(&read_certificates(file)?[0]);
+    hash.map_err(|why| Error::new(file, format_args!("the certificate {why}")))
+}
+
+/// Whether a revocation list has the key of the certificate in a file.
+///
+/// # Errors
+///
+/// If either file is unreadable or malformed.
+pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
+    Ok(read_revoked(list)?.contains(&key_hash(certificate)?))
+}
+
+/// Adds the key of the certificate in a file to a revocation list. This revokes every certificate
+/// for that key, from any authority, at each node that [reloads](super::Tls::reload) the list.
+///
+/// # Errors
+///
+/// If either file is unreadable or malformed, or the list cannot be written.
+pub fn revoke(certificate: &Path, list: &Path) -> Result<(), Error> {
+    if is_revoked(certificate, list)? {
+        return Ok(());
+    }
+    let name = certificate.file_name().unwrap_or_default();
+    let line = format!("{} # {name:?}\n", key_hash(certificate)?);
+    let append = || {
+        let mut file = File::options().create(true).append(true).open(list)?;
+        // Otherwise the hash could continue a comment.
+        if read(list)?.last().is_some_and(|last| *last != b'\n') {
+            file.write_all(b"\n")?;
+        }
+        file.write_all(line.as_bytes())?;
+        file.sync_all()
+    };
+    append().map_err(|error| Error::new(list, error))
+}

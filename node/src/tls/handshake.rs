@@ -1,0 +1,215 @@
+//! Both sides of a TLS handshake, and the identity that it establishes.
+
+use std::fmt::{self, Debug};
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use rustls::pki_types::CertificateDer;
+use rustls::{AlertDescription, CommonState};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, copy, sink};
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
+
+use super::certificate::{self, defect};
+use super::credentials::{Credentials, any_name};
+use super::{Principal, Tls};
+use crate::transport::{Error, lock};
+
+/// rustls reads 4 KiB at a time, so a buffer for one whole record saves system calls.
+const BUFFER_BYTES: usize = 17 << 10;
+/// The longest time for which a refused connection stays open.
+const LINGER: Duration = Duration::from_secs(1);
+/// The longest time between two verifications of an open connection. The clock may have jumped.
+const RECHECK: Duration = Duration::from_secs(3600);
+/// The subjects of messages about the other side's certificate.
+const OF_NODE: &str = "the node's certificate";
+const PRESENTED: &str = "the presented certificate";
+
+type Socket = BufReader<TcpStream>;
+
+/// The verified certificate of the other side of a connection.
+pub(crate) struct Authenticated {
+    pub(crate) principal: Principal,
+    chain: Vec<CertificateDer<'static>>,
+    tls: Tls,
+    verified_by: Arc<Credentials>,
+}
+
+impl Tls {
+    /// The handshake of the dialling side. The other side must be a node of the cluster.
+    pub(crate) async fn connect(
+        &self,
+        stream: TcpStream,
+    ) -> Result<(client::TlsStream<Socket>, Authenticated), Error> {
+        let credentials = self.credentials();
+        let socket = BufReader::with_capacity(BUFFER_BYTES, stream);
+        let connector = TlsConnector::from(Arc::clone(&credentials.client));
+        let stream = connector.connect(any_name(), socket).await;
+        let stream = stream.map_err(explain_dialled)?;
+        let other = self.authenticate(stream.get_ref().1, credentials, OF_NODE)?;
+        let Principal::Node(node) = other.principal else {
+            let found = &other.principal;
+            return Err(Error::denied(format_args!(
+                "{OF_NODE} has the wrong name: {found}"
+            )));
+        };
+        lock(&self.0.dialled).extend(certificate::expiry(&other.chain).map(|at| (node, at)));
+        Ok((stream, other))
+    }
+
+    /// The handshake of the listening side, which has already read the bytes `first`. If only the
+    /// name is wrong or the key is revoked, the caller gets the stream to explain its refusal.
+    pub(crate) async fn accept_after(
+        &self,
+        mut first: &[u8],
+        stream: TcpStream,
+    ) -> Result<(server::TlsStream<Socket>, Result<Authenticated, Error>), Error> {
+        let credentials = self.credentials();
+        let socket = BufReader::with_capacity(BUFFER_BYTES, stream);
+        let acceptor = TlsAcceptor::from(Arc::clone(&credentials.server));
+        let handshake = acceptor.accept_with(socket, |session| {
+            // An empty read would mean the end of the stream.
+            if !first.is_empty() {
+                let read = session.read_tls(&mut first);
+                read.expect("a new session has space for a few bytes");
+            }
+        });
+        match handshake.into_fallible().await {
+            Ok(stream) => {
+                let other = self.authenticate(stream.get_ref().1, credentials, PRESENTED);
+                Ok((stream, other))
+            }
+            Err((error, socket)) => {
+                linger(socket).await;
+                Err(explain(error.into()))
+            }
+        }
+    }
+
+    /// Accepts a connection of another protocol, such as HTTP, from any node or client of the
+    /// cluster. The caller must limit the number and the duration of these connections.
+    ///
+    /// # Errors
+    ///
+    /// If the handshake fails, or the certificate is refused.
+    pub async fn accept(
+        &self,
+        stream: TcpStream,
+    ) -> Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>, Error> {
+        let (stream, other) = self.accept_after(&[], stream).await?;
+        other.map(|_| stream)
+    }
+
+    fn authenticate(
+        &self,
+        session: &CommonState,
+        verified_by: Arc<Credentials>,
+        subject: &str,
+    ) -> Result<Authenticated, Error> {
+        let chain = session.peer_certificates().unwrap_or_default().to_vec();
+        let certificate = chain.first().ok_or(Error::Foreign)?;
+        let principal = verified_by.identify(certificate, &self.0.cluster);
+        Ok(Authenticated {
+            principal: principal.map_err(|why| Error::denied(format_args!("{subject} {why}")))?,
+            chain,
+            tls: self.clone(),
+            verified_by,
+        })
+    }
+}
+
+impl Authenticated {
+    /// Waits until the certificate expires, is revoked, or loses its authority in a reload.
+    pub(crate) async fn until_invalid(&self) -> Error {
+        let mut reloads = self.tls.0.credentials.subscribe();
+        let expiry = certificate::expiry(&self.chain);
+        let mut is_due = false;
+        loop {
+            let current = Arc::clone(&reloads.borrow_and_update());
+            // Verifying the signatures of all connections would delay the node at every reload.
+            let verified =
+                is_due || current.authorities.roots != self.verified_by.authorities.roots;
+            let verified = verified.then(|| current.verify(&self.chain)).transpose();
+            let valid = verified.and(current.identify(&self.chain[0], &self.tls.0.cluster));
+            if let Err(why) = valid {
+                return Error::denied(format_args!("the certificate of {} {why}", self.principal));
+            }
+            // A certificate is still valid during the second that its `notAfter` names.
+            let end = expiry.map(|at| at + Duration::from_secs(1));
+            let left = end.and_then(|end| end.duration_since(SystemTime::now()).ok());
+            is_due = tokio::select! {
+                _ = reloads.changed() => false,
+                () = sleep(left.unwrap_or(RECHECK).min(RECHECK)) => true,
+            };
+        }
+    }
+}
+
+impl Debug for Authenticated {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.principal.fmt(f)
+    }
+}
+
+/// Closes a refused connection after the other side has. Closing it with unread data would reset
+/// it, and the other side might never read the reason.
+pub(crate) async fn linger(mut stream: impl AsyncRead + AsyncWrite + Unpin) {
+    let drain = async {
+        stream.shutdown().await?;
+        copy(&mut stream.take(1 << 16), &mut sink()).await
+    };
+    // The connection ends in any case.
+    let _ = timeout(LINGER, drain).await;
+}
+
+fn cause(error: &io::Error) -> Option<&rustls::Error> {
+    error.get_ref()?.downcast_ref()
+}
+
+fn explain_dialled(error: io::Error) -> Error {
+    match cause(&error) {
+        Some(rustls::Error::InvalidMessage(_)) => Error::denied(
+            "the node does not use TLS: give it and its callers the same [tls] table in the \
+             cluster file",
+        ),
+        Some(invalid @ rustls::Error::InvalidCertificate(_)) => {
+            Error::denied(format_args!("{OF_NODE} {}", defect(invalid)))
+        }
+        Some(_) => explain(error.into()),
+        None => Error::Network(io::Error::other(format!(
+            "the TLS handshake was cut short ({error}): the node may be stopping, or too old for \
+             TLS"
+        ))),
+    }
+}
+
+/// Turns a network error into a denial, if it is a failure of TLS that a retry would repeat.
+pub(crate) fn explain(error: Error) -> Error {
+    let Error::Network(network) = &error else {
+        return error;
+    };
+    let refused = |why| format!("the remote side refused our certificate, which {why}");
+    Error::denied(match cause(network) {
+        Some(invalid @ rustls::Error::InvalidCertificate(_)) => {
+            format!("{PRESENTED} {}", defect(invalid))
+        }
+        Some(rustls::Error::AlertReceived(alert)) => match alert {
+            AlertDescription::CertificateExpired => {
+                refused("has expired or is not valid yet: renew it, or check the clocks")
+            }
+            AlertDescription::UnknownCA | AlertDescription::DecryptError => refused(
+                "is from an unknown authority: check its ca.pem, and append intermediate \
+                 authorities to the certificate",
+            ),
+            AlertDescription::UnsupportedCertificate => refused("has the wrong extended key usage"),
+            other => format!("the remote side refused the TLS handshake with the alert {other:?}"),
+        },
+        Some(rustls::Error::NoCertificatesPresented) => "no certificate was presented".to_owned(),
+        Some(rustls::Error::PeerIncompatible(why)) => {
+            format!("the remote side does not support TLS 1.3 with our algorithms ({why:?})")
+        }
+        _ => return error,
+    })
+}

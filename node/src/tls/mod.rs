@@ -1,0 +1,143 @@
+//! Mutual TLS 1.3 between nodes, and between clients and nodes.
+//!
+//! A certificate names a [`Principal`] in a URI among its subject alternative names. Host names
+//! are not checked, so a node keeps its certificate when it moves. The transport checks that a
+//! node speaks only for itself, and each service checks its clients' [roles](ClientRole).
+//! `docs/deployment.md` has the threat model.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Debug};
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
+
+use quorate::protocol::ProcessId;
+use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
+
+use crate::transport::lock;
+
+mod certificate;
+mod credentials;
+mod error;
+mod files;
+mod handshake;
+mod principal;
+mod verifier;
+
+pub use certificate::format_time;
+pub use error::Error;
+pub use files::{Files, is_revoked, revoke};
+pub(crate) use handshake::{Authenticated, explain, linger};
+pub use principal::{ClientRole, Principal};
+
+use credentials::Credentials;
+
+/// How a node uses TLS. A plain cluster passes through the modes in order, one node at a time.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Mode {
+    /// The node accepts TLS and plain text, and dials in plain text.
+    Accept,
+    /// The node accepts TLS and plain text, and dials with TLS. It never falls back to plain text.
+    Prefer,
+    /// The node uses only TLS. The other modes protect nothing, because they admit anyone.
+    #[default]
+    Require,
+}
+
+/// The certificate, key and trusted authorities of a node or a client. Clones share them.
+#[derive(Clone)]
+pub struct Tls(Arc<Shared>);
+
+struct Shared {
+    files: Files,
+    cluster: String,
+    /// `None` for a client.
+    node: Option<ProcessId>,
+    mode: Mode,
+    credentials: watch::Sender<Arc<Credentials>>,
+    dialled: Mutex<BTreeMap<ProcessId, SystemTime>>,
+}
+
+impl Tls {
+    /// Loads the files of a node of the named cluster.
+    ///
+    /// # Errors
+    ///
+    /// If a file is unusable, or peers with the same files would refuse the certificate.
+    pub fn for_node(
+        files: Files,
+        cluster: &str,
+        node: ProcessId,
+        mode: Mode,
+    ) -> Result<Self, Error> {
+        Self::load(files, cluster, Some(node), mode)
+    }
+
+    /// Loads the files of a client of the named cluster. Only the nodes verify its certificate.
+    ///
+    /// # Errors
+    ///
+    /// If a file is unusable.
+    pub fn for_client(files: Files, cluster: &str) -> Result<Self, Error> {
+        Self::load(files, cluster, None, Mode::Require)
+    }
+
+    fn load(
+        files: Files,
+        cluster: &str,
+        node: Option<ProcessId>,
+        mode: Mode,
+    ) -> Result<Self, Error> {
+        let credentials = Credentials::load(&files, cluster, node)?;
+        Ok(Self(Arc::new(Shared {
+            files,
+            cluster: cluster.to_owned(),
+            node,
+            mode,
+            credentials: watch::Sender::new(Arc::new(credentials)),
+            dialled: Mutex::default(),
+        })))
+    }
+
+    /// Reads the files again. A node keeps its connections, except those with a certificate that
+    /// it would now refuse.
+    ///
+    /// # Errors
+    ///
+    /// As when the files were first loaded. The previous contents then stay in use.
+    pub fn reload(&self) -> Result<(), Error> {
+        let credentials = Credentials::load(&self.0.files, &self.0.cluster, self.0.node)?;
+        self.0.credentials.send_replace(Arc::new(credentials));
+        Ok(())
+    }
+
+    /// The time at which the certificate or one of its intermediate authorities expires.
+    pub fn expiry(&self) -> SystemTime {
+        self.credentials().expiry
+    }
+
+    /// The [expiry](Self::expiry) of each dialled node's certificate, as of the latest handshake.
+    pub fn expiry_of_nodes(&self) -> BTreeMap<ProcessId, SystemTime> {
+        lock(&self.0.dialled).clone()
+    }
+
+    pub(crate) fn mode(&self) -> Mode {
+        self.0.mode
+    }
+
+    fn credentials(&self) -> Arc<Credentials> {
+        Arc::clone(&self.0.credentials.borrow())
+    }
+}
+
+/// Shows only the paths, so that no log can contain the key.
+impl Debug for Tls {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tls")
+            .field("files", &self.0.files)
+            .field("mode", &self.0.mode)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,63 @@
+//! A bounded set of connections, in which one source cannot displace the others.
+
+use std::collections::HashMap;
+use std::hash::Hash;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+
+use tokio_util::sync::CancellationToken;
+
+/// Connections by source, oldest first. A connection cancels its token when it ends, and ends when
+/// its token is cancelled.
+#[derive(Debug)]
+pub(super) struct Slots<Source> {
+    pub(super) max: usize,
+    taken: Vec<(Source, SocketAddr, CancellationToken)>,
+}
+
+impl<Source: Eq + Hash> Slots<Source> {
+    pub(super) fn new(max: usize) -> Self {
+        Self {
+            max: max.max(1),
+            taken: Vec::new(),
+        }
+    }
+
+    /// Adds a connection. If there are too many, ends the oldest one of the source that has the
+    /// most, and returns its address.
+    pub(super) fn add(
+        &mut self,
+        source: Source,
+        from: SocketAddr,
+        token: CancellationToken,
+    ) -> Option<SocketAddr> {
+        self.taken.retain(|(.., token)| !token.is_cancelled());
+        self.taken.push((source, from, token));
+        if self.taken.len() <= self.max {
+            return None;
+        }
+        let mut counts = HashMap::<_, usize>::new();
+        for (source, ..) in &self.taken {
+            *counts.entry(source).or_default() += 1;
+        }
+        let most = counts.values().max()?;
+        let mut sources = self.taken.iter().map(|(source, ..)| source);
+        let oldest = sources.position(|source| counts[source] == *most)?;
+        let (_, from, token) = self.taken.remove(oldest);
+        token.cancel();
+        Some(from)
+    }
+}
+
+/// The source of a connection that is not authenticated yet. One IPv6 host may own a whole /64.
+pub(super) fn host(from: SocketAddr) -> IpAddr {
+    match from.ip().to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        address => address,
+    }
+}
+
+/// Runs a connection's task under its token.
+pub(super) async fn occupy(token: CancellationToken, task: impl Future) {
+    let _ends = token.clone().drop_guard();
+    token.run_until_cancelled(task).await;
+}

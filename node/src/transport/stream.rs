@@ -1,0 +1,102 @@
+//! The byte stream beneath a connection's frames: TCP, with or without TLS.
+
+use std::fmt::Debug;
+use std::io::Cursor;
+use std::time::Duration;
+
+use socket2::{SockRef, TcpKeepalive};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, split};
+use tokio::net::TcpStream;
+
+use super::hello::{Answer, first};
+use super::{Address, Error, TransportSettings};
+use crate::tls::{Authenticated, Mode, Tls, linger};
+
+pub(super) trait Reader: AsyncRead + Debug + Send + Sync + Unpin {}
+impl<T: AsyncRead + Debug + Send + Sync + Unpin> Reader for T {}
+
+pub(super) trait Writer: AsyncWrite + Debug + Send + Sync + Unpin {}
+impl<T: AsyncWrite + Debug + Send + Sync + Unpin> Writer for T {}
+
+pub(super) type Halves = (Box<dyn Reader>, Box<dyn Writer>);
+
+/// The other side's certificate, or `None` for plain text.
+type Credential = Option<Authenticated>;
+
+pub(super) async fn dial(
+    address: &Address,
+    settings: &TransportSettings,
+    tls: Option<&Tls>,
+) -> Result<(Halves, Credential), Error> {
+    let stream = TcpStream::connect(&address.look_up().await?[..]).await?;
+    configure(&stream, settings)?;
+    match tls.filter(|tls| tls.mode() != Mode::Accept) {
+        Some(tls) => {
+            let (stream, node) = tls.connect(stream).await?;
+            Ok((boxed(split(stream)), Some(node)))
+        }
+        None => Ok((boxed(stream.into_split()), None)),
+    }
+}
+
+/// The inner error is a denial that the caller must send in response to the hello.
+pub(super) async fn accept(
+    mut stream: TcpStream,
+    settings: &TransportSettings,
+    tls: Option<&Tls>,
+) -> Result<(Halves, Result<Credential, Error>), Error> {
+    configure(&stream, settings)?;
+    let mut head = [0; 3];
+    match stream.read(&mut head).await? {
+        0 => return Err(Error::Closed),
+        read => stream.read_exact(&mut head[read..]).await?,
+    };
+    // A handshake record and its version. As the length of a hello, these bytes exceed the limit.
+    let is_tls = matches!(head, [22, 3, 1..=4]);
+    match tls {
+        Some(tls) if is_tls => {
+            let (stream, other) = tls.accept_after(&head, stream).await?;
+            Ok((boxed(split(stream)), other.map(Some)))
+        }
+        None if is_tls => {
+            let error = Error::denied("the caller uses TLS, but the node has no [tls] table");
+            // Any response that is not TLS tells the caller the cause.
+            let answer = first(&Answer::Err(error.to_string()))?;
+            stream.write_all(&answer).await?;
+            linger(stream).await;
+            Err(error)
+        }
+        _ => {
+            let credential = match tls.map(Tls::mode) {
+                Some(Mode::Require) => Err(Error::denied(
+                    "the node requires TLS, but received plain text: use a cluster file with its \
+                     [tls] table",
+                )),
+                _ => Ok(None),
+            };
+            let (reader, writer) = stream.into_split();
+            Ok((boxed((Cursor::new(head).chain(reader), writer)), credential))
+        }
+    }
+}
+
+fn boxed((reader, writer): (impl Reader + 'static, impl Writer + 'static)) -> Halves {
+    (Box::new(reader), Box::new(writer))
+}
+
+fn configure(stream: &TcpStream, settings: &TransportSettings) -> Result<(), Error> {
+    // Frames are written many at a time.
+    stream.set_nodelay(true)?;
+    // The system counts whole seconds.
+    let silence = settings.stall_timeout.max(Duration::from_secs(1));
+    let keepalive = TcpKeepalive::new()
+        .with_time(silence)
+        .with_interval(silence);
+    let socket = SockRef::from(stream);
+    socket.set_tcp_keepalive(&keepalive)?;
+    // Otherwise a connection recovers late from a long partition, because TCP doubles its timeout
+    // with each retransmission.
+    #[cfg(target_os = "linux")]
+    socket.set_tcp_user_timeout(Some(settings.stall_timeout))?;
+    Ok(())
+}
