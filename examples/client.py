@@ -4,8 +4,16 @@
     client.py put KEY VALUE        client.py get KEY
 
 Reads the cluster's name and addresses from quorate-data/cluster.toml, or from the file in QUORATE_CONFIG.
+If that file has a [tls] table, uses the certificate of the client in QUORATE_IDENTITY, or else of the file's `identity`.
 """
-import os, socket, struct, sys, time, tomllib
+import os, socket, ssl, struct, sys, time, tomllib, urllib.parse
+
+DENIAL = 2**64 - 1  # the number of a response that denies a request
+DENIED = "access denied: "
+
+
+class Denied(Exception):
+    """A certificate was refused or lacks a role. The same node would refuse a retry."""
 
 
 def varint(number):  # seven bits a byte, the lowest first; the highest bit says that more follow
@@ -16,6 +24,25 @@ def varint(number):  # seven bits a byte, the lowest first; the highest bit says
 def data(value):  # bytes and strings: the length, then the contents
     value = value.encode() if isinstance(value, str) else value
     return varint(len(value)) + value
+
+
+def tls_context(config_file: str, table: dict[str, str]) -> ssl.SSLContext:
+    directory = os.path.join(os.path.dirname(config_file), table.get("directory", "tls"))
+    stem = os.path.join(directory, "client-" + os.environ.get("QUORATE_IDENTITY", table.get("identity", "admin")))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.minimum_version = ssl.TLSVersion.TLSv1_3
+    context.check_hostname = False  # `secure` checks the node's URI instead
+    context.load_verify_locations(os.path.join(directory, "ca.pem"))
+    context.load_cert_chain(stem + ".pem", stem + ".key")
+    return context
+
+
+def secure(stream: socket.socket, context: ssl.SSLContext, cluster: str, node: int) -> ssl.SSLSocket:
+    secured = context.wrap_socket(stream)
+    uri = f"quorate://{urllib.parse.quote(cluster, safe='')}/node/{node}"
+    if ("URI", uri) not in (secured.getpeercert() or {}).get("subjectAltName", ()):
+        raise Denied(f"the node's certificate has the wrong name: expected {uri}")
+    return secured
 
 
 class Reader:
@@ -41,15 +68,18 @@ class Reader:
 class Node:
     """A connection to one node."""
 
-    def __init__(self, cluster, address):
+    def __init__(self, cluster, address, context=None, node=0):
         host, port = address.rsplit(":", 1)
         self.stream = socket.create_connection((host.strip("[]"), int(port)), timeout=1)
+        if context:
+            self.stream = secure(self.stream, context, cluster, node)
         self.number = 0
         # Cluster, protocol, speaker 1 (a client), and no disks.
         self.send(b"quorate" + struct.pack("<H", 7) + data(cluster) + data("raft key-value") + b"\1\0")
         answer = Reader(self.receive()[9:])
         if answer.varint() == 1:
-            raise ConnectionError(answer.data().decode())
+            why = answer.data().decode()
+            raise Denied(why.removeprefix(DENIED)) if why.startswith(DENIED) else ConnectionError(why)
 
     def send(self, frame):
         self.stream.sendall(struct.pack("<I", len(frame)) + frame)
@@ -71,33 +101,50 @@ class Node:
         self.number += 1
         self.send(varint(self.number) + operation)
         answer = Reader(self.receive())
-        assert answer.varint() == self.number
+        number = answer.varint()
+        if number == DENIAL:
+            assert answer.varint() == self.number
+            raise Denied(answer.data().decode())
+        assert number == self.number
         return answer
 
 
 class Client:
     """Sends requests to the leader, and retries until it responds."""
 
-    def __init__(self, cluster, nodes):
+    def __init__(self, cluster, nodes, context=None):
         self.cluster, self.nodes, self.leader, self.node = cluster, nodes, 0, None
+        self.context = context
         self.id = os.urandom(16)  # secret: anyone who knows it can use this client's sessions
 
     def ask(self, operation, patience=10):
         deadline = time.monotonic() + patience
+        denied, down, is_unknown = {}, set(), False
         while time.monotonic() < deadline:
             try:
-                self.node = self.node or Node(self.cluster, self.nodes[self.leader])
+                self.node = self.node or Node(self.cluster, self.nodes[self.leader], self.context, self.leader)
                 answer = self.node.ask(operation)
                 if answer.varint() == 0:
                     return answer
                 refusal = answer.varint()
+                is_unknown |= refusal == 1
                 if refusal > 2:
                     raise SystemExit(f"request refused with code {refusal}; an earlier attempt may have taken effect")
                 if refusal < 2 and answer.varint() == 1:  # redirected to the leader
                     self.leader, self.node = answer.varint(), None
                     continue
+            except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError):
+                down.add(self.leader)
+                is_unknown |= self.node is not None
+            except (Denied, ssl.SSLError) as error:
+                denied[self.leader] = error
             except OSError:
-                pass
+                down.add(self.leader)
+                is_unknown |= self.node is not None
+            if denied and len(down.union(denied)) == len(self.nodes):
+                doubt = "; a write may have taken effect" if is_unknown else ""
+                print(f"{DENIED}{denied.popitem()[1]}{doubt}", file=sys.stderr)
+                raise SystemExit(3 if is_unknown else 7)
             self.leader, self.node = (self.leader + 1) % len(self.nodes), None
             time.sleep(0.05)
         raise SystemExit("no leader responded in time: a write may have taken effect")
@@ -115,9 +162,11 @@ class Client:
 
 
 if __name__ == "__main__":
-    with open(os.environ.get("QUORATE_CONFIG", "quorate-data/cluster.toml"), "rb") as file:
+    path = os.environ.get("QUORATE_CONFIG", "quorate-data/cluster.toml")
+    with open(path, "rb") as file:
         config = tomllib.load(file)
-    client = Client(config["name"], config["nodes"])
+    has_tls = "tls" in config and config["tls"].get("mode") != "accept"
+    client = Client(config["name"], config["nodes"], tls_context(path, config["tls"]) if has_tls else None)
     match sys.argv[1:]:
         case ["put", key, value]:
             client.put(key, value)

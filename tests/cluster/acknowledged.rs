@@ -165,6 +165,7 @@ async fn with_nodes(
                     .collect(),
                 directory: PathBuf::new(),
                 trace: PathBuf::new(),
+                tls: None,
             },
             bug,
             heartbeat: Duration::from_millis(30),

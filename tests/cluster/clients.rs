@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use quorate::consistency;
 use quorate_node::key_value::{Client, Session};
+use quorate_node::tls::Tls;
 use quorate_node::transport::CallError;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -40,6 +41,7 @@ pub struct Clients {
     pub counts: Arc<Counts>,
     stop: CancellationToken,
     tasks: JoinSet<()>,
+    tls: Option<Tls>,
 }
 
 /// How much is under way, and was answered.
@@ -61,7 +63,7 @@ struct Worker {
 
 impl Clients {
     /// Sets clients to work, whose history is written to this file.
-    pub fn start(nodes: &[SocketAddr], history: &Path) -> Self {
+    pub fn start(nodes: &[SocketAddr], tls: Option<Tls>, history: &Path) -> Self {
         let history = Arc::new(History::create(history));
         let counts = Arc::new(Counts::default());
         let stop = CancellationToken::new();
@@ -71,7 +73,7 @@ impl Clients {
             let done = Arc::new(AtomicU64::new(0));
             for member in 0..GROUP {
                 let worker = Worker {
-                    client: client(nodes),
+                    client: Arc::new(client(nodes, &tls, PATIENCE).with_turn(TURN)),
                     session: None,
                     name: names.fetch_add(1, Ordering::Relaxed),
                     names: Arc::clone(&names),
@@ -90,6 +92,7 @@ impl Clients {
             history,
             counts,
             stop,
+            tls,
             tasks: {
                 let mut all = JoinSet::new();
                 all.spawn(async move { while tasks.join_next().await.is_some() {} });
@@ -102,11 +105,7 @@ impl Clients {
     pub async fn finish(mut self, nodes: &[SocketAddr]) -> Arc<History> {
         self.stop.cancel();
         while self.tasks.join_next().await.is_some() {}
-        let client = Arc::new(Client::new(
-            CLUSTER,
-            nodes.to_vec(),
-            Duration::from_secs(30),
-        ));
+        let client = client(nodes, &self.tls, Duration::from_secs(30));
         for key in self.history.keys() {
             self.history.asked(READER, &key, Operation::Read);
             let value = client
@@ -119,8 +118,8 @@ impl Clients {
     }
 }
 
-fn client(nodes: &[SocketAddr]) -> Arc<Client> {
-    Arc::new(Client::new(CLUSTER, nodes.to_vec(), PATIENCE).with_turn(TURN))
+fn client(nodes: &[SocketAddr], tls: &Option<Tls>, patience: Duration) -> Client {
+    Client::new(CLUSTER, nodes.to_vec(), patience).with_tls(tls.clone())
 }
 
 /// A swap of what was seen last.

@@ -2,19 +2,19 @@
 
 use std::path::Path;
 use std::sync::atomic::Ordering;
+use std::thread;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate_command::links::Condition;
-use quorate_node::key_value::Client;
+use quorate_command::namespaces::Namespaces;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::Program;
 use crate::clients::Clients;
 
 use crate::node::{Arguments, Bug};
-use crate::place::CLUSTER;
-use crate::processes::Processes;
+use crate::processes::{Nodes, Processes};
 use crate::steadiness::once;
 
 /// How many nodes there are.
@@ -126,7 +126,7 @@ impl Fault {
             }
             // The target of the third transfer is killed during the transfer.
             Self::LeaderHandsOver => {
-                let client = Client::new(CLUSTER, processes.addresses.clone(), LASTING);
+                let client = processes.client(LASTING);
                 for to in [1, 2] {
                     let to = ProcessId((leader + to) % NODES);
                     // A transfer may fail: the target may be slow. `tests/commands/transfer.rs` asserts that transfers succeed.
@@ -216,10 +216,8 @@ async fn restart_between(processes: &mut Processes) {
     processes.links_of(between, Condition::Good);
 }
 
-/// Injects faults one after the other while clients are at work, which must be served again after each. Checks the clients' history and
-/// the servers' votes at the end.
-async fn befall_all(bug: Bug) -> Result<(), String> {
-    let nodes = move |place| {
+fn nodes(bug: Bug) -> Nodes {
+    Box::new(move |place| {
         Program::KeyValue(Arguments {
             place,
             bug,
@@ -227,13 +225,37 @@ async fn befall_all(bug: Bug) -> Result<(), String> {
             election: Duration::from_millis(250),
             snapshot_bytes: 10_000,
         })
-    };
-    let mut processes = Processes::start(NODES, Box::new(nodes)).await;
+    })
+}
+
+async fn befall_all(bug: Bug) -> Result<(), String> {
+    let processes = Processes::start(NODES, nodes(bug)).await;
+    inject(processes, faults(bug), &format!("{bug:?}")).await
+}
+
+/// Runs all faults on nodes that require TLS, and whose packets cross a bridge.
+pub fn withstands_with_tls_in_namespaces() -> Result<(), String> {
+    run_in_namespaces(async |namespaces| {
+        let processes = Processes::across(&namespaces, nodes(Bug::None));
+        let processes = processes.with_links(Namespaces::ADDRESSES[0]).await;
+        let processes = processes.with_tls().started();
+        processes.serves().await;
+        let plain = processes.client(PATIENCE).with_tls(None);
+        match plain.get("key".into()).await {
+            Err(error) if error.is_denied() => inject(processes, &FAULTS, "tls").await,
+            other => Err(format!("a client in plain text got {other:?}")),
+        }
+    })
+}
+
+/// Injects faults one after the other while clients are at work, which must be served again after each. Checks the clients' history and
+/// the servers' votes at the end.
+async fn inject(mut processes: Processes, faults: &[Fault], name: &str) -> Result<(), String> {
     processes.serves().await;
-    let history = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("faults-{bug:?}.ndjson"));
-    let clients = Clients::start(&processes.addresses, &history);
+    let history = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("faults-{name}.ndjson"));
+    let clients = Clients::start(&processes.addresses, processes.tls.clone(), &history);
     let counts = &clients.counts;
-    for fault in faults(bug) {
+    for fault in faults {
         sleep(CALM).await;
         let in_flight = timeout(PATIENCE, async {
             loop {
@@ -301,4 +323,23 @@ pub fn run(test: impl Future<Output = Result<(), String>> + Send + 'static) -> R
     let outcome = runtime.block_on(async { tokio::spawn(test).await });
     // A cluster that is wrong may also not serve.
     outcome.unwrap_or_else(|panic| Err(panic.to_string()))
+}
+
+/// Runs a test at the first side of new network namespaces.
+pub fn run_in_namespaces<F>(
+    test: impl FnOnce(Namespaces) -> F + Send + 'static,
+) -> Result<(), String>
+where
+    F: Future<Output = Result<(), String>> + Send + 'static,
+{
+    let namespaces = Namespaces::new().map_err(|error| format!("{error:#}"))?;
+    // The runtime's threads inherit the namespace of the thread that creates them.
+    let there = thread::spawn(move || {
+        let entered = namespaces.entrance(0).enter();
+        entered.map_err(|error| format!("{error:#}"))?;
+        run(test(namespaces))
+    });
+    there
+        .join()
+        .map_err(|_| "the test has panicked".to_owned())?
 }

@@ -212,6 +212,11 @@ fn main() {
         };
         trials.push(Trial::test(name, is_replaced).with_ignored_flag(!has_namespaces));
     }
+    let with_tls = Trial::test(
+        "nodes with TLS in network namespaces withstand all faults",
+        move || Ok((0..rounds).try_for_each(|_| faults::withstands_with_tls_in_namespaces())?),
+    );
+    trials.push(with_tls.with_ignored_flag(!has_namespaces));
     trials.push(Trial::test(
         "whatever befalls nodes, clients of registers see what the atlas promises of each kind",
         move || {

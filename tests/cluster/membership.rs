@@ -244,7 +244,7 @@ async fn are_served(clients: &Clients) -> Result<(), String> {
 pub async fn changes_under_faults() -> Result<(), String> {
     let mut cluster = Cluster::start().await;
     let kept = Path::new(env!("CARGO_TARGET_TMPDIR"));
-    let clients = Clients::start(&cluster.addresses(), &kept.join("membership.ndjson"));
+    let clients = Clients::start(&cluster.addresses(), None, &kept.join("membership.ndjson"));
     let changed = cluster.change_all(&clients).await;
     let log = kept.join("membership.log");
     fs::copy(cluster.path("log"), &log).unwrap();

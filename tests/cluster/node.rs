@@ -10,7 +10,7 @@ use quorate::raft::{
 };
 use quorate_models::mutant::{Mutated, unforced};
 use quorate_node::key_value::{KeyValue, KeyValueSettings, Map, Operation, PROTOCOL};
-use quorate_node::runtime::{Node, Service, Trace};
+use quorate_node::runtime::{Node, Readiness, Service, Trace};
 use quorate_node::storage::{self, Store, Version1Log};
 use quorate_node::transport::{self, Outbox};
 use serde::{Deserialize, Serialize};
@@ -194,9 +194,10 @@ pub async fn run(arguments: Arguments) {
         .place
         .store(PROTOCOL, arguments.bug != Bug::NeverSyncs);
     let trace = arguments.place.trace();
+    let tls = arguments.place.credentials();
     assemble(arguments, store, Some(trace))
         .await
-        .run(CancellationToken::new())
+        .run_with_peers(CancellationToken::new(), &Readiness::default(), None, tls)
         .await
         .expect("a disk that works");
 }

@@ -7,8 +7,9 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_node::runtime::{Node, NodeSettings, Service, Trace, disks};
+use quorate_node::runtime::{Node, NodeSettings, Service, Trace, disks_with_tls};
 use quorate_node::storage::{Disks, Identity, Store};
+use quorate_node::tls::{Files, Mode, Tls};
 use quorate_node::transport::{Hello, Speaker, bind};
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +26,8 @@ pub struct Place {
     pub peers: BTreeMap<u16, SocketAddr>,
     pub directory: PathBuf,
     pub trace: PathBuf,
+    /// The directory of the certificates, if the node requires TLS.
+    pub tls: Option<PathBuf>,
 }
 
 /// The owner of a node's data.
@@ -58,6 +61,12 @@ impl Place {
         Trace::new(LineWriter::new(trace.expect("a trace")))
     }
 
+    pub fn credentials(&self) -> Option<Tls> {
+        let me = ProcessId(self.node);
+        let files = Files::of_node(self.tls.as_ref()?, me);
+        Some(Tls::for_node(files, CLUSTER, me, Mode::Require).expect("a certificate"))
+    }
+
     /// A node there. One that does not know the others' disks accepts any.
     pub async fn node<P: Protocol, S: Service<P>>(
         self,
@@ -69,6 +78,7 @@ impl Place {
         knows_disks: bool,
     ) -> Node<P, S> {
         let me = ProcessId(self.node);
+        let tls = self.credentials();
         let peers = self.peers.into_iter();
         let peers = peers
             .map(|(peer, address)| (ProcessId(peer), address.into()))
@@ -88,7 +98,15 @@ impl Place {
             disks: Disks::new(),
         };
         if knows_disks {
-            let known = disks(&store, me, &hello, &listener, &peers, &settings.transport);
+            let known = disks_with_tls(
+                &store,
+                me,
+                &hello,
+                &listener,
+                &peers,
+                &settings.transport,
+                tls.as_ref(),
+            );
             hello.disks = known.await.expect("a disk that works");
         }
         Node {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -15,6 +15,7 @@ use quorate_command::links::{Condition, Link};
 use quorate_command::load::free_ports;
 use quorate_command::namespaces::{Entrance, Namespaces};
 use quorate_node::key_value::{Client, Role};
+use quorate_node::tls::{Files, Tls};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tempfile::TempDir;
@@ -23,6 +24,7 @@ use tokio::time::{Instant, sleep};
 use crate::Program;
 
 use crate::place::{CLUSTER, Place};
+use crate::programs::quorate;
 
 /// How long to wait for what must come about.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -39,6 +41,8 @@ pub struct Processes {
     nodes: Nodes,
     /// The way to the last node's side of a network, if it is alone there.
     to_last: Option<Entrance>,
+    /// The credentials of clients, if the nodes require TLS.
+    pub tls: Option<Tls>,
 }
 
 impl Drop for Processes {
@@ -48,54 +52,90 @@ impl Drop for Processes {
 }
 
 impl Processes {
-    /// Starts so many.
+    /// Starts so many, in plain text.
     pub async fn start(count: u16, nodes: Nodes) -> Self {
-        let first = free_ports(count);
-        let ports = first..first + count;
-        let addresses: Vec<_> = ports
-            .map(|port| SocketAddr::from(([127, 0, 0, 1], port)))
-            .collect();
-        let mut links = BTreeMap::new();
-        for from in 0..count {
-            for to in (0..count).filter(|to| *to != from) {
-                let link = Link::to(addresses[usize::from(to)]).await.unwrap();
-                links.insert((from, to), link);
-            }
-        }
-        Self::start_at(addresses, links, nodes, None)
+        Self::local(count, nodes).await.started()
     }
 
-    /// Starts three, of which the last is alone at the second side of a network. This thread is at the first side.
-    pub fn start_in(namespaces: &Namespaces, nodes: Nodes) -> Self {
+    /// A cluster on loopback, not started yet.
+    pub async fn local(count: u16, nodes: Nodes) -> Self {
+        let first = free_ports(count);
+        let addresses = (first..first + count).map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
+        let processes = Self::at(addresses.collect(), nodes, None);
+        processes.with_links(Ipv4Addr::LOCALHOST).await
+    }
+
+    /// Three nodes, not started yet. The last is alone at the second side of a network, and this
+    /// thread is at the first side.
+    pub fn across(namespaces: &Namespaces, nodes: Nodes) -> Self {
         let [first, second] = Namespaces::ADDRESSES;
         let addresses = [first, first, second].into_iter().zip(4100..);
         let addresses = addresses.map(SocketAddr::from).collect();
-        Self::start_at(
-            addresses,
-            BTreeMap::new(),
-            nodes,
-            Some(namespaces.entrance(1)),
-        )
+        Self::at(addresses, nodes, Some(namespaces.entrance(1)))
     }
 
-    fn start_at(
-        addresses: Vec<SocketAddr>,
-        links: BTreeMap<(u16, u16), Link>,
-        nodes: Nodes,
-        to_last: Option<Entrance>,
-    ) -> Self {
-        let mut processes = Self {
+    fn at(addresses: Vec<SocketAddr>, nodes: Nodes, to_last: Option<Entrance>) -> Self {
+        Self {
             directory: tempfile::tempdir().unwrap(),
             addresses,
-            links,
+            links: BTreeMap::new(),
             running: BTreeMap::new(),
             nodes,
             to_last,
-        };
-        for node in processes.all() {
-            processes.restart(node);
+            tls: None,
         }
-        processes
+    }
+
+    /// Connects the nodes through proxies that listen on `host`.
+    pub async fn with_links(mut self, host: Ipv4Addr) -> Self {
+        for from in self.all() {
+            for to in self.all().filter(|to| *to != from) {
+                let link = Link::at(host, self.addresses[usize::from(to)]).await;
+                self.links.insert((from, to), link.unwrap());
+            }
+        }
+        self
+    }
+
+    /// Makes the nodes require TLS, with certificates from `quorate certificate`.
+    pub fn with_tls(mut self) -> Self {
+        let file = self.cluster_file("[tls]");
+        for arguments in ["authority", "node", "client admin --role admin"] {
+            let mut command = quorate(["certificate"].into_iter().chain(arguments.split(' ')));
+            let output = command.arg("--config").arg(&file).output().unwrap();
+            assert!(output.status.success(), "{output:?}");
+        }
+        let files = Files::of_client(&self.certificates(), "admin");
+        self.tls = Some(Tls::for_client(files, CLUSTER).unwrap());
+        self
+    }
+
+    pub fn started(mut self) -> Self {
+        for node in self.all() {
+            self.restart(node);
+        }
+        self
+    }
+
+    /// Writes a cluster file that ends with these lines, and returns its path.
+    pub fn cluster_file(&self, lines: &str) -> PathBuf {
+        let nodes = Vec::from_iter(self.addresses.iter().map(ToString::to_string));
+        let file = self.directory.path().join("cluster.toml");
+        fs::write(
+            &file,
+            format!("name = {CLUSTER:?}\nnodes = {nodes:?}\n{lines}\n"),
+        )
+        .unwrap();
+        file
+    }
+
+    fn certificates(&self) -> PathBuf {
+        self.directory.path().join("tls")
+    }
+
+    /// A client of the key-value store.
+    pub fn client(&self, patience: Duration) -> Client {
+        Client::new(CLUSTER, self.addresses.clone(), patience).with_tls(self.tls.clone())
     }
 
     /// The numbers of all nodes.
@@ -127,6 +167,7 @@ impl Processes {
                 .collect(),
             directory: self.data(node),
             trace: self.trace(node),
+            tls: self.tls.is_some().then(|| self.certificates()),
         };
         let mut command = Command::new(std::env::current_exe().unwrap());
         command
@@ -211,7 +252,7 @@ impl Processes {
 
     /// Who leads: of those who say so, the one of the latest term.
     pub async fn leader(&self) -> u16 {
-        let client = Client::new(CLUSTER, self.addresses.clone(), Duration::from_millis(500));
+        let client = self.client(Duration::from_millis(500));
         let deadline = Instant::now() + PATIENCE;
         loop {
             let mut leaders = BTreeMap::new();
@@ -232,7 +273,7 @@ impl Processes {
 
     /// Waits until something can be written.
     pub async fn serves(&self) {
-        let client = Arc::new(Client::new(CLUSTER, self.addresses.clone(), PATIENCE));
+        let client = Arc::new(self.client(PATIENCE));
         let mut session = client.session().await.expect("the cluster serves again");
         let done = session.put("serves".into(), "yes".into()).await;
         done.expect("the cluster serves again");

@@ -3,8 +3,11 @@
 use std::path::Path;
 use std::process::Command;
 
+use crate::faults::NODES;
 use crate::node::Bug;
-use crate::steadiness::start;
+use crate::processes::Processes;
+use crate::programs::quorate;
+use crate::steadiness::nodes;
 
 const CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/client.py");
 
@@ -16,7 +19,7 @@ pub fn is_installed() -> bool {
     output.is_ok_and(|output| output.status.success())
 }
 
-/// Runs the current client, and the released one from its fixture.
+/// Runs the current client with and without TLS, and the released one from its fixture.
 pub async fn is_served() -> Result<(), String> {
     let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
     let archive = concat!(
@@ -27,22 +30,20 @@ pub async fn is_served() -> Result<(), String> {
     tar.args(["-xzf", archive, "./client.py"])
         .current_dir(&directory);
     assert!(tar.status().is_ok_and(|status| status.success()));
-    serves(&directory.path().join("client.py")).await?;
-    serves(Path::new(CLIENT)).await
+    serves(&directory.path().join("client.py"), false).await?;
+    serves(Path::new(CLIENT), false).await?;
+    serves(Path::new(CLIENT), true).await
 }
 
 /// The client writes and reads while one node after the other is restarted.
-async fn serves(script: &Path) -> Result<(), String> {
-    let mut processes = start(Bug::None, u64::MAX).await;
-    let nodes: Vec<_> = processes
-        .addresses
-        .iter()
-        .map(ToString::to_string)
-        .collect();
-    let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
-    let file = directory.path().join("cluster.toml");
-    let text = format!("name = {:?}\nnodes = {nodes:?}\n", crate::place::CLUSTER);
-    std::fs::write(&file, text).map_err(|error| error.to_string())?;
+async fn serves(script: &Path, has_tls: bool) -> Result<(), String> {
+    let processes = Processes::local(NODES, nodes(Bug::None, u64::MAX)).await;
+    let (mut processes, table) = match has_tls {
+        true => (processes.with_tls().started(), "[tls]"),
+        false => (processes.started(), ""),
+    };
+    processes.serves().await;
+    let file = processes.cluster_file(table);
     let client = |arguments: &[&str]| {
         let mut command = Command::new("python3");
         command
@@ -64,6 +65,21 @@ async fn serves(script: &Path) -> Result<(), String> {
             return Err(format!("{value:?} was written, and {read:?} read"));
         }
         processes.restart(node);
+    }
+    if has_tls {
+        let mut issue = quorate("certificate client reader --role read --config".split(' '));
+        assert!(issue.arg(&file).output().unwrap().status.success());
+        for (table, cause) in [
+            ("[tls]\nidentity = 'reader'", "lacks the role write"),
+            ("", "requires TLS"),
+        ] {
+            processes.cluster_file(table);
+            match client(&["put", "nothing", "value"]) {
+                Err(error) if error.contains(cause) => {}
+                other => return Err(format!("{table}: {other:?}")),
+            }
+        }
+        processes.cluster_file(table);
     }
     match client(&["get", "nothing"]) {
         Err(told) if told.contains("no such key") => Ok(()),

@@ -1,18 +1,16 @@
 //! A leader stays in office as long as a quorum hears it and is heard, and no longer.
 
-use std::thread;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate_command::links::Condition;
 use quorate_command::namespaces::{Namespaces, Side};
-use quorate_node::key_value::{Client, Status};
+use quorate_node::key_value::Status;
 use tokio::time::{Instant, sleep};
 
 use crate::Program;
-use crate::faults::{NODES, run};
+use crate::faults::{NODES, run_in_namespaces};
 use crate::node::{Arguments, Bug};
-use crate::place::CLUSTER;
 use crate::processes::{Nodes, Processes};
 
 /// The shortest election timeout. The longest is half as long again.
@@ -25,7 +23,7 @@ const ABSENCES: [usize; 2] = [4, 20];
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Nodes that take a snapshot after so many bytes of commands.
-fn nodes(bug: Bug, snapshot_bytes: u64) -> Nodes {
+pub fn nodes(bug: Bug, snapshot_bytes: u64) -> Nodes {
     Box::new(move |place| {
         Program::KeyValue(Arguments {
             place,
@@ -50,7 +48,7 @@ pub async fn once(
     node: u16,
     is_true: impl Fn(&Status) -> bool,
 ) -> Result<Status, String> {
-    let client = Client::new(CLUSTER, processes.addresses.clone(), ELECTION);
+    let client = processes.client(ELECTION);
     let deadline = Instant::now() + PATIENCE;
     loop {
         match client.status(ProcessId(node)).await {
@@ -122,10 +120,10 @@ pub async fn a_deaf_leader_is_replaced(bug: Bug) -> Result<(), String> {
 /// A leader that is alone at one side of a network is replaced although the packets of one direction arrive: those that `sender` sends are
 /// lost, and with them the acknowledgements of TCP. This thread is at the first side.
 async fn replace_alone(namespaces: Namespaces, sender: Side) -> Result<(), String> {
-    let processes = Processes::start_in(&namespaces, nodes(Bug::None, SNAPSHOT_BYTES));
+    let processes = Processes::across(&namespaces, nodes(Bug::None, SNAPSHOT_BYTES)).started();
     processes.serves().await;
     let alone = ProcessId(NODES - 1);
-    let client = Client::new(CLUSTER, processes.addresses.clone(), PATIENCE);
+    let client = processes.client(PATIENCE);
     let transfer = client.transfer_leadership(Some(alone)).await;
     transfer.map_err(|error| error.to_string())?;
     let cut = |is_cut| {
@@ -143,14 +141,5 @@ async fn replace_alone(namespaces: Namespaces, sender: Side) -> Result<(), Strin
 
 /// The same, in network namespaces of its own.
 pub fn a_leader_is_replaced_if_packets_are_lost_from(sender: Side) -> Result<(), String> {
-    let namespaces = Namespaces::new().map_err(|error| format!("{error:#}"))?;
-    // The threads of the runtime are where the thread is that makes it.
-    let there = thread::spawn(move || {
-        let entered = namespaces.entrance(0).enter();
-        entered.map_err(|error| format!("{error:#}"))?;
-        run(replace_alone(namespaces, sender))
-    });
-    there
-        .join()
-        .map_err(|_| "the test has panicked".to_owned())?
+    run_in_namespaces(move |namespaces| replace_alone(namespaces, sender))
 }

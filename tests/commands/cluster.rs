@@ -121,7 +121,12 @@ impl Cluster {
 
     /// A node's answer to Prometheus.
     pub fn prometheus(&self, node: u16, path: &str) -> String {
-        let mut stream = TcpStream::connect(("127.0.0.1", self.port + 3 + node)).unwrap();
+        self.prometheus_at(3 + node, path)
+    }
+
+    /// The same, at this offset from the cluster's first port.
+    pub fn prometheus_at(&self, offset: u16, path: &str) -> String {
+        let mut stream = TcpStream::connect(("127.0.0.1", self.port + offset)).unwrap();
         let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
         stream.write_all(request.as_bytes()).unwrap();
         let mut answer = String::new();

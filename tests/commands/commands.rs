@@ -21,5 +21,6 @@ mod recover;
 mod registers;
 mod status;
 mod surroundings;
+mod tls;
 mod transfer;
 mod upgrade;

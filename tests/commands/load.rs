@@ -18,12 +18,16 @@ pub struct Writers {
 
 impl Writers {
     pub fn start(cluster: &Cluster) -> Self {
-        let client = Arc::new(Client::new(&cluster.name(), cluster.addresses(), PATIENCE));
+        Self::of(Client::new(&cluster.name(), cluster.addresses(), PATIENCE))
+    }
+
+    pub fn of(client: Client) -> Self {
+        let client = Arc::new(client);
         let is_over = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_over);
         let write = async move |writer| {
             let (mut session, mut keys) = (client.session().await.unwrap(), Vec::new());
-            while !flag.load(Ordering::Relaxed) {
+            while keys.is_empty() || !flag.load(Ordering::Relaxed) {
                 let key = format!("{writer}-{}", keys.len());
                 session
                     .put(key.clone().into(), "value".into())
@@ -42,7 +46,7 @@ impl Writers {
         Self { is_over, thread }
     }
 
-    /// Returns the keys that were acknowledged.
+    /// Returns the keys that were acknowledged: at least one of each client.
     pub fn finish(self) -> Vec<String> {
         self.is_over.store(true, Ordering::Relaxed);
         self.thread.join().unwrap()

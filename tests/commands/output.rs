@@ -14,7 +14,7 @@ fn printed(arguments: &[&str]) -> String {
 }
 
 /// Runs a short benchmark with one client.
-fn bench(flags: &[&str]) -> Output {
+pub fn bench(flags: &[&str]) -> Output {
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let mut bench = quorate(["bench", "--clients", "1", "--seconds", "0.1", "--directory"]);
     bench.arg(directory.path().join("data")).args(flags);

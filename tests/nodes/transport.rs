@@ -790,3 +790,27 @@ fn whatever_bytes_come_a_node_goes_on_serving() {
         });
     });
 }
+
+/// Linux has every address of 127.0.0.0/8 on its loopback interface.
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn the_handshakes_of_one_host_do_not_displace_those_of_another() {
+    let settings = TransportSettings {
+        greetings_max: 4,
+        hello_timeout: 2 * PATIENCE,
+        ..settings()
+    };
+    let (_node, address) = alone(&settings).await;
+    let mut slow = TcpStream::connect(address).await.unwrap();
+    let mut flood = Vec::new();
+    for _ in 0..8 {
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 2], 0).into()).unwrap();
+        flood.push(socket.connect(address).await.unwrap());
+    }
+    let displaced = timeout(PATIENCE, flood[0].read(&mut [0])).await;
+    assert_eq!(displaced.unwrap().unwrap(), 0);
+    // The node responds even to an empty hello, as long as the connection has its slot.
+    slow.write_all(&[0; 4]).await.unwrap();
+    assert_eq!(slow.read(&mut [0]).await.unwrap(), 1);
+}

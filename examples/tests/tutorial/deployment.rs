@@ -4,12 +4,14 @@ use std::fmt::Debug;
 use std::fs;
 use std::net::TcpListener;
 use std::num::NonZeroUsize;
+use std::os::unix::fs::PermissionsExt;
 use std::sync::mpsc;
 use std::time::Duration;
 
 use high_water::HighWater;
 use quorate::protocol::ProcessId;
 use quorate_node::deployment::{Deployment, Error};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair, SanType};
 use tempfile::TempDir;
 
 use crate::ports::free_addresses;
@@ -171,4 +173,38 @@ fn an_expired_request_does_not_count_towards_the_limit() {
         }
         drop(alone);
     });
+}
+
+#[test]
+fn with_tls_only_clients_with_the_role_write_are_served() {
+    let certificates = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: String| {
+        let file = certificates.path().join(name);
+        fs::write(&file, text).unwrap();
+        fs::set_permissions(file, fs::Permissions::from_mode(0o600)).unwrap();
+    };
+    let mut parameters = CertificateParams::default();
+    parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let authority = CertifiedIssuer::self_signed(parameters, KeyPair::generate().unwrap()).unwrap();
+    write("ca.pem", authority.pem());
+    for path in ["node/0", "node/1", "client/w/write", "client/r/read"] {
+        let (mut parameters, key) = (CertificateParams::default(), KeyPair::generate().unwrap());
+        let uri = format!("quorate://my%20test/{path}");
+        parameters.subject_alt_names = vec![SanType::URI(uri.try_into().unwrap())];
+        let stem = Vec::from_iter(path.split('/').take(2)).join("-");
+        write(
+            &format!("{stem}.pem"),
+            parameters.signed_by(&key, &authority).unwrap().pem(),
+        );
+        write(&format!("{stem}.key"), key.serialize_pem());
+    }
+    let plain = at("my test", &free_addresses(3)).unwrap();
+    let directory = stores(&plain);
+    let secured = |client| plain.clone().tls(&certificates, client);
+    let _nodes = [FIRST, SECOND].map(|node| secured("w").start(node, &directory).unwrap());
+    assert_fails(secured("w").start(ProcessId(2), &directory), "node-2.pem");
+    let submit = |deployment: Deployment<_>, value| deployment.client()?.submit(FIRST, &value);
+    assert_fails(submit(secured("r"), 9), "lacks the role write");
+    assert_fails(submit(plain.clone(), 9), "requires TLS");
+    assert_eq!(submit(secured("w"), 1).unwrap(), 1);
 }

@@ -1,0 +1,122 @@
+//! The files that `quorate` issues, and the ones with which a node refuses to start.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+
+use rcgen::{ExtendedKeyUsagePurpose, date_time_ymd};
+
+use super::{TestAuthority, uri};
+use crate::cluster::Cluster;
+use crate::programs::{Running, fails, quorate};
+
+#[test]
+fn keys_are_private_and_appear_in_no_log_trace_store_or_backup() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let [trace, backup] = ["trace", "backup"].map(|name| cluster.data().join(name));
+    let mut serve = cluster.serve(0);
+    serve.env("RUST_LOG", "trace").arg("--trace").arg(&trace);
+    let mut node = Running::start(serve);
+    cluster.does("put key value");
+    cluster.prints(0, ["backup", "--to", backup.to_str().unwrap()]);
+    let mut written = node.stop() + &format!("{:?}", cluster.credentials_of("admin"));
+    for file in [
+        trace,
+        backup,
+        cluster.file(),
+        cluster.node(0).join("quorate.redb"),
+    ] {
+        written += &String::from_utf8_lossy(&fs::read(file).unwrap());
+    }
+    for name in ["ca.key", "node-0.key", "client-admin.key"] {
+        let file = cluster.tls_file(name);
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+        let key = fs::read_to_string(file).unwrap();
+        assert!(
+            key.lines().take(3).all(|line| !written.contains(line)),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn a_node_does_not_start_with_files_that_its_peers_would_refuse() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let authority = TestAuthority::trusted_by(&cluster);
+    let named = |id: u16| vec![uri(&cluster.name(), &format!("node/{id}"))];
+    let refuses = |why| fails(cluster.serve(0), why);
+    let key = cluster.tls_file("node-0.key");
+    fs::write(cluster.tls_file("revoked.txt"), "# comment\nalice\n").unwrap();
+    refuses("revoked.txt: line 2 is not");
+    fs::remove_file(cluster.tls_file("revoked.txt")).unwrap();
+    fs::set_permissions(&key, Permissions::from_mode(0o644)).unwrap();
+    refuses("other users have access to this private key");
+    fs::copy(cluster.tls_file("client-admin.key"), &key).unwrap();
+    refuses("the key does not match");
+    fs::write(&key, "secret").unwrap();
+    refuses("expected an unencrypted private key");
+    authority.issue(&cluster, "node-0", |it| it.subject_alt_names = named(1));
+    refuses("wrong name: node 1, not node 0");
+    authority.issue(&cluster, "node-0", |it| {
+        it.not_after = date_time_ymd(2001, 2, 3)
+    });
+    refuses("expired on 2001-02-03 00:00 UTC");
+    authority.issue(&cluster, "node-0", |it| {
+        it.subject_alt_names = named(0);
+        it.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+    });
+    refuses("wrong extended key usage");
+    TestAuthority::new("foreign").issue(&cluster, "node-0", |it| it.subject_alt_names = named(0));
+    refuses("unknown authority");
+    fs::remove_file(cluster.tls_file("node-0.pem")).unwrap();
+    refuses("quorate certificate node 0");
+}
+
+#[test]
+fn only_required_tls_allows_remote_addresses() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let local = cluster.addresses()[0].to_string();
+    // Issuing reads the cluster file, and opens no socket.
+    let issues = || {
+        let mut command = quorate(["certificate", "node", "--config"]);
+        command.arg(cluster.file());
+        command
+    };
+    cluster.edit(&local, "node-0.example:4100");
+    assert!(issues().output().unwrap().status.success());
+    cluster.edit("metrics = [\"127.0.0.1", "metrics = [\"node-0.example");
+    fails(issues(), "set metrics = true in [tls]");
+    cluster.edit("metrics = false", "metrics = true");
+    assert!(issues().output().unwrap().status.success());
+    cluster.edit("\"require\"", "\"prefer\"");
+    fails(issues(), "set mode = \"require\" in [tls]");
+}
+
+#[test]
+fn commands_explain_a_missing_authority_or_identity() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let refuses = |line: &str, why| {
+        let mut command = quorate(line.split(' '));
+        command.arg("--config").arg(cluster.file());
+        fails(command, why);
+    };
+    refuses("get key --identity alice", "--identity needs TLS");
+    refuses("certificate node", "quorate certificate authority");
+    cluster.does("certificate authority");
+    refuses("certificate authority", "ca.key already exists");
+    cluster.prints(2, ["certificate", "client", "../alice", "--role", "read"]);
+    fs::write(
+        cluster.tls_file("ca.pem"),
+        TestAuthority::new("own").0.pem(),
+    )
+    .unwrap();
+    refuses("certificate node", "use your own authority's tools");
+    cluster.edit("[clients]", "[tls]\n[clients]");
+    refuses("get key", "cannot act as client admin");
+}
+
+#[test]
+fn the_benchmark_runs_with_tls() {
+    let output = crate::output::bench(&["--tls", "--json"]);
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(String::from_utf8_lossy(&output.stdout).lines().count(), 2);
+}
