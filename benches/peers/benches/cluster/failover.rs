@@ -41,7 +41,7 @@ pub fn compare(directory: &Path) -> Result<()> {
     for trial in 0..TRIALS {
         let directory = directory.join(format!("etcd-{trial}"));
         fs::create_dir(&directory)?;
-        let downtime = runtime.block_on(downtime(Etcd::start(&directory, &TIMEOUTS)?))?;
+        let downtime = runtime.block_on(downtime(Etcd::start(&directory, &TIMEOUTS, false)?))?;
         times.push(downtime.as_secs_f64() * 1000.0);
         fs::remove_dir_all(&directory)?;
     }

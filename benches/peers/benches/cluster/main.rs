@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use clap::Parser;
-use etcd_client::Client;
+use etcd_client::{Client, ConnectOptions};
 use quorate_command::load::{Disk, Load, Measured, free_ports, plot, table};
 
+mod certificates;
 mod failover;
 
 /// How long etcd may take until it serves.
@@ -47,6 +48,9 @@ struct Arguments {
     /// Measure the downtime after the leader is killed, instead of throughput.
     #[arg(long)]
     failover: bool,
+    /// Use mutual TLS in both systems, and also compare Quorate with its plain throughput.
+    #[arg(long, conflicts_with = "failover")]
+    tls: bool,
     /// What cargo says when this is to be measured, and not only tried.
     #[arg(long, hide = true)]
     bench: bool,
@@ -81,9 +85,15 @@ fn compare(arguments: &Arguments) -> Result<()> {
     let mut compared = Vec::new();
     for &clients in &arguments.clients {
         // Quorate's puts and gets, and etcd's, of each round.
-        let mut rounds = Vec::new();
+        let (mut rounds, mut plain) = (Vec::new(), Vec::new());
         for _ in 0..arguments.rounds {
-            rounds.push((quorate(arguments, clients)?, etcd(arguments, clients)?));
+            if arguments.tls {
+                plain.push(quorate(arguments, clients, false)?);
+            }
+            rounds.push((
+                quorate(arguments, clients, arguments.tls)?,
+                etcd(arguments, clients)?,
+            ));
         }
         let ratios = |ratio: &dyn Fn(&Measured, &Measured) -> f64, work: usize| {
             let rounds = rounds.iter();
@@ -108,8 +118,20 @@ fn compare(arguments: &Arguments) -> Result<()> {
                 sooner[0],
                 sooner[sooner.len() - 1],
             ));
+            let kept = sorted(rounds.iter().zip(&plain).map(|((tls, _), plain)| {
+                100.0 * tls[number].operations_per_second / plain[number].operations_per_second
+            }));
+            if let (Some(least), Some(most)) = (kept.first(), kept.last()) {
+                compared.push(format!(
+                    "  throughput {:.0} % of plain text ({least:.0} to {most:.0})",
+                    median(&kept)
+                ));
+            }
         }
         let (quorate, etcd): (Vec<_>, Vec<_>) = rounds.into_iter().unzip();
+        if arguments.tls {
+            measured.extend(of_median_throughput(plain));
+        }
         measured.extend(of_median_throughput(quorate));
         measured.extend(of_median_throughput(etcd));
     }
@@ -150,16 +172,21 @@ fn of_median_throughput(rounds: Vec<Vec<Measured>>) -> Vec<Measured> {
     works.collect()
 }
 
-fn quorate(arguments: &Arguments, clients: usize) -> Result<Vec<Measured>> {
+fn quorate(arguments: &Arguments, clients: usize, has_tls: bool) -> Result<Vec<Measured>> {
     let flags = [
         format!("--clients={clients}"),
         format!("--connections={}", arguments.connections),
         format!("--seconds={}", arguments.seconds),
         format!("--value-bytes={}", arguments.value_bytes),
+        format!("--tls={has_tls}"),
     ];
     let rows = quorate_bench(&arguments.directory, &flags.each_ref().map(String::as_str))?;
     let rows = rows.into_iter().map(serde_json::from_value);
-    Ok(rows.collect::<Result<_, _>>()?)
+    let mut rows: Vec<Measured> = rows.collect::<Result<_, _>>()?;
+    if has_tls {
+        rows.iter_mut().for_each(|row| row.system += ", TLS");
+    }
+    Ok(rows)
 }
 
 /// The rows of `quorate bench`, built from this source.
@@ -189,6 +216,8 @@ fn quorate_bench(directory: &Path, flags: &[&str]) -> Result<Vec<serde_json::Val
 struct Etcd {
     nodes: Vec<Child>,
     endpoints: Vec<String>,
+    /// `None` in plain text.
+    options: Option<ConnectOptions>,
 }
 
 impl Drop for Etcd {
@@ -202,15 +231,22 @@ impl Drop for Etcd {
 }
 
 impl Etcd {
-    fn start(directory: &Path, flags: &[&str]) -> Result<Self> {
+    fn start(directory: &Path, flags: &[&str], has_tls: bool) -> Result<Self> {
+        let (tls_flags, options) = has_tls
+            .then(|| certificates::create(directory))
+            .transpose()?
+            .unzip();
+        let scheme = if has_tls { "https" } else { "http" };
         let first = free_ports(2 * NODES as u16);
-        let address = |number: usize| format!("http://127.0.0.1:{}", usize::from(first) + number);
+        let address =
+            |number: usize| format!("{scheme}://127.0.0.1:{}", usize::from(first) + number);
         let peers: Vec<_> = (0..NODES)
             .map(|node| format!("node-{node}={}", address(NODES + node)))
             .collect();
         let mut etcd = Self {
             nodes: Vec::new(),
             endpoints: (0..NODES).map(address).collect(),
+            options,
         };
         for node in 0..NODES {
             let log = File::create(directory.join(format!("log-{node}")))?;
@@ -239,7 +275,7 @@ impl Etcd {
                 "new",
             ]);
             command.args(["--logger", "zap", "--log-level", "error"]);
-            command.args(flags);
+            command.args(flags).args(tls_flags.iter().flatten());
             command
                 .stdin(Stdio::null())
                 .stdout(Stdio::null())
@@ -256,7 +292,7 @@ impl Etcd {
         let deadline = Instant::now() + PATIENCE;
         loop {
             for endpoint in &self.endpoints {
-                if let Ok(mut client) = Client::connect([endpoint], None).await
+                if let Ok(mut client) = Client::connect([endpoint], self.options.clone()).await
                     && let Ok(status) = client.status().await
                     && let Some(header) = status.header()
                     && header.member_id() == status.leader()
@@ -275,7 +311,7 @@ impl Etcd {
 fn etcd(arguments: &Arguments, clients: usize) -> Result<Vec<Measured>> {
     let directory = arguments.directory.join("etcd");
     fs::create_dir_all(&directory)?;
-    let etcd = Etcd::start(&directory, &[])?;
+    let etcd = Etcd::start(&directory, &[], arguments.tls)?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
@@ -289,7 +325,7 @@ async fn measure_etcd(arguments: &Arguments, etcd: &Etcd, clients: usize) -> Res
     let leader = etcd.leader().await?;
     let mut connections = Vec::new();
     for _ in 0..arguments.connections {
-        connections.push(Client::connect([leader], None).await?);
+        connections.push(Client::connect([leader], etcd.options.clone()).await?);
     }
     let clients = connections.iter().cycle().take(clients);
     let mut clients: Vec<Client> = clients.cloned().collect();
@@ -297,7 +333,7 @@ async fn measure_etcd(arguments: &Arguments, etcd: &Etcd, clients: usize) -> Res
     let key = || format!("key-{:08}", fastrand::u64(..KEYS));
     let processes: Vec<u32> = etcd.nodes.iter().map(Child::id).collect();
     let load = Load {
-        system: "etcd",
+        system: if arguments.tls { "etcd, TLS" } else { "etcd" },
         work: "put",
         processes: &processes,
         metrics: &[],
