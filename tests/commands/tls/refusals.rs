@@ -165,9 +165,9 @@ fn every_other_protocol_denies_every_wrong_credential_and_changes_nothing() {
 #[tokio::test]
 async fn every_raft_request_on_the_wire_is_denied_to_every_wrong_credential() {
     let (cluster, _running) = start("--nodes 1");
+    cluster.does("certificate node 1 9");
     cluster.does(&format!("member add {} --no-wait", free_address()));
     cluster.does("member remove 1");
-    cluster.does("certificate node 1 9");
     [1, 9]
         .into_iter()
         .for_each(|node| cluster.lend_certificate(node));
