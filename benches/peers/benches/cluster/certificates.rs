@@ -14,8 +14,11 @@ pub fn create(directory: &Path) -> Result<(Vec<String>, ConnectOptions)> {
         .distinguished_name
         .push(DnType::CommonName, "authority");
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    let authority = CertifiedIssuer::self_signed(parameters, KeyPair::generate()?)?;
-    let key = KeyPair::generate()?;
+    let authority = CertifiedIssuer::self_signed(
+        parameters,
+        KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?,
+    )?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let certificate =
         CertificateParams::new(["127.0.0.1".to_owned()])?.signed_by(&key, &authority)?;
     let (authority, certificate, key) = (authority.pem(), certificate.pem(), key.serialize_pem());

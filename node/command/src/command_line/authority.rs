@@ -50,7 +50,7 @@ impl<'a> Authority<'a> {
             .mode(0o700)
             .create(directory);
         created.with_context(|| format!("cannot create {}", directory.display()))?;
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let certificate = authority_parameters(&key).self_signed(&key)?.pem();
         let earlier = match fs::read_to_string(&trusted) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
@@ -127,7 +127,7 @@ impl<'a> Authority<'a> {
             && files.certificate.exists()
             && !tls::is_revoked(&files.certificate, &files.revoked)?;
         if !renews {
-            write(&files.key, &KeyPair::generate()?.serialize_pem(), SECRET)?;
+            write(&files.key, &new_key()?.serialize_pem(), SECRET)?;
         }
         describe(&mut parameters, principal.to_string(), days);
         let uri = principal.uri(&self.cluster.name).try_into()?;
@@ -164,6 +164,11 @@ fn describe(parameters: &mut CertificateParams, name: String, days: u32) {
     let now = SystemTime::now();
     parameters.not_before = (now - SKEW).into();
     parameters.not_after = (now + Duration::from_hours(24) * days).into();
+}
+
+/// Handshakes run on a node's thread, and ring is fastest with P-256 among the NIST curves.
+fn new_key() -> Result<KeyPair> {
+    Ok(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?)
 }
 
 fn read_key(file: &Path) -> Result<KeyPair> {
