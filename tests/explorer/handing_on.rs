@@ -66,6 +66,12 @@ async fn reports(page: &Page) -> Result {
             .starts_with("violated (expected): ")
     );
     assert_eq!(browser.count(".process.down").await?, 1);
+    let to_the_dead = ".message[title$='to coordinator']";
+    assert!(browser.count(&format!("{to_the_dead}.idle")).await? > 0);
+    assert_eq!(
+        browser.count(&format!("{to_the_dead}:not(.idle)")).await?,
+        0
+    );
     assert_eq!(browser.axe_violations().await?, json!([]));
     browser.press(Key::Home).await?;
     assert_eq!(page.text("#violated").await?, "");

@@ -172,6 +172,12 @@ async fn opens_a_mutant(page: &Page) -> Result {
     // An initial state and 8 steps. Of several shortest runs it is any.
     let run = page.fragment().await?;
     assert_eq!(run.split('/').skip(2).count(), 1 + 8, "{run}");
+    // It also returns there when it is opened again without a run.
+    page.browser.click("parameters").await?;
+    page.browser.click("reset").await?;
+    let is_back = format!("location.hash === '#{run}'");
+    page.browser.wait_until(&is_back).await?;
+    page.browser.see(banner).await?;
     Ok(())
 }
 
@@ -224,9 +230,13 @@ async fn moves(page: &Page) -> Result {
     let here = "return [...document.querySelectorAll('#diagram .here')].every(beat => beat.dataset.step === '13')";
     assert_eq!(page.browser.value(here).await?, json!(true));
     page.browser.click("play").await?;
-    page.browser
-        .wait_for("//*[@id='place'][.='step 18 of 18']")
-        .await?;
+    page.wait_for_step(18, 18).await?;
+    // A key abandons the load of another run, so the address still names what is shown.
+    let both = "document.querySelector('#next button').click();
+        document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft', bubbles: true }))";
+    page.browser.value(both).await?;
+    page.wait_for_step(17, 18).await?;
+    assert!(FIGURE_8.ends_with(page.fragment().await?.trim_end_matches("?at=17")));
     Ok(())
 }
 
@@ -265,9 +275,9 @@ async fn shows_logs(page: &Page) -> Result {
         rows,
         json!([
             "log index|1|2|commit|server 2’s matchIndex|server 2’s nextIndex|server 3’s matchIndex|server 3’s nextIndex",
-            "server 1|term 1 no-op||0|1|3|0|2",
-            "server 2|term 1 no-op|term 3 no-op|1|||0|2",
-            "server 3|term 2 no-op|term 4 no-op|0|0|2||",
+            "server 1|term 1: no-op||0|1|3|0|2",
+            "server 2|term 1: no-op|term 3: no-op|1|||0|2",
+            "server 3|term 2: no-op|term 4: no-op|0|0|2||",
         ])
     );
     let columns = "return new Set([...document.querySelectorAll('#logs tbody tr')]
@@ -469,6 +479,10 @@ async fn refuses(page: &Page) -> Result {
         .goto(&format!("http://{}/#/steps/0/99", page.address))
         .await?;
     page.browser.see("step 1 has no action 99").await?;
+    page.browser
+        .click("Open the model without this run.")
+        .await?;
+    page.wait_for_step(0, 0).await?;
     page.browser
         .client
         .goto(&format!("http://{}/?model=rafd", page.address))

@@ -9,7 +9,7 @@ use crate::address::{NoSuchRun, RunNumbers};
 use crate::entry::Entry;
 use crate::report::json_line;
 use crate::sequence::style;
-use crate::shown::Colours;
+use crate::shown::{ActionKind, Colours};
 use crate::svg::escaped;
 
 /// The width of the page's column for the diagram, in pixels.
@@ -42,9 +42,12 @@ impl RecordedPage {
     ) -> Result<(), NoSuchRun> {
         let (titles, exhibit) = (Titles::of(Some(entry)), &opened.exhibit);
         let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
-        // Without a server, the reader cannot leave the run.
-        run.states.iter_mut().for_each(|it| it.next.clear());
-        scenes.iter_mut().for_each(|it| it.interventions.clear());
+        // The reader cannot leave the run. The picture needs only to know the possible deliveries.
+        for (state, picture) in run.states.iter_mut().zip(&mut scenes) {
+            let all = state.next.drain(..).zip(picture.interventions.drain(..));
+            let deliveries = all.filter(|(next, _)| next.action.kind == ActionKind::Delivery);
+            (state.next, picture.interventions) = deliveries.unzip();
+        }
         // The shared style sheet has the diagram's colours for both schemes.
         let diagram = exhibit.diagram(numbers, DIAGRAM_WIDTH, Colours::Light)?;
         let diagram = diagram.map(|svg| svg.replacen(&escaped(&style(Colours::Light)), "", 1));

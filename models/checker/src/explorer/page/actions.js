@@ -33,7 +33,9 @@ export function boundedActions({ changes, query, run }, labels) {
   const now = changes.map(({ flag, from }) => `${flag.slice(2)} = ${from}`).join(", ");
   const verb = typeof changes[0].from === "number" ? "raise" : "set";
   const label = `${verb} ${changes.map(({ flag, to }) => `${flag.slice(2)} to ${to}`).join(" and ")}`;
-  const raise = h("button", { "data-key": label, onclick: () => visit(`?${query}#/steps/${run}`) }, label);
+  const tour = new URLSearchParams(page.query).get("tour");
+  const address = `?${query}${tour ? `&tour=${encodeURIComponent(tour)}` : ""}#/steps/${run}`;
+  const raise = h("button", { "data-key": label, onclick: () => visit(address) }, label);
   return disabledActions(labels, `Disabled by ${now}. `, raise);
 }
 

@@ -39,7 +39,8 @@ function showSubject() {
   const name = `${model}, ${mutant ? `mutant ${mutant.mutant}` : instance}`;
   document.title = `${name} – Explorer`;
   fill($("name"), name);
-  fill($("about"), mutant ? `Bug: ${mutant.summary}. Instance: ${instance}.` : summary);
+  // The name lists any changed parameters, and the summary may then be false.
+  fill($("about"), mutant ? `Bug: ${mutant.summary}. Instance: ${instance}.` : !instance.includes("=") && summary);
   if (!recording) attempt(showChoices)();
 }
 

@@ -18,7 +18,8 @@ async function showFront() {
   const tours = cards.flatMap((it) => it.tours.map(({ tour, title, stops }) => card({ model: it.model, tour }, title, `${it.heading}, ${stops} stops`)));
   document.title = "Explorer";
   fill($("tour-cards"), tours);
-  fill($("model-cards"), cards.map(({ model, heading, summary }) => card({ model }, heading, summary)));
+  // A summary says more than a bare name such as "t-connected".
+  fill($("model-cards"), cards.map(({ model, heading, summary }) => (heading === model ? card({ model }, summary, `model ${model}`) : card({ model }, heading, summary))));
   $("tours").hidden = !tours.length;
 }
 

@@ -52,7 +52,7 @@ function cell(log, old, index) {
   const isCommitted = index <= (log.marks[0]?.index ?? 0);
   const classes = ["entry", `term${entry.term % TERM_COLOURS}`, isCommitted && "committed", !entry.durable && "volatile"];
   const title = `${entry.words}: ${isCommitted ? "" : "not known to be "}committed, ${entry.durable ? "" : "not yet "}on disk`;
-  return h("td", {}, h("div", { class: classes.filter(Boolean).join(" "), title }, h("b", {}, `term ${entry.term}`), " ", marked(isNew, entry.words)));
+  return h("td", {}, h("div", { class: classes.filter(Boolean).join(" "), title }, h("b", {}, `term ${entry.term}:`), " ", marked(isNew, entry.words)));
 }
 
 function showLogs() {

@@ -34,6 +34,7 @@ export const describeMessage = ({ from, to, words }) => `${words} from ${nameOf(
  * @param {(action: Action) => string} label
  */
 function choices(isWanted, label = ({ words }) => words) {
+  if (recording) return [];
   const enabled = currentState().next.filter((next) => next.number != null && isWanted(next));
   // A plain crash comes before the crashes that also lose messages.
   enabled.sort((one, other) => one.words.length - other.words.length);
@@ -90,7 +91,8 @@ function showMenu() {
   if (!shown || !anchor) return;
   const contents = shown.contents().filter(Boolean);
   const isLoading = !page.bounds && !recording;
-  refill(menu, contents, contents.length === 1 && !isLoading && h("p", { class: "why" }, "No action is available here."));
+  const why = recording ? "This run is recorded. Use the Explorer to take other actions." : "No action is available here.";
+  refill(menu, contents, contents.length === 1 && !isLoading && h("p", { class: "why" }, why));
   menu.hidden = false;
   const left = anchor.left + anchor.width / 2 - menu.offsetWidth / 2;
   const top = anchor.top + anchor.height / 2 + 16;

@@ -1,7 +1,7 @@
 // Keeps the page's state and its URL in step.
 
 import { addressOfStop, fragmentOf, readRun, selectionOf } from "./address.js";
-import { complain, newTickets } from "./dom.js";
+import { $, complain, h, newTickets } from "./dom.js";
 import { ask, fetchRun, fetchSubject, fetchTour, recording, runUrl } from "./source.js";
 import { announce, isOpen, lastStep, page, subscribe } from "./store.js";
 
@@ -20,9 +20,25 @@ export async function load() {
     complain(null);
     change();
   } catch (error) {
-    if (isLatest()) complain(error);
+    if (!isLatest()) return;
+    complain(error);
+    if (location.hash) $("error").append(" ", h("a", { href: `${location.pathname}${location.search}` }, "Open the model without this run."));
   }
 }
+
+/** An instance, a mutant or a parameter without a model refers to the model on the command line. */
+async function completeQuery() {
+  const given = new URLSearchParams(location.search);
+  const isNamed = given.has("instance") || given.has("mutant");
+  if (given.has("model") || !(isNamed || [...given.keys()].some((key) => key.startsWith("--")))) return;
+  const first = new URLSearchParams((await ask("/api/parameters"))?.query);
+  const query = new URLSearchParams([...first].filter(([key]) => key === "model" || !isNamed));
+  for (const [key, value] of given) query.set(key, value);
+  history.replaceState(null, "", `?${query}${location.hash}`);
+}
+
+/** @param {string} fragment A run of the open model. */
+export const addressOf = (fragment) => `${location.pathname}${page.query}${fragment}`;
 
 /** Fetches what the URL needs, and returns the function that shows it. */
 async function prepare() {
@@ -36,15 +52,18 @@ async function prepare() {
   }
   const [first] = recording?.runs ?? [];
   if (first && !location.hash) history.replaceState(null, "", `?${first.query}#/steps/${first.numbers}`);
+  if (!recording) await completeQuery();
   const tour = await fetchTour(location.search);
   const startsTour = tour?.stops.length && (isBare || !location.hash);
   if (startsTour) history.replaceState(null, "", addressOfStop(tour.stops[0]));
-  const selection = selectionOf(location.search);
+  const [query, selection] = [location.search, selectionOf(location.search)];
   const { numbers, cycle, at } = readRun(location.hash.replace(/^#(\/steps\/)?/, ""));
-  const opened = selection === page.selection ? null : await fetchSubject(selection);
+  if (numbers.some(Number.isNaN)) throw new Error(`Invalid run “${location.hash}”: expected numbers such as #/steps/0/3/1.`);
+  // Without a run, the subject opens again, so that a mutant goes to its counterexample.
+  const opened = selection === page.selection && location.hash ? null : await fetchSubject(selection);
   const run = await fetchRun(selection, { numbers, cycle });
   return () => {
-    Object.assign(page, { selection, tour, run, numbers, cycle, bounds: null });
+    Object.assign(page, { selection, query, tour, run, numbers, cycle, bounds: null });
     document.body.dataset.view = "model";
     page.at = Math.min(at ?? Infinity, lastStep());
     if (opened) {
@@ -58,9 +77,10 @@ async function prepare() {
 
 /**
  * Opens an address at the user's request.
- * @param {string} address
+ * @param {string} target A fragment alone refers to the open model.
  */
-export function visit(address) {
+export function visit(target) {
+  const address = target.startsWith("#") ? addressOf(target) : target;
   announce("user");
   if (new URL(address, location.href).href !== location.href) history.pushState(null, "", address);
   return load();
@@ -74,7 +94,10 @@ export function showStep(at) {
   if (!isOpen()) return;
   page.at = Math.max(0, Math.min(at, lastStep()));
   page.bounds = null;
-  history.replaceState(null, "", fragmentOf(page, page.at));
+  // The latest input wins, so a load that is under way is abandoned.
+  loads();
+  complain(null);
+  history.replaceState(null, "", addressOf(fragmentOf(page, page.at)));
   announce("step");
 }
 

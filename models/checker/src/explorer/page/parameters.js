@@ -31,6 +31,7 @@ async function apply() {
     const wanted = String(values.get(flag));
     if (wanted !== `${value ?? ""}`) query.set(flag, wanted);
   }
+  if (`${query}` === `${new URLSearchParams(page.parameters?.query)}`) return dialog.close();
   await ask(apiUrl("subject", `${query}`)).then(() => visit(`?${query}`), (error) => fill($("parameters-error"), error.message));
 }
 

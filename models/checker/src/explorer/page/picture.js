@@ -13,22 +13,24 @@ const ROLES = ["follower", "candidate", "leader"];
 const COLOURS = 6;
 const LABEL_MAX = 16;
 
-/** @param {Panel} panel The first word of the fact "role", or else the name without its number. */
+/** @param {Fact} fact */
+const headline = ({ value }) => value.words ?? value.lines?.[0] ?? (typeof value.tree === "object" ? value.tree.name : value.tree) ?? "";
+
+/** @param {Panel} panel The fact "role", or the variant of an actor's state, or the name without its number. */
 function roleOf(panel) {
-  const role = panel.facts.find(({ name }) => name === "role")?.value.words;
-  return role?.match(/[\w-]+/)?.[0].toLowerCase() ?? panel.name.replace(/\s*\d+$/, "");
+  const [role, state] = ["role", ""].map((wanted) => panel.facts.find(({ name }) => name === wanted));
+  const word = (role && headline(role).match(/[\w-]+/)) ?? (state && headline(state).match(/^[A-Z]\w*/));
+  return word?.[0].toLowerCase() ?? panel.name.replace(/\s*\d+$/, "");
 }
 
 /** @param {Panel} panel The role and the term, or else the first facts. */
 function statusOf(panel) {
   if (panel.down) return "down";
-  /** @param {Fact} fact */
-  const text = ({ value }) => value.words ?? value.lines?.[0] ?? (typeof value.tree === "object" ? value.tree.name : value.tree) ?? "";
   const term = panel.facts.find(({ name }) => name === "currentTerm");
-  if (term) return `${roleOf(panel)}, term ${text(term)}`;
-  const facts = panel.facts.filter((fact) => !["", "nothing", "none"].includes(text(fact)));
+  if (term) return `${roleOf(panel)}, term ${headline(term)}`;
+  const facts = panel.facts.filter((fact) => !["", "nothing", "none"].includes(headline(fact)));
   const fact = facts.find(({ name }) => name === "phase") ?? facts.findLast(({ name }) => !name.startsWith("pending"));
-  return fact ? `${fact.name} ${text(fact)}` : "";
+  return fact ? `${fact.name} ${headline(fact)}` : "";
 }
 
 /** @param {Box} box */
@@ -52,7 +54,7 @@ function opensMenu(key, contents) {
  * @param {Box[]} boxes
  */
 function processes(panels, boxes) {
-  const roles = [...new Set([...ROLES, ...panels.map(roleOf)])];
+  const roles = [...new Set([...ROLES, ...page.run.states.flatMap((state) => state.panels.filter(({ around }) => !around).map(roleOf))])];
   return panels.map((panel, place) => {
     const colour = panel.down ? "down" : `role${roles.indexOf(roleOf(panel)) % COLOURS}`;
     const hasActed = currentState().action?.process === place;
@@ -103,8 +105,8 @@ function labelOf({ words }, isShort) {
 function messages(scene, boxes) {
   const { clientWidth, clientHeight } = $("cluster");
   /** @param {InFlight} message */
-  const isLive = (message) => recording != null
-    || currentState().next.some((next) => next.number != null && next.kind === "delivery" && isAbout(next, message));
+  const isLive = (message) =>
+    currentState().next.some((next) => next.number != null && next.kind === "delivery" && isAbout(next, message));
   const known = scene.messages.filter(({ from, to }) => boxes[from] && boxes[to]);
   const all = [...known.filter(isLive), ...known.filter((message) => !isLive(message))];
   /** @param {boolean} isShort */

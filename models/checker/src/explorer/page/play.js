@@ -1,9 +1,9 @@
 // The Play button. It replays the run, and at the end of the run it takes random fair steps.
 
 import { $, fill } from "./dom.js";
-import { continued, load, requestBounds, showStep } from "./navigation.js";
+import { addressOf, continued, load, requestBounds, showStep } from "./navigation.js";
 import { recording } from "./source.js";
-import { currentState, lastStep, page, subscribe } from "./store.js";
+import { announce, currentState, lastStep, page, previousState, subscribe } from "./store.js";
 
 const STEP_MILLISECONDS = 800;
 /** Each step fetches the whole run, so a run must not grow without limit. */
@@ -25,6 +25,9 @@ function randomAction(actions) {
   return fair.find((next) => (rest -= WEIGHTS[next.kind]) < 0)?.number;
 }
 
+/** @param {State | null} state */
+const violations = (state) => state?.claims.filter(({ standing }) => standing === "violated").length ?? 0;
+
 /** @param {string} why */
 function pause(why = "") {
   clearTimeout(timer);
@@ -44,10 +47,11 @@ async function step(isReplay) {
   else if (page.at >= STEPS_MAX) return pause(`Play stops after ${STEPS_MAX} steps.`);
   else {
     const [number, before] = [randomAction(currentState().next), page.at];
-    if (number == null) return pause("No fair action is enabled. Inject a fault, or raise a bound.");
-    history.replaceState(null, "", continued(number));
+    if (number == null) return pause("No fair action is enabled.");
+    history.replaceState(null, "", addressOf(continued(number)));
     await load();
     if (page.at === before) return pause();
+    if (violations(currentState()) > violations(previousState())) return pause("A property is violated.");
   }
   clearTimeout(timer);
   if (page.isPlaying) timer = setTimeout(step, STEP_MILLISECONDS, isReplay);
@@ -55,6 +59,7 @@ async function step(isReplay) {
 
 export function togglePlay() {
   if (page.isPlaying) return pause();
+  announce("user");
   if (recording && page.at === lastStep()) showStep(0);
   const isReplay = Boolean(recording) || page.at < lastStep();
   // The back button returns to the run without the random steps.

@@ -3,6 +3,8 @@
 export const page = {
   /** The query that selects the open model. Null while the front page is shown. */
   selection: /** @type {string | null} */ (null),
+  /** The whole query, with its question mark. The URL's differs while another model loads. */
+  query: "",
   subject: /** @type {Subject} */ ({ about: { model: "", instance: "", summary: "" }, claims: [] }),
   parameters: /** @type {ModelParameters | null} */ (null),
   search: /** @type {Search | null} */ (null),
