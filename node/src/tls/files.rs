@@ -59,7 +59,11 @@ fn read(file: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     match File::open(file)?.take(BYTES_MAX).read_to_end(&mut bytes)? as u64 {
         BYTES_MAX => Err(ErrorKind::FileTooLarge.into()),
-        _ => Ok(bytes),
+        // Some editors begin a file with a byte order mark.
+        _ => Ok(bytes
+            .strip_prefix(b"\xEF\xBB\xBF")
+            .unwrap_or(&bytes)
+            .to_vec()),
     }
 }
 

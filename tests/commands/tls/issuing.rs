@@ -115,6 +115,21 @@ fn commands_explain_a_missing_authority_or_identity() {
 }
 
 #[test]
+fn files_may_have_a_byte_order_mark_and_windows_line_endings() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    fs::write(cluster.tls_file("revoked.txt"), "# comment\n").unwrap();
+    for entry in fs::read_dir(cluster.tls_file("")).unwrap() {
+        let file = entry.unwrap().path();
+        let text = fs::read_to_string(&file).unwrap().replace('\n', "\r\n");
+        fs::write(file, format!("\u{feff}{text}")).unwrap();
+    }
+    let _node = cluster.start(0);
+    cluster.does("put key value");
+    cluster.does("certificate client admin --role admin");
+    cluster.does("get key");
+}
+
+#[test]
 fn the_benchmark_runs_with_tls() {
     let output = crate::output::bench(&["--tls", "--json"]);
     assert!(output.status.success(), "{output:?}");

@@ -71,12 +71,7 @@ impl<'a> Authority<'a> {
             );
         }
         let key = read_key(&key_file)?;
-        let name = authority_name(&key);
-        let has_name = |it: CertificateDer| it.windows(name.len()).any(|it| it == name.as_bytes());
-        let certificates = CertificateDer::pem_file_iter(&trusted);
-        let certificates =
-            certificates.with_context(|| format!("cannot read {}", trusted.display()));
-        if !certificates?.flatten().any(has_name) {
+        if !any_certificate_contains(&trusted, authority_name(&key).as_bytes())? {
             bail!(
                 "{} has no authority that `quorate` created with {KEY}: use your own authority's \
                  tools to issue its certificates",
@@ -169,6 +164,14 @@ fn describe(parameters: &mut CertificateParams, name: String, days: u32) {
 /// Handshakes run on a node's thread, and ring is fastest with P-256 among the NIST curves.
 fn new_key() -> Result<KeyPair> {
     Ok(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?)
+}
+
+fn any_certificate_contains(file: &Path, part: &[u8]) -> Result<bool> {
+    let text =
+        fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = text.trim_start_matches('\u{feff}');
+    let mut certificates = CertificateDer::pem_slice_iter(text.as_bytes()).flatten();
+    Ok(certificates.any(|it| it.windows(part.len()).any(|it| it == part)))
 }
 
 fn read_key(file: &Path) -> Result<KeyPair> {
