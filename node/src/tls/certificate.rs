@@ -12,6 +12,7 @@ use yasna::tags::TAG_UTCTIME;
 use yasna::{ASN1Result, BERReader};
 
 use super::Principal;
+use super::principal::SCHEME;
 
 fn parse<'a>(certificate: &'a CertificateDer<'a>) -> Result<EndEntityCert<'a>, String> {
     EndEntityCert::try_from(certificate)
@@ -21,6 +22,11 @@ fn parse<'a>(certificate: &'a CertificateDer<'a>) -> Result<EndEntityCert<'a>, S
 pub(super) fn principal(certificate: &CertificateDer, cluster: &str) -> Result<Principal, String> {
     let uris = Vec::from_iter(parse(certificate)?.valid_uri_names());
     Principal::among(&uris, cluster)
+}
+
+/// Whether a certificate names a node or a client of any cluster.
+pub(super) fn has_principal(certificate: &CertificateDer) -> bool {
+    parse(certificate).is_ok_and(|it| it.valid_uri_names().any(|uri| uri.starts_with(SCHEME)))
 }
 
 /// The SHA-256 hash of the public key, in hexadecimal. A hash of the whole certificate would not

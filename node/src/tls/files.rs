@@ -127,10 +127,17 @@ pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
 ///
 /// # Errors
 ///
-/// If either file is unreadable or malformed, or the list cannot be written.
+/// If either file is unreadable or malformed, the certificate names no node or client, or the list
+/// cannot be written.
 pub fn revoke(certificate: &Path, list: &Path) -> Result<(), Error> {
     if is_revoked(certificate, list)? {
         return Ok(());
+    }
+    // Nodes look up only the keys of holders, so an authority's key would revoke nothing.
+    if !certificate::has_principal(&read_certificates(certificate)?[0]) {
+        let why = "the certificate names no node or client, and an authority cannot be revoked: \
+                   revoke the certificates that it has issued, or replace the root in ca.pem";
+        return Err(Error::new(certificate, why));
     }
     let name = certificate.file_name().unwrap_or_default();
     let line = format!("{} # {name:?}\n", key_hash(certificate)?);

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use quorate::protocol::ProcessId;
 
-const SCHEME: &str = "quorate://";
+pub(super) const SCHEME: &str = "quorate://";
 /// Bytes of the longest name of a client.
 const NAME_MAX: usize = 64;
 

@@ -130,6 +130,15 @@ fn files_may_have_a_byte_order_mark_and_windows_line_endings() {
 }
 
 #[test]
+fn an_authority_cannot_be_revoked() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let mut revoke = quorate(["certificate", "revoke", "--config"]);
+    revoke.args([cluster.file(), cluster.tls_file("ca.pem")]);
+    fails(revoke, "an authority cannot be revoked");
+    assert!(!cluster.tls_file("revoked.txt").exists());
+}
+
+#[test]
 fn the_benchmark_runs_with_tls() {
     let output = crate::output::bench(&["--tls", "--json"]);
     assert!(output.status.success(), "{output:?}");
