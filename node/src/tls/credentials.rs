@@ -28,7 +28,7 @@ pub(super) struct Credentials {
     pub(super) expiry: SystemTime,
     pub(super) authorities: Arc<RootCertStore>,
     verifier: Arc<dyn ClientCertVerifier>,
-    revoked: BTreeSet<String>,
+    pub(super) revoked: BTreeSet<String>,
 }
 
 impl Credentials {

@@ -106,9 +106,15 @@ impl Tls {
     ///
     /// # Errors
     ///
-    /// As when the files were first loaded. The previous contents then stay in use.
+    /// As when the files were first loaded, or if a list with revoked keys has disappeared. The
+    /// previous contents then stay in use.
     pub fn reload(&self) -> Result<(), Error> {
         let credentials = Credentials::load(&self.0.files, &self.0.cluster, self.0.node)?;
+        let list = &self.0.files.revoked;
+        if !self.credentials().revoked.is_empty() && !list.exists() {
+            let why = "the file has disappeared: restore it, or empty it to readmit all keys";
+            return Err(Error::new(list, why));
+        }
         self.0.credentials.send_replace(Arc::new(credentials));
         Ok(())
     }

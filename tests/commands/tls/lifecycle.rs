@@ -145,6 +145,22 @@ async fn a_reload_closes_the_connections_that_it_invalidates_and_keeps_the_other
 }
 
 #[test]
+fn a_reload_without_the_revocation_list_readmits_no_key() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let [admin, list] = ["client-admin.pem", "revoked.txt"].map(|name| cluster.tls_file(name));
+    cluster.prints(0, ["certificate", "revoke", admin.to_str().unwrap()]);
+    let mut node = cluster.start(0);
+    assert!(cluster.denies("get key").contains("was revoked"));
+    fs::remove_file(&list).unwrap();
+    node.signal(Signal::HUP);
+    node.says("revoked.txt: the file has disappeared");
+    assert!(cluster.denies("get key").contains("was revoked"));
+    fs::write(list, "").unwrap();
+    reload(&mut node);
+    cluster.does("put key value");
+}
+
+#[test]
 fn a_failed_reload_keeps_the_previous_certificates() {
     let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
     let mut node = cluster.start(0);
