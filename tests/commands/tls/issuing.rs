@@ -139,6 +139,26 @@ fn an_authority_cannot_be_revoked() {
 }
 
 #[test]
+fn a_renewal_needs_the_key_of_the_certificate() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let [certificate, key] = ["node-0.pem", "node-0.key"].map(|name| cluster.tls_file(name));
+    let before = fs::read(&certificate).unwrap();
+    let refuses = |why| {
+        let mut renew = quorate(["certificate", "node", "--config"]);
+        renew.arg(cluster.file());
+        fails(renew, why);
+        assert_eq!(fs::read(&certificate).unwrap(), before);
+    };
+    fs::copy(cluster.tls_file("client-admin.key"), &key).unwrap();
+    refuses("node-0.key does not match it");
+    fs::remove_file(&key).unwrap();
+    refuses("node-0.key does not exist");
+    fs::remove_file(&certificate).unwrap();
+    cluster.does("certificate node");
+    assert!(key.exists());
+}
+
+#[test]
 fn the_benchmark_runs_with_tls() {
     let output = crate::output::bench(&["--tls", "--json"]);
     assert!(output.status.success(), "{output:?}");

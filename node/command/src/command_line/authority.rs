@@ -118,10 +118,9 @@ impl<'a> Authority<'a> {
         days: u32,
         files: Files,
     ) -> Result<Files> {
-        let renews = files.key.exists()
-            && files.certificate.exists()
-            && !tls::is_revoked(&files.certificate, &files.revoked)?;
-        if !renews {
+        if files.certificate.exists() && !tls::is_revoked(&files.certificate, &files.revoked)? {
+            check_renewable(&files)?;
+        } else {
             write(&files.key, &new_key()?.serialize_pem(), SECRET)?;
         }
         describe(&mut parameters, principal.to_string(), days);
@@ -136,6 +135,27 @@ impl<'a> Authority<'a> {
         write(&files.certificate, &certificate.pem(), PUBLIC)?;
         Ok(files)
     }
+}
+
+/// A renewal with another key would overwrite a certificate that stays valid, and that the operator
+/// could then not revoke.
+fn check_renewable(files: &Files) -> Result<()> {
+    let Files {
+        certificate, key, ..
+    } = files;
+    let defect = if !key.exists() {
+        "does not exist"
+    } else if !any_certificate_contains(certificate, read_key(key)?.public_key_raw())? {
+        "does not match it"
+    } else {
+        return Ok(());
+    };
+    bail!(
+        "cannot renew {}, because {} {defect}: restore the key. For a new key, revoke the \
+         certificate first, or move it away and revoke it later",
+        certificate.display(),
+        key.display()
+    )
 }
 
 /// The name derives from the key, so issuing needs no parser for the authority's certificate.
