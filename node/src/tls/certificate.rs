@@ -97,6 +97,14 @@ pub(super) fn defect(error: &Error) -> String {
              serverAuth"
                 .to_owned()
         }
+        CertificateError::Other(other)
+            if matches!(
+                other.0.downcast_ref(),
+                Some(webpki::Error::CaUsedAsEndEntity)
+            ) =>
+        {
+            "is that of an authority: issue it with basicConstraints=CA:FALSE".to_owned()
+        }
         other => format!("is invalid: {other}"),
     }
 }

@@ -204,6 +204,9 @@ pub(crate) fn explain(error: Error) -> Error {
                  authorities to the certificate",
             ),
             AlertDescription::UnsupportedCertificate => refused("has the wrong extended key usage"),
+            AlertDescription::CertificateUnknown => refused(
+                "is invalid, perhaps because it has CA:TRUE: the remote side logs the cause",
+            ),
             other => format!("the remote side refused the TLS handshake with the alert {other:?}"),
         },
         Some(rustls::Error::NoCertificatesPresented) => "no certificate was presented".to_owned(),

@@ -3,7 +3,7 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 
-use rcgen::{ExtendedKeyUsagePurpose, date_time_ymd};
+use rcgen::{BasicConstraints, ExtendedKeyUsagePurpose, IsCa, date_time_ymd};
 
 use super::{TestAuthority, uri};
 use crate::cluster::Cluster;
@@ -156,6 +156,17 @@ fn a_renewal_needs_the_key_of_the_certificate() {
     fs::remove_file(&certificate).unwrap();
     cluster.does("certificate node");
     assert!(key.exists());
+}
+
+#[test]
+fn both_sides_explain_a_certificate_that_is_marked_as_an_authority() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    TestAuthority::trusted_by(&cluster).issue(&cluster, "client-admin", |it| {
+        it.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    });
+    let mut node = cluster.start(0);
+    assert!(cluster.denies("get key").contains("CA:TRUE"));
+    node.says("issue it with basicConstraints=CA:FALSE");
 }
 
 #[test]
