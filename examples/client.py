@@ -32,8 +32,12 @@ def tls_context(config_file: str, table: dict[str, str]) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     context.check_hostname = False  # `secure` checks the node's URI instead
-    context.load_verify_locations(os.path.join(directory, "ca.pem"))
-    context.load_cert_chain(stem + ".pem", stem + ".key")
+    authorities = os.path.join(directory, "ca.pem")
+    try:
+        context.load_verify_locations(authorities)
+        context.load_cert_chain(stem + ".pem", stem + ".key")
+    except OSError as error:  # its text names no file
+        raise SystemExit(f"cannot use {authorities}, {stem}.pem or {stem}.key: {error}")
     return context
 
 

@@ -71,6 +71,7 @@ async fn serves(script: &Path, has_tls: bool) -> Result<(), String> {
         assert!(issue.arg(&file).output().unwrap().status.success());
         for (table, cause) in [
             ("[tls]\nidentity = 'reader'", "lacks the role write"),
+            ("[tls]\nidentity = 'nobody'", "client-nobody.pem"),
             ("", "requires TLS"),
         ] {
             processes.cluster_file(table);
