@@ -3,7 +3,7 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 
-use rcgen::{ExtendedKeyUsagePurpose, date_time_ymd};
+use rcgen::{BasicConstraints, ExtendedKeyUsagePurpose, IsCa, date_time_ymd};
 
 use super::{TestAuthority, uri};
 use crate::cluster::Cluster;
@@ -112,6 +112,61 @@ fn commands_explain_a_missing_authority_or_identity() {
     refuses("certificate node", "use your own authority's tools");
     cluster.edit("[clients]", "[tls]\n[clients]");
     refuses("get key", "cannot act as client admin");
+}
+
+#[test]
+fn files_may_have_a_byte_order_mark_and_windows_line_endings() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    fs::write(cluster.tls_file("revoked.txt"), "# comment\n").unwrap();
+    for entry in fs::read_dir(cluster.tls_file("")).unwrap() {
+        let file = entry.unwrap().path();
+        let text = fs::read_to_string(&file).unwrap().replace('\n', "\r\n");
+        fs::write(file, format!("\u{feff}{text}")).unwrap();
+    }
+    let _node = cluster.start(0);
+    cluster.does("put key value");
+    cluster.does("certificate client admin --role admin");
+    cluster.does("get key");
+}
+
+#[test]
+fn an_authority_cannot_be_revoked() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let mut revoke = quorate(["certificate", "revoke", "--config"]);
+    revoke.args([cluster.file(), cluster.tls_file("ca.pem")]);
+    fails(revoke, "an authority cannot be revoked");
+    assert!(!cluster.tls_file("revoked.txt").exists());
+}
+
+#[test]
+fn a_renewal_needs_the_key_of_the_certificate() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let [certificate, key] = ["node-0.pem", "node-0.key"].map(|name| cluster.tls_file(name));
+    let before = fs::read(&certificate).unwrap();
+    let refuses = |why| {
+        let mut renew = quorate(["certificate", "node", "--config"]);
+        renew.arg(cluster.file());
+        fails(renew, why);
+        assert_eq!(fs::read(&certificate).unwrap(), before);
+    };
+    fs::copy(cluster.tls_file("client-admin.key"), &key).unwrap();
+    refuses("node-0.key does not match it");
+    fs::remove_file(&key).unwrap();
+    refuses("node-0.key does not exist");
+    fs::remove_file(&certificate).unwrap();
+    cluster.does("certificate node");
+    assert!(key.exists());
+}
+
+#[test]
+fn both_sides_explain_a_certificate_that_is_marked_as_an_authority() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    TestAuthority::trusted_by(&cluster).issue(&cluster, "client-admin", |it| {
+        it.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    });
+    let mut node = cluster.start(0);
+    assert!(cluster.denies("get key").contains("CA:TRUE"));
+    node.says("issue it with basicConstraints=CA:FALSE");
 }
 
 #[test]

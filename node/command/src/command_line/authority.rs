@@ -71,12 +71,7 @@ impl<'a> Authority<'a> {
             );
         }
         let key = read_key(&key_file)?;
-        let name = authority_name(&key);
-        let has_name = |it: CertificateDer| it.windows(name.len()).any(|it| it == name.as_bytes());
-        let certificates = CertificateDer::pem_file_iter(&trusted);
-        let certificates =
-            certificates.with_context(|| format!("cannot read {}", trusted.display()));
-        if !certificates?.flatten().any(has_name) {
+        if !any_certificate_contains(&trusted, authority_name(&key).as_bytes())? {
             bail!(
                 "{} has no authority that `quorate` created with {KEY}: use your own authority's \
                  tools to issue its certificates",
@@ -123,10 +118,9 @@ impl<'a> Authority<'a> {
         days: u32,
         files: Files,
     ) -> Result<Files> {
-        let renews = files.key.exists()
-            && files.certificate.exists()
-            && !tls::is_revoked(&files.certificate, &files.revoked)?;
-        if !renews {
+        if files.certificate.exists() && !tls::is_revoked(&files.certificate, &files.revoked)? {
+            check_renewable(&files)?;
+        } else {
             write(&files.key, &new_key()?.serialize_pem(), SECRET)?;
         }
         describe(&mut parameters, principal.to_string(), days);
@@ -141,6 +135,27 @@ impl<'a> Authority<'a> {
         write(&files.certificate, &certificate.pem(), PUBLIC)?;
         Ok(files)
     }
+}
+
+/// A renewal with another key would overwrite a certificate that stays valid, and that the operator
+/// could then not revoke.
+fn check_renewable(files: &Files) -> Result<()> {
+    let Files {
+        certificate, key, ..
+    } = files;
+    let defect = if !key.exists() {
+        "does not exist"
+    } else if !any_certificate_contains(certificate, read_key(key)?.public_key_raw())? {
+        "does not match it"
+    } else {
+        return Ok(());
+    };
+    bail!(
+        "cannot renew {}, because {} {defect}: restore the key. For a new key, revoke the \
+         certificate first, or move it away and revoke it later",
+        certificate.display(),
+        key.display()
+    )
 }
 
 /// The name derives from the key, so issuing needs no parser for the authority's certificate.
@@ -169,6 +184,14 @@ fn describe(parameters: &mut CertificateParams, name: String, days: u32) {
 /// Handshakes run on a node's thread, and ring is fastest with P-256 among the NIST curves.
 fn new_key() -> Result<KeyPair> {
     Ok(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?)
+}
+
+fn any_certificate_contains(file: &Path, part: &[u8]) -> Result<bool> {
+    let text =
+        fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = text.trim_start_matches('\u{feff}');
+    let mut certificates = CertificateDer::pem_slice_iter(text.as_bytes()).flatten();
+    Ok(certificates.any(|it| it.windows(part.len()).any(|it| it == part)))
 }
 
 fn read_key(file: &Path) -> Result<KeyPair> {
