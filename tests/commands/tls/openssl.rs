@@ -32,6 +32,7 @@ fn issue(cluster: &Cluster, stem: &str, key: &str, issuer: &str, extensions: &st
 }
 
 #[test]
+#[ignore = "needs openssl: .ci/run runs it"]
 fn certificates_from_openssl_work_with_rsa_and_ec_keys_and_an_intermediate_authority() {
     let cluster = Cluster::made(&["--tls"]);
     let root = "-nodes -subj /CN=root -keyout ca.key -out ca.pem";
@@ -113,6 +114,7 @@ fn request(cluster: &Cluster, port: u16, flags: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs openssl: .ci/run runs it"]
 fn both_ports_require_tls_1_3_and_a_certificate() {
     let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
     cluster.edit("metrics = false", "metrics = true");
