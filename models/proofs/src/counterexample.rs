@@ -1,0 +1,239 @@
+//! Finds a small model of a failed obligation, and confirms it with the evaluator.
+
+use std::fmt::{self, Display};
+
+use itertools::Itertools;
+
+use crate::smt::{OLD, Query, constant, joined, variable};
+use crate::specification::Kind;
+use crate::{Element, Evaluator, Solver, SolverError, Specification, State, Tuple};
+
+/// A state, and perhaps an action, that refutes an obligation. The state need not be reachable.
+///
+/// No sort can be smaller unless another grows, and no fact can be removed.
+#[derive(Clone, Debug)]
+pub struct Counterexample(Vec<String>);
+
+impl Display for Counterexample {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.join("\n"))
+    }
+}
+
+/// A ground formula about the numbered elements of the sorts.
+#[derive(Clone, Copy, PartialEq)]
+enum Atom {
+    /// The relation holds of the tuple.
+    Fact(usize, Tuple),
+    /// In this sort of sets, the first element is a set that contains the second.
+    Member(usize, Element, Element),
+    /// The parameter has this value.
+    Argument(usize, Element),
+}
+
+/// The size of each sort, and the atoms that are true.
+struct Model<'a> {
+    query: &'a Query<'a>,
+    specification: &'a Specification,
+    sizes: Vec<Element>,
+    atoms: Vec<Atom>,
+}
+
+/// The query must be satisfiable. The fragment guarantees that it then has a finite model.
+pub(crate) fn smallest(
+    query: &Query<'_>,
+    solver: &Solver,
+    heading: String,
+) -> Result<Counterexample, SolverError> {
+    let mut model = Model {
+        query,
+        specification: query.specification,
+        sizes: vec![1; query.specification.sorts.len()],
+        atoms: Vec::new(),
+    };
+    model.minimise_sorts(solver)?;
+    model.minimise_facts(solver)?;
+    Ok(Counterexample([vec![heading], model.lines()].concat()))
+}
+
+impl Model<'_> {
+    fn minimise_sorts(&mut self, solver: &Solver) -> Result<(), SolverError> {
+        while !solver.is_satisfiable(&self.script())? {
+            self.sizes.iter_mut().for_each(|size| *size += 1);
+        }
+        for sort in 0..self.sizes.len() {
+            while self.sizes[sort] > 1 {
+                self.sizes[sort] -= 1;
+                if !solver.is_satisfiable(&self.script())? {
+                    self.sizes[sort] += 1;
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Asks for models with a strict subset of the facts, until there is none.
+    fn minimise_facts(&mut self, solver: &Solver) -> Result<(), SolverError> {
+        let (mut script, all) = (self.script(), self.all_atoms());
+        let texts = all.iter().map(|&atom| self.text(atom)).collect_vec();
+        loop {
+            let values = solver.values(&script, &texts)?;
+            self.atoms = (all.iter().zip(values).filter(|it| it.1).map(|it| *it.0)).collect();
+            let facts = all.iter().filter(|atom| matches!(atom, Atom::Fact(..)));
+            let (present, absent): (Vec<_>, _) = facts.partition(|it| self.atoms.contains(it));
+            for (operator, facts) in [("and", present), ("or", absent)] {
+                let facts = joined(operator, facts.into_iter().map(|&it| self.text(it)));
+                script += &format!("(assert (not {facts}))\n");
+            }
+            if !solver.is_satisfiable(&script)? {
+                return Ok(());
+            }
+        }
+    }
+
+    fn script(&self) -> String {
+        self.query.script(Some(&self.sizes))
+    }
+
+    fn parameters(&self) -> &[usize] {
+        self.query.action().map_or(&[], |it| &it.parameters)
+    }
+
+    fn all_atoms(&self) -> Vec<Atom> {
+        let (mut atoms, elements) = (Vec::new(), |sort: usize| 0..self.sizes[sort]);
+        for (number, relation) in self.specification.relations.iter().enumerate() {
+            for tuple in (relation.sorts.iter().map(|&it| elements(it))).multi_cartesian_product() {
+                let padded = std::array::from_fn(|at| tuple.get(at).copied().unwrap_or(0));
+                atoms.push(Atom::Fact(number, padded));
+            }
+        }
+        for (number, sort) in self.specification.sorts.iter().enumerate() {
+            if let Kind::SetOf(members) = sort.kind {
+                let pairs = elements(number).cartesian_product(elements(members));
+                atoms.extend(pairs.map(|(set, member)| Atom::Member(number, set, member)));
+            }
+        }
+        for &parameter in self.parameters() {
+            let values = elements(self.specification.variables[parameter].sort);
+            atoms.extend(values.map(|value| Atom::Argument(parameter, value)));
+        }
+        atoms
+    }
+
+    fn text(&self, atom: Atom) -> String {
+        let specification = self.specification;
+        match atom {
+            Atom::Fact(relation, tuple) => {
+                let relation = &specification.relations[relation];
+                let arguments = relation.sorts.iter().zip(tuple);
+                let mut constants = arguments.map(|(&sort, element)| constant(sort, element));
+                format!("({OLD}.{} {})", relation.name, constants.join(" "))
+            }
+            Atom::Member(number, set, member) => {
+                let Kind::SetOf(members) = specification.sorts[number].kind else {
+                    unreachable!("only sets have members");
+                };
+                let (member, set) = (constant(members, member), constant(number, set));
+                format!("(in{number} {member} {set})")
+            }
+            Atom::Argument(parameter, value) => {
+                let value = constant(specification.variables[parameter].sort, value);
+                format!("(= {} {value})", variable(parameter))
+            }
+        }
+    }
+
+    /// A numbered element in the evaluator's representation.
+    fn element(&self, sort: usize, number: Element) -> Element {
+        let Kind::SetOf(members) = self.specification.sorts[sort].kind else {
+            return number;
+        };
+        let is_member = |it: &Element| self.atoms.contains(&Atom::Member(sort, number, *it));
+        (0..self.sizes[members])
+            .filter(is_member)
+            .map(|it| 1 << it)
+            .sum()
+    }
+
+    fn name(&self, sort: usize, element: Element) -> String {
+        let sort = &self.specification.sorts[sort];
+        let Kind::SetOf(members) = sort.kind else {
+            return format!("{} {element}", sort.name);
+        };
+        let all = (0..self.sizes[members]).filter(|member| element >> member & 1 == 1);
+        format!("{{{}}}", all.map(|it| self.name(members, it)).join(", "))
+    }
+
+    /// The facts of a state that another state lacks.
+    fn facts(&self, mark: &str, state: &State, other: &State) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (number, relation) in self.specification.relations.iter().enumerate() {
+            let tuples = state.tuples(number).iter();
+            for tuple in tuples.filter(|tuple| !other.tuples(number).contains(tuple)) {
+                let arguments = relation.sorts.iter().zip(tuple);
+                let mut names = arguments.map(|(&sort, &element)| self.name(sort, element));
+                lines.push(format!("    {mark}{}({})", relation.name, names.join(", ")));
+            }
+        }
+        lines
+    }
+
+    /// Describes the model. Panics if the evaluator does not confirm it.
+    fn lines(&self) -> Vec<String> {
+        let (mut lines, mut domains) = (vec!["  Elements:".to_owned()], Vec::new());
+        for (number, sort) in self.specification.sorts.iter().enumerate() {
+            let elements = (0..self.sizes[number]).map(|it| self.element(number, it));
+            let names = elements.clone().map(|it| self.name(number, it)).join(", ");
+            lines.push(match sort.kind {
+                Kind::SetOf(_) => format!("    {}: {names}", sort.name),
+                Kind::Plain | Kind::Ordered => format!("    {names}"),
+            });
+            domains.push((sort.name.as_str(), elements.collect_vec()));
+        }
+        let evaluator = Evaluator::new(self.specification.clone(), &domains);
+        let (mut state, mut arguments, mut names) = (evaluator.initial(), Vec::new(), Vec::new());
+        for atom in &self.atoms {
+            match *atom {
+                Atom::Fact(relation, mut tuple) => {
+                    let sorts = &self.specification.relations[relation].sorts;
+                    (tuple.iter_mut().zip(sorts)).for_each(|(it, &of)| *it = self.element(of, *it));
+                    state.set(relation, tuple, true);
+                }
+                Atom::Argument(parameter, value) => {
+                    let sort = self.specification.variables[parameter].sort;
+                    arguments.push(self.element(sort, value));
+                    names.push(self.name(sort, self.element(sort, value)));
+                }
+                Atom::Member(..) => {}
+            }
+        }
+        let facts = self.facts("", &state, &evaluator.initial());
+        lines.push(format!(
+            "  State:{}",
+            if facts.is_empty() { " empty" } else { "" }
+        ));
+        lines.extend(facts);
+        let (mut next, disagree) = (state.clone(), "the solver and the evaluator disagree");
+        let violated = &self
+            .query
+            .violated
+            .expect("an obligation has a goal")
+            .sentence;
+        if let Some(action) = self.query.action() {
+            assert!(
+                !evaluator.violations(&state).contains(&&**violated),
+                "{disagree}"
+            );
+            (evaluator.perform(&mut next, &action.name, &arguments)).expect(disagree);
+            lines.push(format!("  Action: {}({})", action.name, names.join(", ")));
+            lines.extend(self.facts("removes ", &state, &next));
+            lines.extend(self.facts("adds ", &next, &state));
+        }
+        assert!(
+            evaluator.violations(&next).contains(&&**violated),
+            "{disagree}"
+        );
+        lines
+    }
+}

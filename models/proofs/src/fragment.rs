@@ -1,0 +1,89 @@
+//! Checks that every query is in EPR with stratified quantifier alternations, which is decidable.
+//!
+//! An existential variable is a Skolem function of the universal variables that its formula
+//! mentions. Each such function adds edges from its argument sorts to its result sort. Without a
+//! cycle, there are finitely many ground terms, so a satisfiable query has a finite model.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+
+use crate::specification::Formula;
+use crate::{Specification, SpecificationError};
+
+type Edge = (usize, usize);
+
+struct Graph<'a> {
+    specification: &'a Specification,
+    /// Each edge, with the sentence of a formula that causes it.
+    edges: BTreeMap<Edge, &'a str>,
+    /// The quantified variables in scope, with the sorts of the universals that each depends on.
+    scope: Vec<(usize, BTreeSet<usize>)>,
+}
+
+pub(crate) fn check(specification: &Specification) -> Result<(), SpecificationError> {
+    let mut graph = Graph {
+        specification,
+        edges: BTreeMap::new(),
+        scope: Vec::new(),
+    };
+    // Updates have no quantifiers, so the next state adds no alternations.
+    let guards = specification.actions.iter().flat_map(|it| &it.guards);
+    let assumed = (specification.axioms.iter().chain(guards)).chain(&specification.invariant);
+    let refuted = (specification.invariant.iter()).chain(&specification.properties);
+    for (statement, is_positive) in
+        (assumed.map(|it| (it, true))).chain(refuted.map(|it| (it, false)))
+    {
+        graph.add(&statement.formula, is_positive, &statement.sentence);
+    }
+    let Some(cycle) = (0..specification.sorts.len()).find_map(|sort| graph.cycle(&[sort])) else {
+        return Ok(());
+    };
+    let mut lines = cycle.into_iter().tuple_windows().map(|edge: Edge| {
+        let [from, to] = [edge.0, edge.1].map(|sort| &specification.sorts[sort].name);
+        format!("  for each {from} there is a {to}: {}", graph.edges[&edge])
+    });
+    Err(SpecificationError::Cycle(lines.join("\n")))
+}
+
+impl<'a> Graph<'a> {
+    fn add(&mut self, formula: &Formula, is_positive: bool, sentence: &'a str) {
+        match formula {
+            Formula::Holds(..) | Formula::Equal(..) | Formula::AtMost(..) | Formula::In(..) => {}
+            Formula::Not(inner) => self.add(inner, !is_positive, sentence),
+            Formula::And(parts) | Formula::Or(parts) => {
+                (parts.iter()).for_each(|part| self.add(part, is_positive, sentence));
+            }
+            Formula::Forall(variables, body) | Formula::Exists(variables, body) => {
+                let is_universal = matches!(formula, Formula::Forall(..)) == is_positive;
+                let mentioned = self.scope.iter().filter(|(it, _)| body.mentions(*it));
+                let sources: BTreeSet<usize> = mentioned.flat_map(|it| &it.1).copied().collect();
+                let outer = self.scope.len();
+                for &variable in variables {
+                    let sort = self.specification.variables[variable].sort;
+                    if is_universal {
+                        self.scope.push((variable, BTreeSet::from([sort])));
+                    } else {
+                        (self.edges).extend(sources.iter().map(|&from| ((from, sort), sentence)));
+                        self.scope.push((variable, sources.clone()));
+                    }
+                }
+                self.add(body, is_positive, sentence);
+                self.scope.truncate(outer);
+            }
+        }
+    }
+
+    /// Extends a path until it returns to its first sort.
+    fn cycle(&self, path: &[usize]) -> Option<Vec<usize>> {
+        let mut edges = self.edges.keys().filter(|it| Some(&it.0) == path.last());
+        edges.find_map(|&(_, next)| {
+            let longer = [path, &[next]].concat();
+            match path.iter().position(|&sort| sort == next) {
+                Some(0) => Some(longer),
+                Some(_) => None,
+                None => self.cycle(&longer),
+            }
+        })
+    }
+}

@@ -1,0 +1,108 @@
+//! Runs an SMT solver. Each query has a process of its own, so queries cannot affect each other.
+
+use std::io::{self, Write};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use thiserror::Error;
+
+/// An SMT solver on the `PATH`.
+#[derive(Clone, Debug)]
+pub struct Solver {
+    program: &'static str,
+    arguments: Vec<String>,
+}
+
+/// Why a solver gave no verdict.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum SolverError {
+    /// The program could not be run.
+    #[error("cannot run {0} ({1}): install it with tools/install, or put it on the PATH")]
+    Missing(&'static str, io::Error),
+    /// The solver timed out, answered `unknown`, or failed. The text is its output.
+    #[error("{0} gave no verdict: {1}")]
+    Undecided(&'static str, String),
+}
+
+impl Solver {
+    /// z3, with a time limit for each query.
+    pub fn z3(limit: Duration) -> Self {
+        let limit = format!("-t:{}", limit.as_millis().max(1));
+        Self {
+            program: "z3",
+            arguments: vec!["-in".into(), limit],
+        }
+    }
+
+    /// cvc5, with a time limit for each query.
+    pub fn cvc5(limit: Duration) -> Self {
+        let limit = format!("--tlimit-per={}", limit.as_millis().max(1));
+        Self {
+            program: "cvc5",
+            arguments: vec![
+                "--lang=smt2".into(),
+                "--finite-model-find".into(),
+                "--uf-ss=no-minimal".into(),
+                limit,
+            ],
+        }
+    }
+
+    /// The solver's name and version.
+    ///
+    /// # Errors
+    ///
+    /// If the solver is not installed.
+    pub fn version(&self) -> Result<String, SolverError> {
+        let answer = self.run("(get-info :version)\n")?;
+        let version = answer.split('"').nth(1).unwrap_or("of unknown version");
+        Ok(format!("{} {version}", self.program))
+    }
+
+    pub(crate) fn is_satisfiable(&self, script: &str) -> Result<bool, SolverError> {
+        // Solvers skip a command that they reject, so any other output invalidates the verdict.
+        match self.run(&format!("{script}(check-sat)\n"))?.as_str() {
+            "sat" => Ok(true),
+            "unsat" => Ok(false),
+            other => Err(SolverError::Undecided(self.program, other.to_owned())),
+        }
+    }
+
+    /// The values of quantifier-free formulas in a model of a satisfiable script.
+    pub(crate) fn values(&self, script: &str, atoms: &[String]) -> Result<Vec<bool>, SolverError> {
+        let (mut script, mut names) = (script.to_owned(), String::new());
+        for (number, atom) in atoms.iter().enumerate() {
+            script += &format!("(declare-const a{number} Bool)(assert (= a{number} {atom}))\n");
+            names += &format!(" a{number}");
+        }
+        let answer = self.run(&format!("{script}(check-sat)\n(get-value ({names}))\n"))?;
+        let words = answer.split(|it: char| !it.is_alphanumeric());
+        let values: Vec<bool> = words.filter_map(|word| word.parse().ok()).collect();
+        match answer.starts_with("sat") && values.len() == atoms.len() {
+            true => Ok(values),
+            false => Err(SolverError::Undecided(self.program, answer)),
+        }
+    }
+
+    fn run(&self, script: &str) -> Result<String, SolverError> {
+        let missing = |error| SolverError::Missing(self.program, error);
+        let mut command = Command::new(self.program);
+        command.args(&self.arguments).stdin(Stdio::piped());
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().map_err(missing)?;
+        let mut input = child.stdin.take().expect("the input is a pipe");
+        let output = std::thread::scope(|scope| {
+            // If the solver stops reading, its output and its status say why.
+            scope.spawn(move || input.write_all(script.as_bytes()));
+            child.wait_with_output().map_err(missing)
+        })?;
+        let [answer, errors] =
+            [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
+        if !output.status.success() {
+            let text = format!("{}\n{answer}{errors}", output.status);
+            return Err(SolverError::Undecided(self.program, text));
+        }
+        Ok(answer.trim().to_owned())
+    }
+}

@@ -1,0 +1,199 @@
+//! An abstract protocol as data. Sorts, relations and variables are indexes into its tables.
+
+use thiserror::Error;
+
+/// The maximum number of arguments of a relation.
+pub(crate) const ARITY_MAX: usize = 4;
+
+/// An abstract protocol in first-order logic. All its relations are initially empty.
+#[derive(Clone, Debug, Default)]
+pub struct Specification {
+    pub(crate) sorts: Vec<Sort>,
+    pub(crate) relations: Vec<Relation>,
+    /// Each binding has its own entry, so variables never capture each other.
+    pub(crate) variables: Vec<Variable>,
+    pub(crate) axioms: Vec<Statement>,
+    pub(crate) actions: Vec<Action>,
+    pub(crate) properties: Vec<Statement>,
+    pub(crate) invariant: Vec<Statement>,
+}
+
+/// Why a text is not a usable specification.
+#[derive(Clone, Debug, Eq, Error, PartialEq)]
+#[non_exhaustive]
+pub enum SpecificationError {
+    /// The syntax, a name or a sort is wrong.
+    #[error("line {line}: {message}")]
+    Text {
+        /// The line, from 1.
+        line: usize,
+        /// The mistake.
+        message: String,
+    },
+    /// The formulas are outside the decidable fragment. The text lists the cycle.
+    #[error("the quantifier alternations form a cycle, so a solver may not terminate:\n{0}")]
+    Cycle(String),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Sort {
+    pub name: String,
+    pub kind: Kind,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Kind {
+    Plain,
+    /// Totally ordered, with the least element `0`.
+    Ordered,
+    /// Some sets of elements of another sort.
+    SetOf(usize),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Relation {
+    pub name: String,
+    pub sorts: Vec<usize>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Variable {
+    pub name: String,
+    pub sort: usize,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Term {
+    Variable(usize),
+    /// The least element of this ordered sort.
+    Zero(usize),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Formula {
+    Holds(usize, Vec<Term>),
+    Equal(Term, Term),
+    AtMost(Term, Term),
+    In(Term, Term),
+    Not(Box<Formula>),
+    And(Vec<Formula>),
+    Or(Vec<Formula>),
+    Forall(Vec<usize>, Box<Formula>),
+    Exists(Vec<usize>, Box<Formula>),
+}
+
+/// A formula, and the sentence that states it for people.
+#[derive(Clone, Debug)]
+pub(crate) struct Statement {
+    pub sentence: String,
+    pub formula: Formula,
+}
+
+/// Guards and updates read the state before the action. Removals take effect before additions.
+#[derive(Clone, Debug)]
+pub(crate) struct Action {
+    pub name: String,
+    pub parameters: Vec<usize>,
+    pub guards: Vec<Statement>,
+    pub updates: Vec<Update>,
+}
+
+/// Adds or removes the tuple `arguments` for all values of `variables` that satisfy `condition`.
+#[derive(Clone, Debug)]
+pub(crate) struct Update {
+    pub adds: bool,
+    pub relation: usize,
+    pub arguments: Vec<Term>,
+    /// Each is among the arguments exactly once.
+    pub variables: Vec<usize>,
+    /// It has no quantifiers.
+    pub condition: Formula,
+}
+
+impl Specification {
+    /// Reads a specification, and checks that all its proof obligations are decidable.
+    ///
+    /// # Errors
+    ///
+    /// If the text is malformed, or its quantifiers are not stratified.
+    pub fn parse(text: &str) -> Result<Self, SpecificationError> {
+        let specification = crate::parse::parse(text)?;
+        crate::fragment::check(&specification)?;
+        Ok(specification)
+    }
+
+    /// The sentences of the properties.
+    pub fn properties(&self) -> impl Iterator<Item = &str> {
+        self.properties.iter().map(|it| it.sentence.as_str())
+    }
+
+    /// The name of each action, with the names of its parameters' sorts.
+    pub fn actions(&self) -> impl Iterator<Item = (&str, Vec<&str>)> {
+        self.actions.iter().map(|action| {
+            let sorts = action.parameters.iter().map(|&it| self.sort_name(it));
+            (action.name.as_str(), sorts.collect())
+        })
+    }
+
+    /// Removes the guards whose sentences contain `text`, and returns their sentences.
+    pub fn remove_guards(&mut self, text: &str) -> Vec<String> {
+        let guards = self.actions.iter_mut().map(|action| &mut action.guards);
+        let removed = guards.flat_map(|all| all.extract_if(.., |it| it.sentence.contains(text)));
+        removed.map(|guard| guard.sentence).collect()
+    }
+
+    pub(crate) fn sort_of(&self, term: Term) -> usize {
+        match term {
+            Term::Variable(variable) => self.variables[variable].sort,
+            Term::Zero(sort) => sort,
+        }
+    }
+
+    pub(crate) fn sort_name(&self, variable: usize) -> &str {
+        &self.sorts[self.variables[variable].sort].name
+    }
+}
+
+impl Action {
+    /// Whether the action updates a relation that the formula reads.
+    pub fn affects(&self, formula: &Formula) -> bool {
+        formula.any(&|part| {
+            matches!(part, Formula::Holds(read, _)
+                if self.updates.iter().any(|update| update.relation == *read))
+        })
+    }
+}
+
+impl Formula {
+    pub fn negated(self) -> Self {
+        Self::Not(Box::new(self))
+    }
+
+    /// Whether the formula or one of its subformulas passes the test.
+    pub fn any(&self, test: &dyn Fn(&Self) -> bool) -> bool {
+        test(self)
+            || match self {
+                Self::Holds(..) | Self::Equal(..) | Self::AtMost(..) | Self::In(..) => false,
+                Self::Not(inner) | Self::Forall(_, inner) | Self::Exists(_, inner) => {
+                    inner.any(test)
+                }
+                Self::And(parts) | Self::Or(parts) => parts.iter().any(|part| part.any(test)),
+            }
+    }
+
+    pub fn mentions(&self, variable: usize) -> bool {
+        self.any(&|part| match part {
+            Self::Holds(_, terms) => terms.iter().any(|term| term.is(variable)),
+            Self::Equal(one, other) | Self::AtMost(one, other) | Self::In(one, other) => {
+                one.is(variable) || other.is(variable)
+            }
+            _ => false,
+        })
+    }
+}
+
+impl Term {
+    pub fn is(self, variable: usize) -> bool {
+        matches!(self, Self::Variable(own) if own == variable)
+    }
+}
