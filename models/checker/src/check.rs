@@ -228,7 +228,7 @@ where
             &claimed.properties[..],
             &claimed.fairness[..],
         );
-        explore_or_walk(parts, &settings)
+        settings.counted(explore_or_walk(parts, &settings))
     })
 }
 

@@ -1,6 +1,7 @@
 //! Named instances of a model: parameters, and the flags that set them.
 
 use std::any::TypeId;
+use std::ops::{Deref, DerefMut};
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
@@ -74,6 +75,21 @@ impl<P, X> Extended<P, X> {
     /// Combines both parts. `From<P>` gives the added parameters their defaults.
     pub fn new(released: P, added: X) -> Self {
         Self { released, added }
+    }
+}
+
+/// Programs that were written for the released parameters can still reach their fields.
+impl<P, X> Deref for Extended<P, X> {
+    type Target = P;
+
+    fn deref(&self) -> &P {
+        &self.released
+    }
+}
+
+impl<P, X> DerefMut for Extended<P, X> {
+    fn deref_mut(&mut self) -> &mut P {
+        &mut self.released
     }
 }
 

@@ -27,6 +27,10 @@ pub struct Presentation {
     pub titles: &'static str,
     /// The properties in the summary. A model with at most one gets a single line.
     pub headlines: Vec<Headline>,
+    /// A property that several models share. The summary gives it one line after the models
+    /// with several headlines. In its text, `{models}` stands for the models with the worst
+    /// verdict, and `{program}` for the program's name.
+    pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
     /// Describes the largest bounds among instances, given their parameters.
@@ -42,6 +46,7 @@ impl Default for Presentation {
             alias: None,
             titles: "",
             headlines: Vec::new(),
+            shared: None,
             bounds: all_parameters,
             largest_bounds: None,
             actor_instance: None,

@@ -1,8 +1,10 @@
 //! The extensible settings of a search.
 
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use crate::Options;
+use stateright::Model;
+
+use crate::{Exploration, Options};
 
 /// All settings of a search: the [`Options`], and those added since.
 ///
@@ -34,12 +36,25 @@ pub struct Settings<'a> {
     /// Receives the number of random walks that were taken. If a walk ends the simulation by finding
     /// a violation, it is the last of these.
     pub walks_taken: Option<&'a AtomicU64>,
+    /// Receives the number of distinct states that the search for a mutant visited.
+    pub mutant_states: Option<&'a AtomicUsize>,
     /// If true, properties are decided on the states within the model's boundary, as Stateright
     /// does. A liveness property stays undecided if a run can leave the boundary before it reaches
     /// the goal. If false (the default), no property holds once the boundary excludes a state.
     pub decides_within_boundary: bool,
     /// A search with more states than this stops as it does at the memory limit.
     pub(crate) states_max: usize,
+}
+
+impl Settings<'_> {
+    /// Reports a search for a mutant to [`mutant_states`](Self::mutant_states).
+    #[doc(hidden)]
+    pub fn counted<M: Model>(&self, exploration: Exploration<M>) -> Exploration<M> {
+        if let Some(states) = self.mutant_states {
+            states.store(exploration.progress.unique, Ordering::Relaxed);
+        }
+        exploration
+    }
 }
 
 impl<'a> From<Options<'a>> for Settings<'a> {
@@ -52,6 +67,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             fails_fast: false,
             first_seed: 0,
             walks_taken: None,
+            mutant_states: None,
             decides_within_boundary: false,
             states_max: usize::MAX,
         }

@@ -87,9 +87,16 @@ fn print_with_states(text: &str, reports: &[CheckReport]) {
 pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
     let is_brief = |entry: &dyn Entry| entry.presentation().headlines.len() < 2;
     let (brief, full): (Vec<_>, Vec<_>) = checked.iter().partition(|(entry, _)| is_brief(*entry));
-    for &(entry, reports) in &full {
+    let shared = shared_line(line, checked);
+    for (place, &(entry, reports)) in (1..).zip(&full) {
         in_full(line, entry, reports);
-        print("");
+        // The shared line replaces the last blank one, so that the summary fits a screen.
+        print(
+            shared
+                .as_deref()
+                .filter(|_| place == full.len())
+                .unwrap_or(""),
+        );
     }
     let names = brief
         .iter()
@@ -104,6 +111,20 @@ pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
         true => paragraph("✓ holds, ✗ violated. The largest bounds were not all checked together."),
         false => print("✓ holds, ✗ violated."),
     }
+}
+
+/// The line of the property that models share, if this run checked it.
+fn shared_line(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) -> Option<String> {
+    let judged = checked.iter().filter_map(|&(entry, reports)| {
+        let presentation = entry.presentation();
+        let name = presentation.alias.unwrap_or(entry.name());
+        Some((name, Judged::of(presentation.shared?, reports)?))
+    });
+    let worst = judged.max_set_by_key(|(_, judged)| judged.shown != Shown::Holds);
+    let (models, (_, judged)) = (worst.iter().map(|it| it.0).join(", "), worst.first()?);
+    let text = judged.text().replace("{models}", &models);
+    let text = text.replace("{program}", line.name);
+    Some(format!("{} {text}", judged.shown.mark()))
 }
 
 fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[CheckReport]) {
