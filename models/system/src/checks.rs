@@ -243,7 +243,7 @@ impl AnyModel for SystemModel {
         check_mutant_by(mutant, &claimed, &settings.options, describe, |options| {
             let mut settings = settings.clone();
             settings.options = options;
-            search_or_walk(&claimed, &settings)
+            settings.counted(search_or_walk(&claimed, &settings))
         })
     }
 

@@ -10,7 +10,7 @@ use crate::ids::inquiry::{Fault, Probed};
 use crate::ids::tables::Tables;
 use crate::ids::{Code, Id, Input, News, Note, Outcome, Part, Party, state::cut_set};
 use crate::interned::content_hash;
-use crate::store::Stores;
+use crate::store::{Reported, Stores};
 use crate::{Application, Envelope, Event, Process, System};
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
@@ -21,7 +21,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
     fn step(&self, process: Id, input: Input) -> Outcome {
         let (after, events) = (self.stores).step((&self.protocol, &self.tables), process, input);
         let message_id = |envelope| self.message_id(envelope);
-        let (sent, outputs) = (self.stores).releases(&self.tables, after.id, events, &message_id);
+        let observed = self.refinement.as_ref().map(|it| it.observed(&events));
+        let step = (events, observed.unwrap_or_default());
+        let (sent, outputs) = (self.stores).releases(&self.tables, after.id, step, &message_id);
         Outcome {
             process: self.process_id(after),
             sent,
@@ -31,21 +33,29 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
 
     fn view_after(&self, view: Id, news: News) -> Id {
         let (before, stores) = (self.views.get(view), &self.stores);
-        let mut after = None;
+        let refined = self.refinement.as_ref().zip(before.memo().2.as_ref());
+        let (mut after, history);
         match news {
             News::Submitted(id) => {
                 let (process, request) = (stores.requests.owner(id), stores.requests.get(id));
                 after = self.application.submitted(&before, process, &request);
+                history = refined.map(|(it, history)| it.after(history, Some(&request), &[]));
             }
             News::Outputs(id) => {
-                for output in stores.outputs.get(id).iter() {
+                let Reported { outputs, observed } = &*stores.outputs.get(id);
+                history = refined.map(|(it, history)| it.after(history, None, observed));
+                after = None;
+                for output in outputs {
                     let view = after.as_ref().unwrap_or(&*before);
                     let next = (self.application).told(view, stores.outputs.owner(id), output);
                     after = next.or(after);
                 }
             }
         }
-        after.map_or(view, |after| self.view_id(after))
+        if after.is_none() && history == before.memo().2 {
+            return view;
+        }
+        self.view_id_with(after.unwrap_or_else(|| A::View::clone(&before)), history)
     }
 
     fn exercises(&self, feature: &str, before: Id, after: Id) -> bool {
@@ -142,7 +152,7 @@ impl<P: Protocol + 'static> Stores<P> {
         &self,
         tables: &Tables,
         process: ProcessId,
-        events: Vec<Event<P>>,
+        (events, observed): (Vec<Event<P>>, Vec<Event<P>>),
         message_id: &dyn Fn(Envelope<P::Message>) -> Id,
     ) -> (Option<Id>, Option<Id>) {
         let (mut sent, mut outputs) = (Vec::new(), Vec::new());
@@ -153,9 +163,10 @@ impl<P: Protocol + 'static> Stores<P> {
                 _ => {}
             }
         }
+        let is_silent = outputs.is_empty() && observed.is_empty();
         (
             (!sent.is_empty()).then(|| tables.intern_list(&sent)),
-            (!outputs.is_empty()).then(|| self.outputs.intern(process, outputs)),
+            (!is_silent).then(|| self.outputs.intern(process, Reported { outputs, observed })),
         )
     }
 

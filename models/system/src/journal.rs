@@ -13,7 +13,7 @@ use super::text::{Narrator, PendingText, ProcessText, StateText};
 use super::{Action, Application, Envelope, Process, System, SystemState};
 
 /// Something that happened on the way to the next state.
-#[derive_where(Clone, Debug)]
+#[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Event<P: Protocol> {
     /// A process wrote a record: forced, or lazy.
     Wrote(ProcessId, RecordOf<P>, bool),
@@ -176,10 +176,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         action: crate::ids::Action,
     ) -> (String, Vec<String>) {
         let (_, events) = self.explain_ids(state, action).unwrap_or_default();
-        (
-            narrator.sentence(&self.action(action).text()),
-            sentences(narrator, &events),
-        )
+        let (action, mut sentences) = (self.action(action), sentences(narrator, &events));
+        sentences.extend(self.abstract_sentences(&self.typed(state), &action));
+        (narrator.sentence(&action.text()), sentences)
     }
 
     /// The events of a step, and the state after it, as text.

@@ -28,6 +28,7 @@
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
 //! * [`reduction`] checks that symmetry and the removal of spent messages lose no behaviour.
+//! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.
 //! * [`framework`] chooses between a [`System`] and an [`ActorSystem`], which is the same instance in
 //!   Stateright's `ActorModel`. [`actor`] wraps a protocol as a plain `stateright::actor::Actor`.
@@ -64,6 +65,7 @@ pub mod other_words;
 mod process;
 mod protocol_check;
 pub mod reduction;
+pub mod refinement;
 pub mod renumbering;
 pub mod scoped;
 mod script;
@@ -88,6 +90,7 @@ pub use journal::{Event, Journal};
 pub use network::{Envelope, Envelopes, Network, NetworkKind, Outbox};
 pub use process::{InternedProcess, Process};
 pub use protocol_check::{ProtocolCheck, ProtocolState};
+use refinement::Refinement;
 use renumbering::{CanonicalForm, Numbering, Renumbered};
 pub use renumbering::{Number, Numbers, Renumbering};
 pub use script::{Observed, Script};
@@ -308,6 +311,8 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     permuting: Option<Permuting<P, A>>,
     /// Set by [`renumbering::quotient`].
     numbering: Option<QuotientBy<P, A>>,
+    /// Set by [`refinement::refine`].
+    refinement: Option<Refinement<P>>,
 }
 
 /// A numbering, and the canonical form that it defines.
@@ -383,6 +388,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             beginning: None,
             permuting: None,
             numbering: None,
+            refinement: None,
         }
     }
 
@@ -485,7 +491,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }
         let mut states = Vec::new();
         for view in self.application.initials() {
-            states.push((self.on_ids()).initial(self.view_id(view), &mut Scratch::default()));
+            let view = self.view_id_with(view, self.refinement.as_ref().map(Refinement::initial));
+            states.push((self.on_ids()).initial(view, &mut Scratch::default()));
         }
         states
     }

@@ -34,7 +34,7 @@ macro_rules! predicate {
 
 /// The condition whose witnesses `has_witness` finds. Its last argument is the value that the
 /// user's predicate has on a witness.
-fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
+pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
     has_witness: predicate!(&System<P, A>, &SystemState<P, A>, bool),

@@ -92,7 +92,9 @@ impl<M: OfSystem> Shows<M> for Processes {
         let system = model.system();
         let step = system.explain(M::of_system(state), action);
         let events = step.map(|(_, events)| events).unwrap_or_default();
-        journal::sentences(&system.narrator(), &events)
+        let mut sentences = journal::sentences(&system.narrator(), &events);
+        sentences.extend(system.abstract_sentences(M::of_system(state), action));
+        sentences
     }
 
     fn diagram(&self, model: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {

@@ -10,14 +10,19 @@ use smallvec::SmallVec;
 use super::ids::state::{Counters, cut_bits, cut_set};
 use super::interned::{Identity, Interned};
 use super::process::InternedProcess;
+use super::refinement::History;
 use super::{Application, Network, Process, journal, text};
 
 /// A view as states have it.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The identity of a view in a system of these types.
+/// The identity of a view in a system of these types, and the abstract state if it is refined.
 #[derive_where(Debug)]
-pub struct ViewMemo<P, A>(pub(crate) Identity, pub(crate) PhantomData<fn() -> (P, A)>);
+pub struct ViewMemo<P, A>(
+    pub(crate) Identity,
+    pub(crate) PhantomData<fn() -> (P, A)>,
+    pub(crate) Option<History>,
+);
 
 /// A state of a [`System`](super::System): handles to its parts, which read like the parts themselves.
 #[derive_where(Eq, Hash, PartialEq)]

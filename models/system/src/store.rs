@@ -21,13 +21,14 @@ use crate::ids::{self, Id, Input, Message};
 use crate::interned::{Identity, Interned, content_hash};
 use crate::network::InternedOutbox;
 use crate::process::Happening;
+use crate::refinement::History;
 use crate::state::ViewMemo;
 use crate::{
-    Action, Application, Envelope, Envelopes, InternedProcess, InternedView, Network, Outbox,
-    Process, System, SystemState,
+    Action, Application, Envelope, Envelopes, Event, InternedProcess, InternedView, Network,
+    Outbox, Process, System, SystemState,
 };
 
-/// Distinct values, by id. Equal values of different owners have different ids.
+/// Distinct values, by id. Equal values have different ids if their owners or their hashes differ.
 #[derive_where(Default)]
 pub(crate) struct Store<T: 'static, M: 'static = ()> {
     index: Index,
@@ -56,7 +57,7 @@ impl<T: Eq + Hash, M> Store<T, M> {
     fn find(&self, owner: ProcessId, hash: u128, value: &T) -> Option<Id> {
         self.index.find(index_hash(hash, owner), &|id| {
             let known = self.get(id);
-            std::ptr::eq(&*known, value) || *known == *value
+            known.content_hash() == hash && (std::ptr::eq(&*known, value) || *known == *value)
         })
     }
 
@@ -64,7 +65,10 @@ impl<T: Eq + Hash, M> Store<T, M> {
     /// and returns its memo.
     fn add(&self, owner: ProcessId, hash: u128, value: T, record: &mut dyn FnMut(Id) -> M) -> Id {
         let value = std::cell::RefCell::new(Some(value));
-        let is_equal = |id| Some(&*self.get(id)) == value.borrow().as_ref();
+        let is_equal = |id| {
+            let known = self.get(id);
+            known.content_hash() == hash && Some(&*known) == value.borrow().as_ref()
+        };
         (self.index).intern(index_hash(hash, owner), &is_equal, &mut |id| {
             let value = value.take().expect("a value is stored once");
             let interned = Interned::with_hash(hash, value, record(id));
@@ -100,7 +104,15 @@ pub(crate) struct Stores<P: Protocol + 'static> {
     /// Owned by the process that receives the request.
     pub requests: Store<P::Request>,
     /// Owned by the process that releases the outputs.
-    pub outputs: Store<Vec<P::Output>>,
+    pub outputs: Store<Reported<P>>,
+}
+
+/// The results of a process's step that can change the view.
+#[derive_where(Eq, Hash, PartialEq)]
+pub(crate) struct Reported<P: Protocol> {
+    pub outputs: Vec<P::Output>,
+    /// The events that the system's abstraction observes, if it has one.
+    pub observed: Vec<Event<P>>,
 }
 
 /// The values of a system that depend on its messages alone.
@@ -299,7 +311,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     pub(crate) fn view_id(&self, view: A::View) -> Id {
-        let hash = content_hash(&view);
+        self.view_id_with(view, None)
+    }
+
+    /// Equal views with different abstract states are told apart by their hashes.
+    pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>) -> Id {
+        let hash = match &history {
+            Some(history) => content_hash(&(&view, history)),
+            None => content_hash(&view),
+        };
         if let Some(id) = self.views.find(NOBODY, hash, &view) {
             return id;
         }
@@ -310,7 +330,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }
         self.views.add(NOBODY, hash, view, &mut |id| {
             self.tables.views.push(ViewRecord::new(hash, &requests));
-            ViewMemo(self.stores.identity(id), PhantomData)
+            ViewMemo(self.stores.identity(id), PhantomData, history.clone())
         })
     }
 
@@ -327,7 +347,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     pub(crate) fn id_of_view(&self, view: InternedView<P, A>) -> Id {
         let own = self.stores.own(&view.memo().0);
-        own.unwrap_or_else(|| self.view_id(A::View::clone(&view)))
+        own.unwrap_or_else(|| self.view_id_with(A::View::clone(&view), view.memo().2.clone()))
     }
 
     fn id_of_outbox(&self, outbox: InternedOutbox<P::Message>) -> Id {

@@ -8,6 +8,7 @@ use quorate_checker::panic_message;
 
 use super::super::ids::{Id, Input, News, Outcome};
 use super::super::process::{Happening, InternedProcess};
+use super::super::store::Reported;
 use super::super::{Application, Envelope, Event, System};
 use super::{Permutable, permuted_process};
 
@@ -150,7 +151,7 @@ where
     }
 
     fn permuted_outputs(&self, outputs: Id, to: &Permutation) -> Vec<P::Output> {
-        let outputs = self.stores.outputs.get(outputs);
+        let outputs = &self.stores.outputs.get(outputs).outputs;
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
@@ -199,7 +200,12 @@ where
                     News::Outputs(outputs) => {
                         let process = stores.outputs.owner(outputs).permuted(to);
                         let outputs = self.permuted_outputs(outputs, to);
-                        News::Outputs(stores.outputs.intern(process, outputs))
+                        let observed = Vec::new();
+                        News::Outputs(
+                            stores
+                                .outputs
+                                .intern(process, Reported { outputs, observed }),
+                        )
                     }
                 };
                 let expected = self.views.get(next).permuted(to);
