@@ -24,6 +24,7 @@
 //! | [`replication`] | replicated objects, and the atlas of their guarantees |
 //! | [`sketches`] | three protocols exactly as a textbook presents them |
 //! | [`museum`] | bugs of public Raft implementations, reproduced as mutants |
+//! | [`prove`], [`refinement`] | proofs of the abstract protocols, and their tie to the code |
 //! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
 //!
 //! The environment is the crate [`quorate_system`], whose modules are re-exported here. Depend on
@@ -42,7 +43,9 @@ pub mod museum;
 pub mod mutant;
 pub mod paxos;
 mod presentation;
+pub mod prove;
 pub mod raft;
+pub mod refinement;
 pub mod register;
 pub mod registers;
 pub mod replication;

@@ -6,6 +6,8 @@ use quorate_checker::cli::CommandLine;
 use quorate_histories::{HistoryCommand, LatticeCommand};
 use quorate_models::catalogue::MODELS;
 use quorate_models::museum::MuseumCommand;
+use quorate_models::prove::ProveCommand;
+use quorate_models::refinement::RefinementCommand;
 use quorate_models::replication::atlas::AtlasCommand;
 use quorate_models::replication::cap::CapCommand;
 
@@ -29,6 +31,8 @@ fn main() -> ExitCode {
             &HistoryCommand,
             &LatticeCommand,
             &MuseumCommand,
+            &ProveCommand,
+            &RefinementCommand,
         ],
     };
     line.run(std::env::args_os())

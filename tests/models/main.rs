@@ -30,6 +30,7 @@ mod raft_events;
 mod raft_liveness;
 mod raft_random;
 mod reductions;
+mod refinement;
 mod register;
 mod registers;
 mod replication;

@@ -7,6 +7,7 @@ use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
+use super::abstraction::Mapping;
 use super::bounded_liveness::ALL_LEARN;
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::Unbounded;
@@ -18,6 +19,8 @@ use crate::actor_mutants::{Exception, actor_mutants};
 use crate::cost;
 use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
+use crate::refinement::{self, Refinable};
+use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
     Exception::Buffered("promise-not-forced"),
@@ -59,7 +62,7 @@ const IN_ACTOR_MODEL: &[Exception] = &[
 pub struct PaxosEntry;
 
 impl Family for PaxosEntry {
-    type Parameters = Parameters;
+    type Parameters = Refinable<Parameters>;
     const NAME: &'static str = "paxos";
     const SUMMARY: &'static str = "single-decree consensus";
     const FEATURES: &'static str = concat!(
@@ -73,15 +76,21 @@ impl Family for PaxosEntry {
         crate::presentation::paxos()
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn instances() -> Vec<Instance<Self::Parameters>> {
+        refinement::instances(instances(), include_str!("refinement.txt"))
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
+    fn validate(parameters: &Self::Parameters) -> Result<(), String> {
+        parameters.validate()?;
+        parameters
+            .added
+            .validate(parameters.framework, parameters.symmetry)?;
+        parameters
+            .added
+            .validate_quorums(parameters.acceptors, parameters.is_unbounded())
     }
 
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+    fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
         of(parameters.clone(), unmutated)
     }
 
@@ -97,7 +106,7 @@ impl Family for PaxosEntry {
         actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
     }
 
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+    fn mutant(parameters: &Self::Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
         Ok(of(parameters.clone(), |parameters| {
             mutant.protocol(parameters)
@@ -107,7 +116,7 @@ impl Family for PaxosEntry {
 
 /// The model of a protocol, with a bound on ballots or without.
 fn of<P: AnyPaxos + Send + Sync>(
-    parameters: Parameters,
+    parameters: Refinable<Parameters>,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
 where
@@ -122,6 +131,10 @@ where
     }
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
-        model(&parameters, protocol(&parameters))
+        let mut checked = model(&parameters, protocol(&parameters));
+        if parameters.added.refinement {
+            refine(&mut checked, Box::new(Mapping::new(&parameters)));
+        }
+        checked
     })
 }

@@ -6,6 +6,7 @@ use quorate_checker::Claimed;
 use crate::system::System;
 use crate::system::renumbering::same_steps;
 
+mod abstraction;
 pub mod actor_model;
 pub mod application;
 pub mod ballots;

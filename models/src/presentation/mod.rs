@@ -40,6 +40,11 @@ fn with(headlines: Vec<Headline>) -> Presentation {
     presentation
 }
 
+fn refinement() -> Headline {
+    let text = "Refinement on explored steps: {models}. Proofs: {program} prove";
+    Headline::holds(quorate_system::refinement::REFINES, text)
+}
+
 pub(crate) fn two_phase_commit() -> Presentation {
     use two_phase_commit::liveness::{IN_DOUBT_DECIDES, NON_BLOCKING};
     let mut presentation = with(vec![
@@ -57,6 +62,7 @@ pub(crate) fn two_phase_commit() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Two-phase commit");
+    presentation.shared = Some(refinement());
     presentation.actor_instance = Some("actor-crash");
     presentation.alias = Some("2pc");
     presentation
@@ -104,6 +110,7 @@ pub(crate) fn paxos() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Paxos");
+    presentation.shared = Some(refinement());
     presentation.actor_instance = Some("actor-crash");
     presentation
 }
@@ -126,6 +133,7 @@ pub(crate) fn raft() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Raft");
+    presentation.shared = Some(refinement());
     presentation.actor_instance = Some("actor-crash");
     presentation
 }

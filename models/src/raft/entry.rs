@@ -5,6 +5,7 @@ use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 
+use super::abstraction::Mapping;
 use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
 use super::events::LEADERSHIP_PASSES;
 use super::liveness::Unbounded;
@@ -17,6 +18,8 @@ use super::{Model, model, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
+use crate::refinement::{self, Refinable};
+use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
     Exception::Buffered("vote-not-forced"),
@@ -96,7 +99,7 @@ const IN_ACTOR_MODEL: &[Exception] = &[
 pub struct RaftEntry;
 
 impl Family for RaftEntry {
-    type Parameters = Parameters;
+    type Parameters = Refinable<Parameters>;
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
     const FEATURES: &'static str = concat!(
@@ -111,15 +114,21 @@ impl Family for RaftEntry {
         crate::presentation::raft()
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn instances() -> Vec<Instance<Self::Parameters>> {
+        refinement::instances(instances(), include_str!("refinement.txt"))
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
+    fn validate(parameters: &Self::Parameters) -> Result<(), String> {
+        parameters.validate()?;
+        parameters
+            .added
+            .validate(parameters.framework, parameters.symmetry)?;
+        parameters
+            .added
+            .validate_quorums(parameters.servers, parameters.is_unbounded())
     }
 
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+    fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
         of(parameters.clone(), unmutated)
     }
 
@@ -131,7 +140,7 @@ impl Family for RaftEntry {
         actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
     }
 
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+    fn mutant(parameters: &Self::Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
         Ok(of(parameters.clone(), |parameters| {
             mutant.protocol(parameters)
@@ -141,7 +150,7 @@ impl Family for RaftEntry {
 
 /// The model of a protocol, with a bound on terms or without.
 fn of<P: AnyRaft + Send + Sync>(
-    parameters: Parameters,
+    parameters: Refinable<Parameters>,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
 where
@@ -156,6 +165,10 @@ where
     }
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
-        model(&parameters, protocol(&parameters))
+        let mut checked = model(&parameters, protocol(&parameters));
+        if parameters.added.refinement {
+            refine(&mut checked, Box::new(Mapping::new(&parameters)));
+        }
+        checked
     })
 }

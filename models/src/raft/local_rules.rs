@@ -16,8 +16,8 @@ use super::properties::AnyRaft;
 use crate::system::scoped::{self, All};
 use crate::system::{Envelope, Process};
 
-pub(super) const ELECTION_RESTRICTION: &str = "a server votes only for a log that is up to date";
-pub(super) const MARKS_COMMITTED: &str = "a server marks only committed entries as committed";
+pub(crate) const ELECTION_RESTRICTION: &str = "a server votes only for a log that is up to date";
+pub(crate) const MARKS_COMMITTED: &str = "a server marks only committed entries as committed";
 pub(super) const APPLIES_THE_LOG: &str = "a server's state is that of the committed entries";
 pub(super) const FRESH_ROUNDS: &str = "a read waits for a round that begins after it";
 

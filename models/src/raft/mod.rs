@@ -8,6 +8,7 @@ use quorate_checker::Claimed;
 use crate::system::System;
 use crate::system::renumbering::same_steps;
 
+mod abstraction;
 pub mod actor_model;
 pub mod application;
 pub mod bounded_liveness;
@@ -17,7 +18,7 @@ pub mod entry;
 pub mod events;
 pub(crate) mod features;
 pub mod liveness;
-mod local_rules;
+pub(crate) mod local_rules;
 pub mod mutants;
 pub mod other_terms;
 pub mod parameters;

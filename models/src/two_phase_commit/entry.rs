@@ -8,6 +8,7 @@ use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
+use super::abstraction::Mapping;
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Parameters, instances};
 use super::properties::AnyTwoPhaseCommit;
@@ -18,6 +19,8 @@ use crate::cost;
 use crate::entry::{in_actor_system, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
 use crate::mutant::Mutated;
+use crate::refinement::{self, Refinable};
+use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
     Exception::Buffered("commit-sent-before-logged"),
@@ -32,7 +35,7 @@ const IN_ACTOR_MODEL: &[Exception] = &[
 pub struct TwoPhaseCommitEntry;
 
 impl Family for TwoPhaseCommitEntry {
-    type Parameters = Parameters;
+    type Parameters = Refinable<Parameters>;
     const NAME: &'static str = "two-phase-commit";
     const SUMMARY: &'static str = "atomic commit with presumed abort";
     const FEATURES: &'static str = concat!(
@@ -46,15 +49,18 @@ impl Family for TwoPhaseCommitEntry {
         crate::presentation::two_phase_commit()
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn instances() -> Vec<Instance<Self::Parameters>> {
+        refinement::instances(instances(), include_str!("refinement.txt"))
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
+    fn validate(parameters: &Self::Parameters) -> Result<(), String> {
+        parameters.validate()?;
+        parameters
+            .added
+            .validate(parameters.framework, parameters.symmetry)
     }
 
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+    fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
         of(parameters.clone(), unmutated)
     }
 
@@ -75,7 +81,7 @@ impl Family for TwoPhaseCommitEntry {
         actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
     }
 
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+    fn mutant(parameters: &Self::Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
         Ok(of(parameters.clone(), |parameters| {
             mutant.protocol(parameters)
@@ -85,7 +91,7 @@ impl Family for TwoPhaseCommitEntry {
 
 /// The model of a protocol.
 fn of<P: AnyTwoPhaseCommit + Send + Sync>(
-    parameters: Parameters,
+    parameters: Refinable<Parameters>,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
 where
@@ -96,6 +102,10 @@ where
     }
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
-        model(&parameters, protocol(&parameters))
+        let mut checked = model(&parameters, protocol(&parameters));
+        if parameters.added.refinement {
+            refine(&mut checked, Box::new(Mapping::new(&parameters)));
+        }
+        checked
     })
 }

@@ -11,6 +11,7 @@ mod combinations;
 mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
+mod proofs;
 mod reports;
 
 fn models(arguments: &[&str]) -> Output {

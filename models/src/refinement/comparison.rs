@@ -1,0 +1,218 @@
+//! The command `refinement`: how early mutants are detected with and without the refinement.
+
+use std::sync::atomic::AtomicUsize;
+
+use clap::{Arg, ArgMatches, Command};
+use quorate_checker::Settings;
+use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
+use quorate_checker::entry::{Entry, MutantSummary, UsageError, find};
+use quorate_checker::report::{MutantReport, Outcome};
+use serde::Serialize;
+
+use crate::catalogue::MODELS;
+use crate::system::refinement::REFINES;
+use crate::{atomic_commit, paxos, raft};
+
+/// The proved properties, and the models' properties that correspond to steps of the proofs.
+const PROVED: &[&str] = &[
+    atomic_commit::AGREEMENT,
+    atomic_commit::STABILITY,
+    atomic_commit::VALIDITY,
+    paxos::properties::AGREEMENT,
+    paxos::properties::VALIDITY,
+    paxos::properties::CHOSEN_ONCE,
+    paxos::properties::ONE_VALUE_A_BALLOT,
+    paxos::properties::LEARNED_IS_CHOSEN,
+    paxos::properties::ANSWERS_ARE_DURABLE,
+    raft::properties::ELECTION_SAFETY,
+    raft::properties::LOG_MATCHING,
+    raft::properties::LEADER_COMPLETENESS,
+    raft::properties::STATE_MACHINE_SAFETY,
+    raft::properties::TERMS_GROW,
+    raft::properties::LOG_TERMS_GROW,
+    raft::properties::ANSWERS_ARE_DURABLE,
+    raft::local_rules::ELECTION_RESTRICTION,
+    raft::local_rules::MARKS_COMMITTED,
+];
+
+/// Mutants that need another instance, flags and property than their own to endanger a proved one.
+const ALSO: &[(&str, &str, &str, &str)] = &[
+    (
+        "counts-earlier-promises",
+        "two",
+        "--crashes 0 --forgets-spent false",
+        paxos::properties::CHOSEN_ONCE,
+    ),
+    (
+        "learns-from-one",
+        "two-learners",
+        "",
+        paxos::properties::AGREEMENT,
+    ),
+    (
+        "counts-earlier-votes",
+        "election",
+        "--forgets-spent false",
+        raft::properties::ELECTION_SAFETY,
+    ),
+    (
+        "marks-leaders-commit",
+        "heartbeats",
+        "--unmarked-max 1",
+        raft::local_rules::MARKS_COMMITTED,
+    ),
+    (
+        "counts-refusals",
+        "election",
+        "--forgets-spent false",
+        raft::properties::ELECTION_SAFETY,
+    ),
+];
+
+/// The mutants that violate a proved property, each with the flags that its instance needs.
+pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
+    if entry.presentation().shared.is_none() {
+        return Vec::new();
+    }
+    let case = |mut mutant: MutantSummary| {
+        let mut flags = "";
+        if let Some(also) = ALSO.iter().find(|also| also.0 == mutant.mutant) {
+            (_, mutant.instance, flags, mutant.breaks) = *also;
+        }
+        PROVED.contains(&mutant.breaks).then_some((mutant, flags))
+    };
+    entry.mutants().into_iter().filter_map(case).collect()
+}
+
+/// The result of a breadth-first search for a mutant.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Detection {
+    /// The number of distinct states that the search visited.
+    pub states: usize,
+    /// The report, with a shortest counterexample.
+    #[serde(flatten)]
+    pub report: MutantReport,
+}
+
+impl Detection {
+    /// Searches for a violation of the mutant's own property, or else of the refinement.
+    ///
+    /// # Errors
+    ///
+    /// If the case is not one of the model's [`cases`].
+    pub fn of(
+        entry: &dyn Entry,
+        (mutant, flags): &(MutantSummary, &str),
+        by_refinement: bool,
+    ) -> Result<Self, UsageError> {
+        let (mut mutant, states) = (mutant.clone(), AtomicUsize::new(0));
+        if by_refinement {
+            mutant.breaks = REFINES;
+        }
+        let mut settings = Settings::default();
+        settings.mutant_states = Some(&states);
+        let flags = format!("{flags} --refinement {by_refinement}");
+        let report = entry.check_mutant_in(&mutant, &flags, &settings)?;
+        let states = states.into_inner();
+        Ok(Self { states, report })
+    }
+
+    fn columns(&self) -> String {
+        let steps = self.report.steps;
+        let steps = steps.map_or("MISSED".to_owned(), |steps| steps.to_string());
+        format!("{steps:>7} {:>10}", self.states)
+    }
+}
+
+/// The two searches for one mutant, in the same instance.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The search for a violation of the mutant's property.
+    pub without: Detection,
+    /// The search for a violation of the refinement.
+    pub with: Detection,
+}
+
+/// The command `refinement`.
+#[derive(Clone, Copy, Debug)]
+pub struct RefinementCommand;
+
+impl AddedCommand for RefinementCommand {
+    fn command(&self) -> Command {
+        let model = Arg::new("model").value_name("MODEL");
+        let mutant = Arg::new("mutant").long("mutant").value_name("NAME");
+        Command::new("refinement")
+            .about("Compare how early mutants are detected with and without refinement")
+            .arg(model.help("2pc, paxos or raft [default: all three]"))
+            .arg(mutant.help("Only this mutant, with its counterexample to the refinement"))
+    }
+
+    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+        let mutant = matches.get_one::<String>("mutant");
+        let (mut model, mut are_found) = ("", true);
+        for (entry, case) in chosen(matches.get_one("model"), mutant)? {
+            let comparison = Comparison {
+                without: Detection::of(entry, &case, false)?,
+                with: Detection::of(entry, &case, true)?,
+            };
+            let Comparison { without, with } = &comparison;
+            are_found &= without.report.found && with.report.found;
+            if format == Format::Json {
+                json(&comparison);
+                continue;
+            }
+            if std::mem::replace(&mut model, entry.name()) != model {
+                print(&format!(
+                    "{:32} {:>18}  {:>18}",
+                    "", "by property", "by refinement"
+                ));
+                print(&format!(
+                    "{model:32}   steps     states    steps     states"
+                ));
+            }
+            let (name, columns) = (case.0.mutant, [without, with].map(Detection::columns));
+            print(&format!("  {name:30} {}", columns.join("  ")));
+            let run = with
+                .report
+                .counterexample
+                .iter()
+                .filter(|_| mutant.is_some());
+            for (number, step) in (1..).zip(run.flat_map(|run| &run.steps)) {
+                paragraph(&format!("{number:3}. {}", step.action));
+                (step.events.iter()).for_each(|event| paragraph(&format!("       {event}")));
+            }
+        }
+        Ok(match are_found {
+            true => Outcome::AsExpected,
+            false => Outcome::NotAsExpected,
+        })
+    }
+}
+
+type Case = (&'static dyn Entry, (MutantSummary, &'static str));
+
+fn chosen(model: Option<&String>, mutant: Option<&String>) -> Result<Vec<Case>, UsageError> {
+    let models = match model {
+        Some(name) => vec![find(MODELS, name)?],
+        None => MODELS.to_vec(),
+    };
+    let of_model = |entry| cases(entry).into_iter().map(move |case| (entry, case));
+    let (chosen, others): (Vec<Case>, _) = (models.into_iter().flat_map(of_model))
+        .partition(|(_, case)| mutant.is_none_or(|name| name == case.0.mutant));
+    match (mutant, &chosen[..], &others[..]) {
+        (_, [], []) => Err(UsageError(
+            "this model has no abstract protocol: give 2pc, paxos or raft".to_owned(),
+        )),
+        (Some(name), [], _) => {
+            let known = others.iter().map(|(_, case)| case.0.mutant);
+            Err(UsageError::unknown(
+                "mutant of a proved property",
+                name,
+                known,
+            ))
+        }
+        _ => Ok(chosen),
+    }
+}
