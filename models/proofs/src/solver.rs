@@ -11,6 +11,8 @@ use thiserror::Error;
 pub struct Solver {
     program: &'static str,
     arguments: Vec<String>,
+    /// Further arguments for scripts with quantifiers. They would slow down the other scripts.
+    for_quantifiers: &'static [&'static str],
 }
 
 /// Why a solver gave no verdict.
@@ -32,6 +34,7 @@ impl Solver {
         Self {
             program: "z3",
             arguments: vec!["-in".into(), limit],
+            for_quantifiers: &[],
         }
     }
 
@@ -40,12 +43,8 @@ impl Solver {
         let limit = format!("--tlimit-per={}", limit.as_millis().max(1));
         Self {
             program: "cvc5",
-            arguments: vec![
-                "--lang=smt2".into(),
-                "--finite-model-find".into(),
-                "--uf-ss=no-minimal".into(),
-                limit,
-            ],
+            arguments: vec!["--lang=smt2".into(), limit],
+            for_quantifiers: &["--finite-model-find", "--uf-ss=no-minimal"],
         }
     }
 
@@ -89,6 +88,9 @@ impl Solver {
         let missing = |error| SolverError::Missing(self.program, error);
         let mut command = Command::new(self.program);
         command.args(&self.arguments).stdin(Stdio::piped());
+        if script.contains("(forall ") || script.contains("(exists ") {
+            command.args(self.for_quantifiers);
+        }
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().map_err(missing)?;
         let mut input = child.stdin.take().expect("the input is a pipe");
