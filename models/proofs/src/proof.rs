@@ -149,7 +149,7 @@ fn has_model(query: &Query<'_>, solver: &Solver) -> Result<bool, Failure> {
 /// Like [`has_model`], but tries small sizes first, because solvers find such models much faster.
 fn expects_model(query: &Query<'_>, solver: &Solver) -> Result<bool, Failure> {
     for size in 2..=4 {
-        let script = query.script(Some(&vec![size; query.specification.sorts.len()]));
+        let script = query.script_of_size(size);
         if (solver.is_satisfiable(&script)).map_err(|error| undecided(query, error))? {
             return Ok(true);
         }

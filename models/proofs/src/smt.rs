@@ -43,10 +43,13 @@ impl<'a> Query<'a> {
     /// The quantifiers are then expanded, which lets a solver find models much faster.
     pub fn script(&self, sizes: Option<&[Element]>) -> String {
         let specification = self.specification;
+        let logic = sizes.map_or("UF", |_| "QF_UF");
         let mut script = Script {
             specification,
             sizes,
-            lines: vec!["(set-option :produce-models true)\n(set-logic UF)".to_owned()],
+            lines: vec![format!(
+                "(set-option :produce-models true)\n(set-logic {logic})"
+            )],
         };
         (0..specification.sorts.len()).for_each(|sort| script.declare_sort(sort));
         let mut assumed = specification.axioms.iter().collect_vec();
@@ -73,6 +76,17 @@ impl<'a> Query<'a> {
             script.assert(&format!("(not {})", script.formula(formula, state)));
         }
         script.lines.join("\n") + "\n"
+    }
+
+    /// The script in which each sort has exactly `size` elements, which is at least 2.
+    pub fn script_of_size(&self, size: Element) -> String {
+        let sorts = self.specification.sorts.len();
+        let mut script = self.script(Some(&vec![size; sorts]));
+        for sort in 0..sorts {
+            let constants = (0..size).map(|it| constant(sort, it)).join(" ");
+            script += &format!("(assert (distinct {constants}))\n");
+        }
+        script
     }
 }
 

@@ -88,7 +88,7 @@ impl Solver {
         let missing = |error| SolverError::Missing(self.program, error);
         let mut command = Command::new(self.program);
         command.args(&self.arguments).stdin(Stdio::piped());
-        if script.contains("(forall ") || script.contains("(exists ") {
+        if !script.contains("(set-logic QF_") {
             command.args(self.for_quantifiers);
         }
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
