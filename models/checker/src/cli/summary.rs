@@ -91,12 +91,10 @@ pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
     for (place, &(entry, reports)) in (1..).zip(&full) {
         in_full(line, entry, reports);
         // The shared line replaces the last blank one, so that the summary fits a screen.
-        print(
-            shared
-                .as_deref()
-                .filter(|_| place == full.len())
-                .unwrap_or(""),
-        );
+        match &shared {
+            Some(shared) if place == full.len() => paragraph(shared),
+            _ => print(""),
+        }
     }
     let names = brief
         .iter()
