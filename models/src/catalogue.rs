@@ -1,11 +1,14 @@
 //! All models, as the command line sees them.
 
+use std::marker::PhantomData;
+
 use quorate_checker::entry::{Entry, UsageError, find};
 
 use crate::ledger::entry::LedgerEntry;
 use crate::membership::entry::MembershipEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
+use crate::refinement::Refined;
 use crate::registers::entry::RegistersEntry;
 use crate::replication::entry::ReplicationEntry;
 use crate::replication::log_based::entry::LogBased;
@@ -21,10 +24,10 @@ use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
 
 /// All models. A static, so that all their code is compiled here, and not again in each crate that names them.
 pub static MODELS: &[&dyn Entry] = &[
-    &TwoPhaseCommitEntry,
+    &Refined::<TwoPhaseCommitEntry>(PhantomData),
     &ThreePhaseCommitEntry,
-    &PaxosEntry,
-    &RaftEntry,
+    &Refined::<PaxosEntry>(PhantomData),
+    &Refined::<RaftEntry>(PhantomData),
     &MembershipEntry,
     &RegistersEntry,
     &ReplicationEntry(PrimaryBackup),

@@ -58,6 +58,7 @@ impl AddedCommand for ProveCommand {
                     "solver": version,
                     "proved": result.is_ok(),
                     "properties": specification.properties().collect::<Vec<_>>(),
+                    "axioms": specification.axioms().collect::<Vec<_>>(),
                     "failure": result.err(),
                     "seconds": seconds,
                 })),
@@ -81,12 +82,15 @@ fn print_proof(name: &str, specification: &Specification, proof: Proof, seconds:
     for property in specification.properties() {
         paragraph(&format!("  ✓ {property}"));
     }
+    for axiom in specification.axioms() {
+        paragraph(&format!("  Assumed: {axiom}"));
+    }
     paragraph(&format!(
         "  Obligations: {}. Conjuncts of the invariant: {}.",
         proof.obligations, proof.conjuncts
     ));
     paragraph(&format!(
-        "  Not vacuous: all {} actions can be enabled, and all {} guards are needed.",
+        "  The invariant admits each of the {} actions, and needs each of the {} guards.",
         proof.actions, proof.guards
     ));
     print("");

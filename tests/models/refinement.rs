@@ -169,3 +169,22 @@ fn rafts_quorums_satisfy_the_axiom_of_intersection() {
         );
     }
 }
+
+#[test]
+fn the_released_families_keep_the_types_of_their_parameters() {
+    use quorate_checker::entry::Family;
+    use quorate_models::{paxos, raft, two_phase_commit};
+
+    fn accepts<F: Family>(parameters: F::Parameters) -> bool {
+        F::validate(&parameters).is_ok()
+    }
+    assert!(accepts::<raft::entry::RaftEntry>(
+        raft::parameters::Parameters::default()
+    ));
+    assert!(accepts::<paxos::entry::PaxosEntry>(
+        paxos::parameters::Parameters::default()
+    ));
+    assert!(accepts::<two_phase_commit::entry::TwoPhaseCommitEntry>(
+        two_phase_commit::parameters::Parameters::default()
+    ));
+}

@@ -1,7 +1,7 @@
 //! Named instances of a model: parameters, and the flags that set them.
 
 use std::any::TypeId;
-use std::ops::{Deref, DerefMut};
+use std::ops::Deref;
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
@@ -78,18 +78,12 @@ impl<P, X> Extended<P, X> {
     }
 }
 
-/// Programs that were written for the released parameters can still reach their fields.
+/// Code that was written for the released parameters can reach their fields directly.
 impl<P, X> Deref for Extended<P, X> {
     type Target = P;
 
     fn deref(&self) -> &P {
         &self.released
-    }
-}
-
-impl<P, X> DerefMut for Extended<P, X> {
-    fn deref_mut(&mut self) -> &mut P {
-        &mut self.released
     }
 }
 

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::mem::{replace, take};
 
+use itertools::Itertools;
+
 use crate::specification::{
     ARITY_MAX, Action, Formula, Kind, Relation, Sort, Statement, Term, Update, Variable,
 };
@@ -55,8 +57,11 @@ impl<'a> Parser<'a> {
             "define" => self.definition(),
             "action" => self.action(),
             "axiom" => self.axiom(),
-            "property" => self.statement().map(|it| self.result.properties.push(it)),
-            "invariant" => self.statement().map(|it| self.result.invariant.push(it)),
+            "property" => self.goal().map(|it| self.result.properties.push(it)),
+            "invariant" => self.goal().map(|it| self.result.invariant.push(it)),
+            "require" | "remove" | "add" => {
+                self.fail("an action has its `require`, `remove` and `add` in this order".into())
+            }
             _ => Err(self.tokens.expected("a declaration")),
         }
     }
@@ -122,6 +127,10 @@ impl<'a> Parser<'a> {
         if sorts.len() > ARITY_MAX {
             return self.fail(format!("a relation has at most {ARITY_MAX} arguments"));
         }
+        // The solver can distinguish two sets with the same members, but the evaluator cannot.
+        if (sorts.iter()).any(|sort| matches!(self.result.sorts[*sort].kind, Kind::SetOf(_))) {
+            return self.fail("a relation cannot have a set as an argument".into());
+        }
         self.declare(name, Declared::Relation(self.result.relations.len()))?;
         let name = name.to_owned();
         self.result.relations.push(Relation { name, sorts });
@@ -129,11 +138,15 @@ impl<'a> Parser<'a> {
     }
 
     fn parameters(&mut self) -> Parsed<Vec<(&'a str, usize)>> {
-        self.parenthesised(|parser| {
+        let parameters = self.parenthesised(|parser| {
             let name = parser.tokens.name()?;
             parser.tokens.expect(":")?;
             Ok((name, parser.sort()?))
-        })
+        })?;
+        match parameters.iter().map(|(name, _)| name).duplicates().next() {
+            Some(name) => self.fail(format!("`{name}` is declared twice")),
+            None => Ok(parameters),
+        }
     }
 
     fn new_variable(&mut self, name: &str, sort: usize) -> usize {
@@ -220,6 +233,16 @@ impl<'a> Parser<'a> {
             variables,
             condition,
         })
+    }
+
+    /// A property or a conjunct of the invariant. Its sentence identifies it in counterexamples.
+    fn goal(&mut self) -> Parsed<Statement> {
+        let goal = self.statement()?;
+        let mut earlier = self.result.properties.iter().chain(&self.result.invariant);
+        match earlier.any(|it| it.sentence == goal.sentence) {
+            true => self.fail(format!("the sentence \"{}\" is used twice", goal.sentence)),
+            false => Ok(goal),
+        }
     }
 
     /// A sentence and a formula, whose free variables are universally quantified.

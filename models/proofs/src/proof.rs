@@ -39,7 +39,7 @@ pub enum Failure {
     #[error("The action {0} is never enabled.")]
     NeverEnabled(String),
     /// The proof also succeeds without the guard with this sentence.
-    #[error("The proof does not need this guard: {0}")]
+    #[error("The properties hold, but their proof does not need this guard: {0}")]
     NeedlessGuard(String),
 }
 

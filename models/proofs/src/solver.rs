@@ -30,10 +30,12 @@ pub enum SolverError {
 impl Solver {
     /// z3, with a time limit for each query.
     pub fn z3(limit: Duration) -> Self {
+        // z3 polls the soft limit, so some of its procedures overrun it. The hard one ends z3.
+        let hard_limit = format!("-T:{}", limit.as_secs() + 2);
         let limit = format!("-t:{}", limit.as_millis().max(1));
         Self {
             program: "z3",
-            arguments: vec!["-in".into(), limit],
+            arguments: vec!["-in".into(), limit, hard_limit],
             for_quantifiers: &[],
         }
     }
@@ -70,6 +72,9 @@ impl Solver {
 
     /// The values of quantifier-free formulas in a model of a satisfiable script.
     pub(crate) fn values(&self, script: &str, atoms: &[String]) -> Result<Vec<bool>, SolverError> {
+        if atoms.is_empty() {
+            return Ok(Vec::new());
+        }
         let (mut script, mut names) = (script.to_owned(), String::new());
         for (number, atom) in atoms.iter().enumerate() {
             script += &format!("(declare-const a{number} Bool)(assert (= a{number} {atom}))\n");

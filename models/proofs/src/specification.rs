@@ -122,6 +122,11 @@ impl Specification {
         Ok(specification)
     }
 
+    /// The sentences of the axioms, which a proof assumes.
+    pub fn axioms(&self) -> impl Iterator<Item = &str> {
+        self.axioms.iter().map(|it| it.sentence.as_str())
+    }
+
     /// The sentences of the properties.
     pub fn properties(&self) -> impl Iterator<Item = &str> {
         self.properties.iter().map(|it| it.sentence.as_str())

@@ -93,10 +93,19 @@ fn a_mistake_in_a_specification_is_reported_with_its_line() {
         ),
         (
             "action a(c: client) add holds(c) remove holds(c)",
-            "expected a declaration",
+            "an action has its `require`, `remove` and `add` in this order",
+        ),
+        ("action a(c: client, c: client)", "`c` is declared twice"),
+        (
+            "property \"One holder.\" holds(C)",
+            "the sentence \"One holder.\" is used twice",
+        ),
+        (
+            "sort group of client: G relation r(group)",
+            "a relation cannot have a set",
         ),
     ] {
-        let error = Specification::parse(&format!("{LOCK}{added}")).expect_err(added);
+        let error = Specification::parse(&format!("\u{feff}{LOCK}{added}")).expect_err(added);
         let expected = format!("line 10: {expected}");
         assert!(error.to_string().starts_with(&expected), "{error}");
     }
@@ -300,12 +309,14 @@ fn each_kind_of_unsound_or_vacuous_proof_fails() {
         ),
         (
             r#"action a(c: client) require "Owner." holds(c) remove holds(c)"#,
-            "The proof does not need this guard: Owner.",
+            "The properties hold, but their proof does not need this guard: Owner.",
         ),
     ] {
         let failure = failure(&parsed(&format!("{LOCK}{added}")));
         assert_eq!(failure.lines().next(), Some(expected));
     }
+    let without_relations = failure(&parsed(r#"sort s: X, Y property "One." X = Y"#));
+    assert!(without_relations.starts_with("The invariant does not imply: One."));
 }
 
 fn a_missing_guard_gives_a_smallest_counterexample_to_induction() {

@@ -18,7 +18,7 @@ use super::{Model, model, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
-use crate::refinement::{self, Refinable};
+use crate::refinement::{HasAbstraction, Refinable};
 use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
@@ -99,7 +99,7 @@ const IN_ACTOR_MODEL: &[Exception] = &[
 pub struct RaftEntry;
 
 impl Family for RaftEntry {
-    type Parameters = Refinable<Parameters>;
+    type Parameters = Parameters;
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
     const FEATURES: &'static str = concat!(
@@ -114,22 +114,16 @@ impl Family for RaftEntry {
         crate::presentation::raft()
     }
 
-    fn instances() -> Vec<Instance<Self::Parameters>> {
-        refinement::instances(instances(), include_str!("refinement.txt"))
+    fn instances() -> Vec<Instance<Parameters>> {
+        instances()
     }
 
-    fn validate(parameters: &Self::Parameters) -> Result<(), String> {
-        parameters.validate()?;
-        parameters
-            .added
-            .validate(parameters.framework, parameters.symmetry)?;
-        parameters
-            .added
-            .validate_quorums(parameters.servers, parameters.is_unbounded())
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
     }
 
-    fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
-        of(parameters.clone(), unmutated)
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        Self::refined_model(parameters.clone().into())
     }
 
     fn mutants() -> Vec<MutantSummary> {
@@ -140,11 +134,42 @@ impl Family for RaftEntry {
         actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
     }
 
-    fn mutant(parameters: &Self::Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Self::refined_mutant(parameters.clone().into(), name)
+    }
+}
+
+impl HasAbstraction for RaftEntry {
+    const REFINED_INSTANCES: &'static str = include_str!("refinement.txt");
+    const REFINED_FEATURES: &'static str = concat!(
+        include_str!("../environment.txt"),
+        include_str!("features.txt"),
+        include_str!("../refinement/features.txt")
+    );
+    const REFINED_SWARM: &'static str = concat!(
+        include_str!("swarm.txt"),
+        "sometimes: --refinement true | --refinement true --servers 7\n"
+    );
+
+    fn validate_refinement(parameters: &Refinable<Parameters>) -> Result<(), String> {
+        parameters
+            .added
+            .validate(parameters.framework, parameters.symmetry)?;
+        parameters
+            .added
+            .validate_quorums(parameters.servers, parameters.is_unbounded())
+    }
+
+    fn refined_model(parameters: Refinable<Parameters>) -> Box<dyn AnyModel> {
+        of(parameters, unmutated)
+    }
+
+    fn refined_mutant(
+        parameters: Refinable<Parameters>,
+        name: &str,
+    ) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
-        Ok(of(parameters.clone(), |parameters| {
-            mutant.protocol(parameters)
-        }))
+        Ok(of(parameters, |parameters| mutant.protocol(parameters)))
     }
 }
 

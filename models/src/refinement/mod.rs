@@ -5,26 +5,27 @@
 
 use clap::{ArgAction, Args};
 use itertools::Itertools;
-use quorate_checker::instances::{Extended, Instance, read_instances};
+use quorate_checker::instances::Extended;
 use quorate_proofs::{Element, Evaluator, Specification};
 use serde::Serialize;
 
 use crate::framework::Framework;
 
 mod comparison;
+mod family;
 
 pub use comparison::{Comparison, Detection, RefinementCommand, cases};
+pub(crate) use family::{HasAbstraction, Refined};
 
 /// The evaluator enumerates quorums, and pairs of them for the axioms.
 const VOTERS_MAX: u16 = 11;
 
 /// The parameters of a model that has an abstract protocol.
-pub type Refinable<P> = Extended<P, Refinement>;
+pub(crate) type Refinable<P> = Extended<P, Refinement>;
 
 /// The parameters of the refinement check.
 #[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]
-#[non_exhaustive]
-pub struct Refinement {
+pub(crate) struct Refinement {
     /// Check that every step follows the abstract protocol that `prove` proves
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub refinement: bool,
@@ -52,21 +53,6 @@ impl Refinement {
         }
         Ok(())
     }
-}
-
-/// A model's other instances, followed by those in `text`.
-pub(crate) fn instances<P: Args + Clone + Default>(
-    others: Vec<Instance<P>>,
-    text: &'static str,
-) -> Vec<Instance<Refinable<P>>> {
-    let others = others.into_iter().map(|instance| Instance {
-        name: instance.name,
-        summary: instance.summary,
-        flags: instance.flags,
-        by_default: instance.by_default,
-        parameters: instance.parameters.into(),
-    });
-    others.chain(read_instances(text)).collect()
 }
 
 pub(crate) fn evaluator(text: &str, fixed: &[(&str, Vec<Element>)]) -> Evaluator {

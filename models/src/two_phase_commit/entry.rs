@@ -19,7 +19,7 @@ use crate::cost;
 use crate::entry::{in_actor_system, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
 use crate::mutant::Mutated;
-use crate::refinement::{self, Refinable};
+use crate::refinement::{HasAbstraction, Refinable};
 use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
@@ -35,7 +35,7 @@ const IN_ACTOR_MODEL: &[Exception] = &[
 pub struct TwoPhaseCommitEntry;
 
 impl Family for TwoPhaseCommitEntry {
-    type Parameters = Refinable<Parameters>;
+    type Parameters = Parameters;
     const NAME: &'static str = "two-phase-commit";
     const SUMMARY: &'static str = "atomic commit with presumed abort";
     const FEATURES: &'static str = concat!(
@@ -49,19 +49,16 @@ impl Family for TwoPhaseCommitEntry {
         crate::presentation::two_phase_commit()
     }
 
-    fn instances() -> Vec<Instance<Self::Parameters>> {
-        refinement::instances(instances(), include_str!("refinement.txt"))
+    fn instances() -> Vec<Instance<Parameters>> {
+        instances()
     }
 
-    fn validate(parameters: &Self::Parameters) -> Result<(), String> {
-        parameters.validate()?;
-        parameters
-            .added
-            .validate(parameters.framework, parameters.symmetry)
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
     }
 
-    fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
-        of(parameters.clone(), unmutated)
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        Self::refined_model(parameters.clone().into())
     }
 
     fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
@@ -81,11 +78,35 @@ impl Family for TwoPhaseCommitEntry {
         actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
     }
 
-    fn mutant(parameters: &Self::Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Self::refined_mutant(parameters.clone().into(), name)
+    }
+}
+
+impl HasAbstraction for TwoPhaseCommitEntry {
+    const REFINED_INSTANCES: &'static str = include_str!("refinement.txt");
+    const REFINED_FEATURES: &'static str = concat!(
+        include_str!("../environment.txt"),
+        include_str!("features.txt"),
+        include_str!("../refinement/features.txt")
+    );
+
+    fn validate_refinement(parameters: &Refinable<Parameters>) -> Result<(), String> {
+        parameters
+            .added
+            .validate(parameters.framework, parameters.symmetry)
+    }
+
+    fn refined_model(parameters: Refinable<Parameters>) -> Box<dyn AnyModel> {
+        of(parameters, unmutated)
+    }
+
+    fn refined_mutant(
+        parameters: Refinable<Parameters>,
+        name: &str,
+    ) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
-        Ok(of(parameters.clone(), |parameters| {
-            mutant.protocol(parameters)
-        }))
+        Ok(of(parameters, |parameters| mutant.protocol(parameters)))
     }
 }
 

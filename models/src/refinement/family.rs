@@ -1,0 +1,86 @@
+//! Adds `--refinement` to a family. The released families keep the types of their parameters.
+
+use std::marker::PhantomData;
+
+use quorate_checker::Options;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
+use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::presentation::Presentation;
+use quorate_checker::report::{AddedTable, CheckReport};
+
+use super::Refinable;
+
+/// A family whose protocol has an abstraction.
+pub(crate) trait HasAbstraction: Family<Parameters: Default> {
+    /// The instances that check the refinement, as [`read_instances`] reads them.
+    const REFINED_INSTANCES: &'static str;
+    /// [`Family::FEATURES`], with the flag.
+    const REFINED_FEATURES: &'static str;
+    /// [`Family::SWARM`], with the flag.
+    const REFINED_SWARM: &'static str = "";
+
+    /// Refuses the parameters with which the refinement cannot be checked.
+    fn validate_refinement(parameters: &Refinable<Self::Parameters>) -> Result<(), String>;
+
+    fn refined_model(parameters: Refinable<Self::Parameters>) -> Box<dyn AnyModel>;
+
+    fn refined_mutant(
+        parameters: Refinable<Self::Parameters>,
+        name: &str,
+    ) -> Result<Box<dyn AnyModel>, UsageError>;
+}
+
+/// The family `F` with the flag `--refinement`.
+pub(crate) struct Refined<F>(pub PhantomData<F>);
+
+impl<F: HasAbstraction> Family for Refined<F> {
+    type Parameters = Refinable<F::Parameters>;
+    const NAME: &'static str = F::NAME;
+    const SUMMARY: &'static str = F::SUMMARY;
+    const FEATURES: &'static str = F::REFINED_FEATURES;
+    const COMBINATIONS: &'static str = F::COMBINATIONS;
+    const TOURS: &'static str = F::TOURS;
+    const SWARM: &'static str = F::REFINED_SWARM;
+    const TABULATES_REFUTED: bool = F::TABULATES_REFUTED;
+
+    fn presentation() -> Presentation {
+        F::presentation()
+    }
+
+    fn instances() -> Vec<Instance<Self::Parameters>> {
+        let others = F::instances().into_iter().map(|instance| Instance {
+            name: instance.name,
+            summary: instance.summary,
+            flags: instance.flags,
+            by_default: instance.by_default,
+            parameters: instance.parameters.into(),
+        });
+        others.chain(read_instances(F::REFINED_INSTANCES)).collect()
+    }
+
+    fn validate(parameters: &Self::Parameters) -> Result<(), String> {
+        F::validate(&parameters.released)?;
+        F::validate_refinement(parameters)
+    }
+
+    fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
+        F::refined_model(parameters.clone())
+    }
+
+    fn tables(checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
+        F::tables(checked, options)
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        F::mutants()
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        F::actor_mutants()
+    }
+
+    fn mutant(parameters: &Self::Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        F::refined_mutant(parameters.clone(), name)
+    }
+}
