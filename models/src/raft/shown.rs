@@ -61,7 +61,7 @@ pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
         entries: entries.collect(),
         marks: Vec::new(),
     };
-    vec![Fact::new("log", log)]
+    vec![Fact::new("log", log).meaning("The log on disk, which the server recovers (Figure 2).")]
 }
 
 /// The number of a server, as the other texts have it.
