@@ -123,10 +123,9 @@ async fn plays(page: &Page) -> Result {
     page.browser.click("play").await?;
     page.browser.see("No fair action is enabled").await?;
     let steps = page.text("#steps").await?;
-    assert!(
-        steps.contains("fires") && steps.contains("receives"),
-        "{steps}"
-    );
+    // If both servers campaign at once, no message is ever delivered.
+    let taken = steps.matches("fires").count() + steps.matches("receives").count();
+    assert!(taken >= 2, "{steps}");
     assert!(
         !steps.contains("crashes") && !steps.contains("loses"),
         "{steps}"
