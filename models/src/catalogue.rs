@@ -8,7 +8,7 @@ use crate::ledger::entry::LedgerEntry;
 use crate::membership::entry::MembershipEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
-use crate::refinement::Refined;
+use crate::refinable::Refined;
 use crate::registers::entry::RegistersEntry;
 use crate::replication::entry::ReplicationEntry;
 use crate::replication::log_based::entry::LogBased;

@@ -45,6 +45,7 @@ pub mod paxos;
 mod presentation;
 pub mod prove;
 pub mod raft;
+mod refinable;
 pub mod refinement;
 pub mod register;
 pub mod registers;

@@ -33,7 +33,20 @@ struct Parser<'a> {
     free: Vec<(&'a str, usize)>,
 }
 
-pub(crate) fn parse(text: &str) -> Parsed<Specification> {
+impl Specification {
+    /// Reads a specification, and checks that all its proof obligations are decidable.
+    ///
+    /// # Errors
+    ///
+    /// If the text is malformed, or its quantifiers are not stratified.
+    pub fn parse(text: &str) -> Result<Self, SpecificationError> {
+        let specification = parse(text)?;
+        crate::fragment::check(&specification)?;
+        Ok(specification)
+    }
+}
+
+fn parse(text: &str) -> Parsed<Specification> {
     let mut parser = Parser {
         tokens: Tokens::new(text),
         result: Specification::default(),

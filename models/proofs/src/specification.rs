@@ -111,17 +111,6 @@ pub(crate) struct Update {
 }
 
 impl Specification {
-    /// Reads a specification, and checks that all its proof obligations are decidable.
-    ///
-    /// # Errors
-    ///
-    /// If the text is malformed, or its quantifiers are not stratified.
-    pub fn parse(text: &str) -> Result<Self, SpecificationError> {
-        let specification = crate::parse::parse(text)?;
-        crate::fragment::check(&specification)?;
-        Ok(specification)
-    }
-
     /// The sentences of the axioms, which a proof assumes.
     pub fn axioms(&self) -> impl Iterator<Item = &str> {
         self.axioms.iter().map(|it| it.sentence.as_str())

@@ -7,12 +7,11 @@ use std::ops::Deref;
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{
-    ClientId, Durable, Index, Members, Membership, Message, OrMembership, Origin, Output, Proposal,
-    Request, Role, Rules, Stage, State, Term, Ticket, Timer,
+    ClientId, Configuration, Durable, Index, Members, Membership, Message, OrMembership, Origin,
+    Output, Proposal, Request, Role, Rules, Stage, State, Term, Ticket, Timer,
 };
 use quorate_checker::shown::Fact;
 
-use super::liveness::has_quorums;
 use super::parameters::Parameters;
 use super::{Machine, ModelState, MutatedRaft};
 use crate::raft::features::is_exercised_with_any_machine;
@@ -418,4 +417,22 @@ impl Debug for View {
         };
         outcomes.fmt(f)
     }
+}
+
+pub(super) fn running(state: &ModelState) -> ProcessSet {
+    state.live().map(|(id, _)| id).collect()
+}
+
+/// Whether some servers are up, and they are a quorum in the latest membership of each of them.
+pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
+    let up = running(state);
+    let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);
+    !up.is_empty() && state.live().all(is_served)
+}
+
+/// The quorums of §6. The properties do not ask the rules for them, because a mutant changes those.
+pub(super) fn has_majorities(membership: Membership, servers: ProcessSet) -> bool {
+    let is_majority = |voters| Configuration { voters }.is_quorum(servers);
+    is_majority(membership.voters)
+        && (membership.stage != Stage::Joint || is_majority(membership.next))
 }

@@ -3,13 +3,12 @@
 //! A crashed server need not recover. The properties demand progress whenever the servers that are
 //! up have the majorities that their own configurations require.
 
-use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::protocol::ProcessId;
 use quorate::raft::{Membership, Role, Stage, State};
 use quorate_checker::{Condition, Fairness, Property, Strength};
 
-use super::application::Operator;
+use super::application::{Operator, has_quorums, running};
 use super::parameters::Parameters;
-use super::properties::has_majorities;
 use super::{Machine, Model, ModelState};
 use crate::raft::predicates::leading;
 use crate::system::scoped::without_network;
@@ -72,17 +71,6 @@ pub(super) fn fairness(parameters: &Parameters) -> Vec<Fairness<Model>> {
         .into_iter()
         .chain(flushes)
         .collect()
-}
-
-fn running(state: &ModelState) -> ProcessSet {
-    state.live().map(|(id, _)| id).collect()
-}
-
-/// Whether some servers are up, and they are a quorum in the latest membership of each of them.
-pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
-    let up = running(state);
-    let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);
-    !up.is_empty() && state.live().all(is_served)
 }
 
 /// The leader that is a member and that all running members follow, with its latest membership.

@@ -4,12 +4,11 @@
 use itertools::Itertools;
 use quorate::protocol::{Effect, ProcessSet};
 use quorate::raft::{
-    Configuration, Entry, Index, Log, Membership, Message, OrMembership, Purpose, Role, Stage,
-    State, Term, Timer,
+    Entry, Index, Log, Membership, Message, OrMembership, Purpose, Role, Stage, State, Term, Timer,
 };
 use quorate_checker::{Condition, Property};
 
-use super::application::View;
+use super::application::{View, has_majorities};
 use super::parameters::{Parameters, Start};
 use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::raft::predicates::{self, both, entries, leading, log};
@@ -337,13 +336,6 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
                     .has_quorum(membership, Purpose::Election, votes)
             }
     })
-}
-
-/// The quorums of §6. The properties do not ask the rules for them, because a mutant changes those.
-pub(super) fn has_majorities(membership: Membership, servers: ProcessSet) -> bool {
-    let is_majority = |voters| Configuration { voters }.is_quorum(servers);
-    is_majority(membership.voters)
-        && (membership.stage != Stage::Joint || is_majority(membership.next))
 }
 
 /// Elections cannot deadlock, whichever servers fail next. If the survivors are a quorum in the

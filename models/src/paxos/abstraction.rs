@@ -10,7 +10,7 @@ use quorate_proofs::{Element, Evaluator, PAXOS};
 use super::application::{Clients, Value};
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
-use crate::refinement::{evaluator, number, quorums};
+use crate::refinable::{evaluator, number, quorums};
 use crate::system::refinement::{AbstractState, Abstraction};
 use crate::system::{Envelope, Event, Process};
 

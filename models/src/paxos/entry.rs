@@ -19,7 +19,7 @@ use crate::actor_mutants::{Exception, actor_mutants};
 use crate::cost;
 use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
-use crate::refinement::{HasAbstraction, Refinable};
+use crate::refinable::{HasAbstraction, Refinable};
 use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
@@ -110,7 +110,7 @@ impl HasAbstraction for PaxosEntry {
     const REFINED_FEATURES: &'static str = concat!(
         include_str!("../environment.txt"),
         include_str!("features.txt"),
-        include_str!("../refinement/features.txt")
+        include_str!("../refinable/features.txt")
     );
 
     fn validate_refinement(parameters: &Refinable<Parameters>) -> Result<(), String> {

@@ -14,7 +14,7 @@ use quorate_proofs::{Element, Evaluator, RAFT};
 use super::parameters::Parameters;
 use super::predicates::entries;
 use super::properties::AnyRaft;
-use crate::refinement::{evaluator, number, quorums};
+use crate::refinable::{evaluator, number, quorums};
 use crate::system::refinement::{AbstractState, Abstraction};
 use crate::system::{Envelope, Event, Process};
 

@@ -333,7 +333,20 @@ where
     }
 
     fn exercises(&self, feature: &str, before: &State<Register>, now: &State<Register>) -> bool {
-        super::features::is_exercised(feature, before, now)
+        let mut entries = now.log.entries().map(|(_, entry)| entry);
+        match feature {
+            "two-commands" => now.applied.machine.0.len() > 1,
+            "stranger" => entries.any(|entry| {
+                matches!(
+                    entry,
+                    Entry::Command {
+                        command: FORGED,
+                        ..
+                    }
+                )
+            }),
+            _ => super::features::is_exercised_with_any_machine(feature, before, now),
+        }
     }
 
     fn initial(&self) -> View {

@@ -1,21 +1,10 @@
 //! The steps that exercise each feature of `features.txt`.
 
 use itertools::Itertools;
-use quorate::raft::{Entry, Leader, Register, Role, Sending, State, StateMachine};
+use quorate::raft::{Entry, Leader, Role, Sending, State, StateMachine};
 
-/// Whether a step of a server, between these states, exercises the feature with this name.
-pub(super) fn is_exercised(feature: &str, before: &State<Register>, now: &State<Register>) -> bool {
-    let mut entries = now.log.entries().map(|(_, entry)| entry);
-    match feature {
-        "two-commands" => now.applied.machine.0.len() > 1,
-        "stranger" => entries.any(|entry| {
-            matches!(entry, Entry::Command { command, .. } if *command == super::application::FORGED)
-        }),
-        _ => is_exercised_with_any_machine(feature, before, now),
-    }
-}
-
-/// The same for the features that do not depend on the state machine.
+/// Whether a step of a server, between these states, exercises the feature with this name. The
+/// applications recognise the features that depend on the state machine.
 pub(crate) fn is_exercised_with_any_machine<M: StateMachine>(
     feature: &str,
     before: &State<M>,

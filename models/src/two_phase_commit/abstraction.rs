@@ -9,7 +9,7 @@ use quorate_proofs::{Element, Evaluator, TWO_PHASE_COMMIT};
 
 use super::parameters::Parameters;
 use super::properties::AnyTwoPhaseCommit;
-use crate::refinement::{evaluator, number};
+use crate::refinable::{evaluator, number};
 use crate::system::refinement::{AbstractState, Abstraction};
 use crate::system::{Envelope, Event, Process};
 

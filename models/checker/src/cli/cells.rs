@@ -10,13 +10,14 @@ use std::sync::atomic::Ordering;
 use serde::Deserialize;
 
 use super::layout::{count, counted, paragraph, print};
+use super::line::{CommandLine, Format};
 use super::output::Printer;
 use super::plan::Planned;
 use super::progress::{self, Watch};
-use super::{CommandLine, Format, arguments, json, lanes};
-use crate::entry::UsageError;
-use crate::report::{CheckReport, Engine, Outcome};
-use crate::{FingerprintBits, Settings};
+use super::{json, lanes, syntax};
+use crate::reports::listed::UsageError;
+use crate::reports::report::{CheckReport, Engine, Outcome};
+use crate::search::{FingerprintBits, Settings};
 
 /// The default limit on the states of a cell, with which `--deep` takes a night.
 const STATES_MAX: usize = 3_000_000;
@@ -199,7 +200,7 @@ fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Opt
         .args(["--format=json", "--threads=1"])
         .arg(format!(
             "--{}={}",
-            arguments::STATES_MAX_FLAG,
+            syntax::STATES_MAX_FLAG,
             settings.states_max
         ))
         .arg(format!("--memory={}", options.memory_max >> 20))

@@ -3,25 +3,16 @@
 use std::env::consts::EXE_SUFFIX;
 use std::path::Path;
 
-use clap::{Arg, ArgMatches, Command, value_parser};
+use clap::{ArgMatches, Command};
 use clap_complete::Shell;
 
-use super::{CommandLine, arguments, print};
-use crate::entry::{UsageError, find};
-use crate::report::Outcome;
-
-pub const NAME: &str = "completions";
-
-pub fn command() -> Command {
-    let shell = Arg::new("shell")
-        .value_name("SHELL")
-        .help("The shell that loads the script")
-        .value_parser(value_parser!(Shell))
-        .required(true);
-    Command::new(NAME)
-        .about("Print a completion script for a shell")
-        .arg(shell)
-}
+use super::arguments;
+use super::layout::print;
+use super::line::CommandLine;
+use super::syntax::{self, COMPLETIONS};
+use crate::families::entry::find;
+use crate::reports::listed::UsageError;
+use crate::reports::report::Outcome;
 
 /// Runs the command. The matches are those of the whole command line.
 pub fn run(
@@ -29,8 +20,10 @@ pub fn run(
     program: &Path,
     matches: &ArgMatches,
 ) -> Result<Outcome, UsageError> {
-    arguments::refuse_search_flags(line, matches, NAME)?;
-    let flags = matches.subcommand_matches(NAME).expect("it is the command");
+    arguments::refuse_search_flags(line, matches, COMPLETIONS)?;
+    let flags = matches
+        .subcommand_matches(COMPLETIONS)
+        .expect("it is the command");
     let shell = *flags.get_one("shell").expect("it is required");
     print(script(line, program, shell)?.trim_end());
     Ok(Outcome::AsExpected)
@@ -85,7 +78,7 @@ fn with_names(line: &CommandLine) -> Command {
         let command = suggest(command, "instance", instances.collect());
         suggest(command, "mutant", mutants.collect())
     };
-    arguments::command(line).mut_subcommands(|command| match command.get_name() {
+    syntax::command(line).mut_subcommands(|command| match command.get_name() {
         "list" | "mutants" => {
             let models = line.models.iter().map(|model| model.name());
             suggest(command, "model", models.collect())
@@ -109,8 +102,10 @@ mod tests {
 
     use clap::ValueEnum;
 
+    use clap::Arg;
+
     use super::*;
-    use crate::cli::{AddedCommand, Format};
+    use crate::cli::line::{AddedCommand, Format};
 
     const LINE: CommandLine = CommandLine {
         name: "cargo models",
@@ -141,7 +136,7 @@ mod tests {
         struct Own;
         impl AddedCommand for Own {
             fn command(&self) -> Command {
-                Command::new(NAME).arg(Arg::new("shell"))
+                Command::new(COMPLETIONS).arg(Arg::new("shell"))
             }
 
             fn run(&self, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
@@ -152,7 +147,7 @@ mod tests {
             commands: &[&Own],
             ..LINE
         };
-        let status = line.run(["test", NAME, "bash"].map(Into::into));
+        let status = line.run(["test", COMPLETIONS, "bash"].map(Into::into));
         assert_eq!(status, ExitCode::from(3));
     }
 }

@@ -3,42 +3,19 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use clap::{Arg, ArgMatches, Command, value_parser};
+use clap::ArgMatches;
 use itertools::Itertools;
 use serde::Serialize;
 
 use super::json::json;
 use super::layout::{Table, count, counted, paragraph, print};
-use super::{CommandLine, Format};
-use crate::entry::{Entry, UsageError, find};
-use crate::features::{Array, Combination, Coverage, Declaration, Matrix, declared, generate};
-use crate::report::Outcome;
-
-pub const NAME: &str = "coverage";
-
-pub fn command() -> Command {
-    Command::new(NAME)
-        .about("Show which combinations of features and faults are checked")
-        .arg(
-            Arg::new("model")
-                .value_name("MODEL")
-                .help("Print this model's matrix [default: the totals of each model]"),
-        )
-        .arg(
-            Arg::new("generate")
-                .long("generate")
-                .value_name("FILE")
-                .help("Extend the covering array in this file, after a feature was added")
-                .value_parser(value_parser!(PathBuf))
-                .requires("model"),
-        )
-}
-
-/// Whether the program has this command. A command of its own with the same name takes precedence.
-pub fn is_offered(line: &CommandLine) -> bool {
-    (line.models.iter()).any(|model| !model.features().is_empty())
-        && !(line.commands.iter()).any(|added| added.command().get_name() == NAME)
-}
+use super::line::{CommandLine, Format};
+use crate::families::entry::{Entry, find};
+use crate::families::features::{
+    Array, Combination, Coverage, Declaration, Matrix, declared, generate,
+};
+use crate::reports::listed::UsageError;
+use crate::reports::report::Outcome;
 
 pub fn run(line: &CommandLine, flags: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
     let has_features = |model: &&dyn Entry| !model.features().is_empty();

@@ -2,46 +2,25 @@
 
 use std::path::PathBuf;
 
-use clap::{Arg, ArgMatches, Command, value_parser};
+use clap::ArgMatches;
 
+use super::arguments;
+use super::layout::{print, write_file};
+use super::line::CommandLine;
 use super::plan::matching;
 use super::progress::Watch;
-use super::{CommandLine, arguments, print};
-use crate::entry::UsageError;
-use crate::explorer::{Opened, RunNumbers};
-use crate::presentation::Presentation;
-use crate::report::Outcome;
-use crate::{Options, Progress};
-
-pub const NAME: &str = "export";
-
-pub fn command(line: &CommandLine) -> Command {
-    let export = Command::new(NAME)
-        .about("Export a counterexample in the Informal Trace Format of Apalache and Quint")
-        .subcommand_required(true)
-        .arg_required_else_help(true);
-    let arguments = [
-        Arg::new("exported-run")
-            .long("run")
-            .value_name("NUMBERS")
-            .help("Export this run, as in the Explorer's URL [default: search for a violation]")
-            .value_parser(value_parser!(RunNumbers)),
-        Arg::new("exported-property")
-            .long("property")
-            .value_name("NAME")
-            .help("Search for a violation of this property: all or part of its name or title"),
-        Arg::new("exported-file")
-            .long("itf")
-            .value_name("FILE")
-            .help("Write the trace to this file [default: standard output]")
-            .value_parser(value_parser!(PathBuf)),
-    ];
-    arguments::with_models(line, export, &arguments)
-}
+use super::syntax::EXPORT;
+use crate::properties::Progress;
+use crate::reports::address::RunNumbers;
+use crate::reports::listed::UsageError;
+use crate::reports::opened::Opened;
+use crate::reports::presentation::Presentation;
+use crate::reports::report::Outcome;
+use crate::search::Options;
 
 pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> {
-    let command = all.subcommand_matches(NAME).expect("it is the command");
-    let (entry, subject, flags) = super::opened(line, command)?;
+    let command = all.subcommand_matches(EXPORT).expect("it is the command");
+    let (entry, subject, flags) = arguments::opened(line, command)?;
     let opened = entry.open(subject, flags)?;
     let property = arguments::given::<String>(flags, "exported-property");
     let numbers = match (
@@ -75,7 +54,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     let trace = format!("{:#}", trace.map_err(|why| UsageError(why.to_string()))?);
     match arguments::given::<PathBuf>(flags, "exported-file") {
         None => print(&trace),
-        Some(file) => super::write_file(file, &(trace + "\n"))?,
+        Some(file) => write_file(file, &(trace + "\n"))?,
     }
     Ok(Outcome::AsExpected)
 }

@@ -6,9 +6,9 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::layout::print;
-use crate::entry::MutantSummary;
-use crate::presentation::Presentation;
-use crate::report::{
+use crate::reports::listed::MutantSummary;
+use crate::reports::presentation::Presentation;
+use crate::reports::report::{
     CheckReport, Engine, FairnessReport, MutantReport, PanicReport, PropertyReport, States,
     json_line,
 };

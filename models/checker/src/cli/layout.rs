@@ -2,10 +2,13 @@
 
 use std::fmt::{self, Display};
 use std::io::Write;
+use std::path::Path;
 
 use console::{Alignment, Term, measure_text_width, pad_str};
 use indicatif::HumanCount;
 use itertools::Itertools;
+
+use crate::reports::listed::UsageError;
 
 /// The spaces between two columns.
 const GAP: usize = 2;
@@ -179,6 +182,11 @@ impl Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.render(width()))
     }
+}
+
+pub fn write_file(file: &Path, contents: &str) -> Result<(), UsageError> {
+    std::fs::write(file, contents)
+        .map_err(|error| UsageError(format!("{} cannot be written: {error}", file.display())))
 }
 
 #[cfg(test)]

@@ -2,10 +2,10 @@
 
 use console::measure_text_width;
 
-use super::CommandLine;
 use super::json::{json, listed_mutant};
 use super::layout::{self, paragraph, print, shortened};
-use crate::entry::Entry;
+use super::line::CommandLine;
+use crate::families::entry::Entry;
 
 /// A longer name pushes its own summary to the right, and not those of all items.
 const NAME_WIDTH_MAX: usize = 18;

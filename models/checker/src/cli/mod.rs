@@ -4,20 +4,21 @@
 //! and 3 if a search or a property is left undecided.
 
 use std::ffi::OsString;
-use std::fmt::{self, Debug};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{ArgMatches, Command};
+use clap::ArgMatches;
 
-use crate::entry::{Entry, Subject, UsageError, find, no_flags};
 use crate::explorer::server::{Front, ServerSettings};
-use crate::explorer::{RunNumbers, ServeError, Site};
-use crate::instances::DEFAULT;
-use crate::limits::Limits;
-use crate::report::{Engine, Outcome};
-use crate::selection::Selection;
-use crate::shown::Colours;
+use crate::explorer::{ServeError, Site};
+use crate::families::entry::{Entry, Subject, find, no_flags};
+use crate::families::instances::DEFAULT;
+use crate::families::selection::Selection;
+use crate::reports::address::RunNumbers;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{Engine, Outcome};
+use crate::reports::shown::Colours;
+use crate::search::limits::Limits;
 
 mod arguments;
 mod cells;
@@ -27,23 +28,29 @@ mod export;
 mod json;
 mod lanes;
 mod layout;
+mod line;
 mod list;
 mod merge;
+pub(crate) mod model_check;
 mod output;
+mod part;
 mod plan;
+#[doc(hidden)]
+pub mod program;
 mod progress;
 mod session;
 mod shard;
 mod site;
 mod summary;
 mod swarm;
+mod syntax;
 #[cfg(test)]
 mod tests;
 mod verdict;
 
-pub use arguments::Format;
 pub use json::json;
 pub use layout::{Table, paragraph, print};
+pub use line::{AddedCommand, CommandLine, Format};
 pub(crate) use output::failure;
 pub use output::tables;
 use plan::Plan;
@@ -51,74 +58,15 @@ use session::Session;
 
 const WRONG_USAGE: u8 = 2;
 
-/// The command line of a program that checks models.
-#[derive(Clone, Copy)]
-pub struct CommandLine {
-    /// The command that starts the program, as a user types it.
-    pub name: &'static str,
-    /// The program's purpose in a line, without a full stop.
-    pub about: &'static str,
-    /// Its version.
-    pub version: &'static str,
-    /// The models, in the order in which they are checked.
-    pub models: &'static [&'static dyn Entry],
-    /// Commands that the program has beside the checker's. One that is named `completions`,
-    /// `coverage`, `export`, `merge` or `report` replaces the checker's command of that name.
-    pub commands: &'static [&'static dyn AddedCommand],
-}
-
-/// A command of a program, beside those of the checker.
-pub trait AddedCommand: Sync {
-    /// Its name and its arguments. Those of the checker that are global are understood, too.
-    fn command(&self) -> Command;
-
-    /// Runs it.
-    ///
-    /// # Errors
-    ///
-    /// If the usage is wrong: exit code 2.
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError>;
-
-    /// Like [`run`](Self::run), for a command whose hints need the [name](CommandLine::name) of the
-    /// program. The command line calls this method, and by default it calls `run`.
-    ///
-    /// # Errors
-    ///
-    /// If the usage is wrong: exit code 2.
-    fn run_as(
-        &self,
-        _program: &str,
-        matches: &ArgMatches,
-        format: Format,
-    ) -> Result<Outcome, UsageError> {
-        self.run(matches, format)
-    }
-}
-
-impl Debug for CommandLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let models: Vec<&str> = self.models.iter().map(|model| model.name()).collect();
-        f.debug_struct("CommandLine")
-            .field("name", &self.name)
-            .field("models", &models)
-            .finish_non_exhaustive()
-    }
-}
-
 impl CommandLine {
-    /// Whether the program adds its own command of this name.
-    fn adds(&self, name: &str) -> bool {
-        (self.commands.iter()).any(|added| added.command().get_name() == name)
-    }
-
     /// Runs it with these arguments, the program's name first.
     pub fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         let arguments: Vec<OsString> = arguments.into_iter().collect();
         let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
         // Wrong usage that the parser finds itself ends with exit code 2 here.
-        let matches = arguments::command(self).get_matches_from(arguments);
+        let matches = syntax::command(self).get_matches_from(arguments);
         let outcome = match matches.subcommand_name() {
-            Some(completions::NAME) if !self.adds(completions::NAME) => {
+            Some(syntax::COMPLETIONS) if !self.adds(syntax::COMPLETIONS) => {
                 completions::run(self, &program, &matches)
             }
             _ => dispatch(self, &matches),
@@ -168,18 +116,18 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
         }
         Some(("mutants", mutants)) => session.mutants(mutants),
         Some(("simulate", simulate)) => {
-            let (entry, subject, flags) = opened(line, simulate)?;
+            let (entry, subject, flags) = arguments::opened(line, simulate)?;
             session.simulate(entry, subject, flags)
         }
         Some(("explore", flags)) => explore(line, flags, arguments::limits(matches)),
         Some(("draw", matches)) => draw(line, matches).map(|()| Outcome::AsExpected),
-        Some((merge::NAME, flags)) if !line.adds(merge::NAME) => merge::run(flags, format),
-        Some((export::NAME, _)) if !line.adds(export::NAME) => export::run(line, matches),
-        Some((site::NAME, _)) if !line.adds(site::NAME) => {
+        Some((syntax::MERGE, flags)) if !line.adds(syntax::MERGE) => merge::run(flags, format),
+        Some((syntax::EXPORT, _)) if !line.adds(syntax::EXPORT) => export::run(line, matches),
+        Some((syntax::REPORT, _)) if !line.adds(syntax::REPORT) => {
             session::stop_when_interrupted();
             site::run(line, matches)
         }
-        Some((coverage::NAME, flags)) if coverage::is_offered(line) => {
+        Some((syntax::COVERAGE, flags)) if syntax::offers_coverage(line) => {
             coverage::run(line, flags, format)
         }
         Some((name, matches)) => {
@@ -204,7 +152,7 @@ fn explore(
             alone = no_flags(*first);
             (*first, Subject::Instance(DEFAULT), &alone)
         }
-        _ => opened(line, matches)?,
+        _ => arguments::opened(line, matches)?,
     };
     let wants_stateright = arguments::wants_stateright(matches);
     let is_named = matches!(flags.try_get_one::<String>("instance"), Ok(Some(_)));
@@ -232,7 +180,7 @@ fn explore(
 
 /// Writes a sequence diagram of a run to a file or to standard output.
 fn draw(line: &CommandLine, matches: &ArgMatches) -> Result<(), UsageError> {
-    let (entry, subject, flags) = opened(line, matches)?;
+    let (entry, subject, flags) = arguments::opened(line, matches)?;
     let run: &RunNumbers = flags.get_one("run").expect("it is required");
     let width: u16 = *flags.get_one("width").expect("has a default");
     let colours = match flags.get_flag("light") {
@@ -248,24 +196,7 @@ fn draw(line: &CommandLine, matches: &ArgMatches) -> Result<(), UsageError> {
         diagram.ok_or_else(|| UsageError("this model has no sequence diagram".to_owned()))?;
     match flags.get_one::<PathBuf>("svg") {
         None => print(&diagram),
-        Some(file) => write_file(file, &(diagram + "\n"))?,
+        Some(file) => layout::write_file(file, &(diagram + "\n"))?,
     }
     Ok(())
-}
-
-fn write_file(file: &Path, contents: &str) -> Result<(), UsageError> {
-    std::fs::write(file, contents)
-        .map_err(|error| UsageError(format!("{} cannot be written: {error}", file.display())))
-}
-
-/// The model that a command opens, its instance or mutant, and its flags.
-fn opened<'a>(
-    line: &CommandLine,
-    command: &'a ArgMatches,
-) -> Result<(&'static dyn Entry, Subject<'a>, &'a ArgMatches), UsageError> {
-    let (name, flags) = command.subcommand().expect("the parser demands a model");
-    let entry = find(line.models, name)?;
-    let named = |argument| flags.get_one::<String>(argument).map(String::as_str);
-    let subject = Subject::named(named("instance"), named("mutant"));
-    Ok((entry, subject, flags))
 }

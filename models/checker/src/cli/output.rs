@@ -2,15 +2,18 @@
 
 use itertools::Itertools;
 
-use super::CommandLine;
 use super::json::Seeds;
 use super::layout::{Table, count, counted, paragraph, print};
+use super::line::CommandLine;
 use super::verdict::{Shown, kind, rank};
-use crate::entry::Entry;
-use crate::presentation::Presentation;
-use crate::report::{AddedTable, Cell, CheckReport, MutantReport, Outcome, PropertyReport};
-use crate::selection::Selection;
-use crate::{Strength, swarm};
+use crate::families::entry::Entry;
+use crate::families::selection::Selection;
+use crate::families::swarm;
+use crate::properties::Strength;
+use crate::reports::presentation::Presentation;
+use crate::reports::report::{
+    AddedTable, Cell, CheckReport, MutantReport, Outcome, PropertyReport,
+};
 
 /// The size of a search, and why it stopped early if it did.
 pub fn search_line(report: &CheckReport) -> String {

@@ -5,12 +5,15 @@ use std::iter::repeat;
 use clap::ArgMatches;
 use itertools::Itertools;
 
-use super::{CommandLine, arguments};
-use crate::entry::{Entry, Subject, UsageError, find, no_flags};
-use crate::features::{Matrix, declared};
-use crate::instances::DEFAULT;
-use crate::report::{CheckReport, Engine};
-use crate::{End, Settings};
+use super::arguments;
+use super::line::CommandLine;
+use crate::families::entry::{Entry, Subject, find, no_flags};
+use crate::families::features::{Matrix, declared};
+use crate::families::instances::DEFAULT;
+use crate::properties::End;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{CheckReport, Engine};
+use crate::search::Settings;
 
 /// An instance to check.
 pub struct Planned<'a> {

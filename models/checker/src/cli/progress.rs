@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{HumanCount, MultiProgress, ProgressBar, ProgressStyle};
 
-use crate::Progress;
+use crate::properties::Progress;
 
 /// How often a plain line is written.
 const LINE_EVERY: Duration = Duration::from_secs(10);

@@ -10,15 +10,20 @@ use clap::ArgMatches;
 use super::cells::Cells;
 use super::json::{self, Seeds};
 use super::layout::print;
+use super::line::{CommandLine, Format};
 use super::output::{self, Printer};
+use super::part::Part;
 use super::plan::{Plan, Planned};
 use super::progress::{self, Watch};
-use super::shard::{Part, Work};
+use super::shard::Work;
 use super::swarm::ShortSwarm;
-use super::{CommandLine, Format, arguments, lanes, summary};
-use crate::entry::{ActorMutant, Entry, Subject, UsageError, find};
-use crate::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
-use crate::{FingerprintBits, Options, Progress, Settings, Walks, swarm};
+use super::{arguments, lanes, summary};
+use crate::families::entry::{ActorMutant, Entry, Subject, find};
+use crate::families::swarm;
+use crate::properties::Progress;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
+use crate::search::{FingerprintBits, Options, Settings, Walks};
 
 /// The most instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;

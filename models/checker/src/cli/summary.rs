@@ -6,14 +6,14 @@ use console::{measure_text_width, style};
 use itertools::Itertools;
 use serde_json::Value;
 
-use super::CommandLine;
 use super::cells::Cells;
 use super::layout::{self, counted, paragraph, print};
+use super::line::CommandLine;
 use super::shard::Shard;
 use super::verdict::{Shown, kind};
-use crate::entry::Entry;
-use crate::presentation::{Headline, Presentation};
-use crate::report::{CheckReport, Engine, Outcome};
+use crate::families::entry::Entry;
+use crate::reports::presentation::{Headline, Presentation};
+use crate::reports::report::{CheckReport, Engine, Outcome};
 
 /// The summary is laid out for this many columns, also on a wider terminal.
 const WIDTH_MAX: usize = 80;
@@ -259,7 +259,7 @@ pub fn totals(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::{PropertyReport, States};
+    use crate::reports::report::{PropertyReport, States};
 
     fn report(instance: &str, verdicts: &[(&'static str, bool, Option<bool>)]) -> CheckReport {
         let property = |&(name, expected, holds)| PropertyReport {

@@ -2,13 +2,15 @@
 
 use itertools::Itertools;
 
-use super::CommandLine;
 use super::json::{self, Seeds};
-use super::layout::{count, paragraph};
+use super::layout::{count, paragraph, print};
+use super::line::CommandLine;
 use super::output::Printer;
-use crate::entry::{Entry, UsageError};
-use crate::report::{CheckReport, Outcome};
-use crate::{Settings, Walks, swarm};
+use crate::families::entry::Entry;
+use crate::families::swarm;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{CheckReport, Outcome};
+use crate::search::{Settings, Walks};
 
 const WALKS: Walks = Walks {
     count: 100,
@@ -62,7 +64,7 @@ impl<'a> ShortSwarm<'a> {
     pub fn print_violation(&self, line: &CommandLine) {
         if self.outcome() == Outcome::NotAsExpected {
             Printer::new(line, self.entry).violations(&self.report);
-            super::print(&format!(
+            print(&format!(
                 "To repeat the walk: {} simulate {} --swarm --seed {} --seeds 1 --steps {}\n",
                 line.name,
                 self.entry.name(),
@@ -104,11 +106,11 @@ mod tests {
     use stateright::Model;
 
     use super::*;
-    use crate::check::{AnyModel, any_model};
-    use crate::cli::{arguments, dispatch};
-    use crate::entry::Family;
-    use crate::instances::{DEFAULT, Instance};
-    use crate::{Claimed, Condition, Property};
+    use crate::cli::{dispatch, syntax};
+    use crate::families::check::{AnyModel, any_model};
+    use crate::families::family::Family;
+    use crate::families::instances::{DEFAULT, Instance};
+    use crate::properties::{Claimed, Condition, Property};
 
     /// A counter that overflows only if it has both features.
     #[derive(Args, Clone, Copy, Default, Serialize)]
@@ -170,7 +172,7 @@ mod tests {
             commands: &[],
         };
         let words = ["test"].into_iter().chain(words.split_whitespace());
-        dispatch(&line, &arguments::command(&line).get_matches_from(words))
+        dispatch(&line, &syntax::command(&line).get_matches_from(words))
     }
 
     #[test]

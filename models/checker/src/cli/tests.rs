@@ -1,18 +1,21 @@
 use std::cell::RefCell;
 use std::marker::PhantomData;
 
-use clap::Args;
+use clap::{Args, Command};
 use serde::Serialize;
 use serde_json::Value;
 use stateright::Model;
 
 use super::*;
-use crate::check::{AnyModel, any_model};
-use crate::entry::{ActorMutant, Family, MutantSummary};
-use crate::explorer::Exhibit;
-use crate::instances::{Instance, Named};
-use crate::report::{CheckReport, MutantReport};
-use crate::{Claimed, Condition, Options, Property, Settings};
+use crate::families::check::{AnyModel, any_model};
+use crate::families::entry::ActorMutant;
+use crate::families::family::Family;
+use crate::families::instances::Instance;
+use crate::properties::{Claimed, Condition, Property};
+use crate::reports::exhibit::Exhibit;
+use crate::reports::listed::{MutantSummary, Named};
+use crate::reports::report::{CheckReport, MutantReport};
+use crate::search::{Options, Settings};
 
 thread_local! {
     /// The value of `caches_properties` in each search that this thread has started.
@@ -118,7 +121,7 @@ fn run(words: &str) -> Result<Vec<bool>, UsageError> {
         commands: &[],
     };
     let words = ["test"].into_iter().chain(words.split_whitespace());
-    let matches = arguments::command(&line).try_get_matches_from(words);
+    let matches = syntax::command(&line).try_get_matches_from(words);
     dispatch(&line, &matches.expect("the flags exist"))?;
     Ok(RECEIVED.take())
 }
@@ -199,7 +202,7 @@ impl<P: Args + Clone + Default + Serialize> Family for Counter<P> {
     }
 
     fn model(parameters: &P) -> Box<dyn AnyModel> {
-        BUILT.with_borrow_mut(|built| built.push(crate::instances::json(parameters)));
+        BUILT.with_borrow_mut(|built| built.push(crate::families::instances::json(parameters)));
         counter(true)
     }
 }
@@ -215,7 +218,7 @@ fn checked(models: &'static [&'static dyn Entry], words: &str) -> Vec<Value> {
     };
     // With more threads, several instances are built at a time, and not on this thread.
     let words = words.split(' ').chain(["--threads", "1"]);
-    let matches = arguments::command(&line).try_get_matches_from(words);
+    let matches = syntax::command(&line).try_get_matches_from(words);
     let outcome = dispatch(&line, &matches.expect("the flags exist"));
     assert_eq!(outcome, Ok(Outcome::NotAsExpected));
     BUILT.take()
@@ -297,7 +300,7 @@ fn shards_check_each_instance_once_in_turn() {
             Counter::model(parameters)
         }
 
-        fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<crate::report::AddedTable> {
+        fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<crate::reports::report::AddedTable> {
             panic!("a table was computed from a part of the instances")
         }
     }
@@ -342,7 +345,7 @@ fn a_programs_own_shard_flag_and_merge_command_take_precedence() {
             commands: &[&Own],
         };
         // Building every subcommand detects two flags with one name.
-        arguments::command(&line).debug_assert();
+        syntax::command(&line).debug_assert();
         let status = line.run(["test", "merge", "inner", "--shard", "7"].map(Into::into));
         assert_eq!(status, ExitCode::from(3));
     }

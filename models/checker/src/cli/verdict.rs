@@ -2,8 +2,8 @@
 
 use console::{Style, StyledObject};
 
-use crate::quotient::SAME_STEPS;
-use crate::report::{CheckReport, PropertyReport};
+use crate::properties::SAME_STEPS;
+use crate::reports::report::{CheckReport, PropertyReport};
 
 /// The kind of a property, in the terms of the literature.
 pub fn kind(property: &PropertyReport) -> &'static str {

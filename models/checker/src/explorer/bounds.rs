@@ -11,14 +11,14 @@ use itertools::Itertools;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::exhibit::Exhibit;
 use super::parameters::{Parameter, parameters};
-use crate::address::{NoSuchRun, RunNumbers};
-use crate::entry::Entry;
-use crate::erased::ErasedState;
-use crate::selection::Selection;
-use crate::shown::{ActionKind, Intervention, Panel, ShownAction};
-use crate::validate::steps;
+use crate::families::entry::Entry;
+use crate::families::selection::Selection;
+use crate::properties::validate::steps;
+use crate::reports::address::{NoSuchRun, RunNumbers};
+use crate::reports::exhibit::Exhibit;
+use crate::reports::shown::{ActionKind, Intervention, Panel, ShownAction};
+use crate::search::erased::ErasedState;
 
 /// The same model with a relaxed parameter.
 pub struct Relaxed {

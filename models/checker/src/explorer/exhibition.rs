@@ -8,15 +8,17 @@ use serde::Serialize;
 
 use super::bounds::{Bound, Relaxed, relaxations};
 use super::error::ServeError;
-use super::exhibit::{Found, FoundVerdict};
-use super::opened::Opened;
 use super::state_graph::StateGraph;
 use super::stateright_page::{StaterightPage, serve_stateright};
-use crate::address::{NoSuchRun, RunNumbers};
-use crate::entry::Entry;
-use crate::limits::Limits;
-use crate::selection::Selection;
-use crate::{Options, Progress, panic_message};
+use crate::families::entry::Entry;
+use crate::families::selection::Selection;
+use crate::properties::Progress;
+use crate::reports::address::{NoSuchRun, RunNumbers};
+use crate::reports::exhibit::{Found, FoundVerdict};
+use crate::reports::opened::Opened;
+use crate::search::Options;
+use crate::search::explore::panic_message;
+use crate::search::limits::Limits;
 
 pub struct Exhibition {
     pub opened: Opened,

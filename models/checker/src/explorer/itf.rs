@@ -5,12 +5,12 @@
 use itertools::Itertools;
 use serde_json::{Map, Value as Json, json};
 
-use super::opened::Opened;
-use crate::address::{NoSuchRun, RunNumbers};
-use crate::erased::ErasedState;
-use crate::shown::{Log, Panel, Value};
-use crate::validate::steps;
-use crate::words::{Brackets, Part, Tree};
+use crate::properties::validate::steps;
+use crate::reports::address::{NoSuchRun, RunNumbers};
+use crate::reports::opened::Opened;
+use crate::reports::shown::{Log, Panel, Value};
+use crate::reports::words::{Brackets, Part, Tree};
+use crate::search::erased::ErasedState;
 
 /// Quint's name for the variable that holds the last action.
 const ACTION_TAKEN: &str = "mbt::actionTaken";

@@ -4,8 +4,8 @@ use clap::Arg;
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::entry::Entry;
-use crate::selection::{Selection, parser};
+use crate::families::entry::Entry;
+use crate::families::selection::{Selection, parser};
 
 /// A parameter with a single value.
 #[derive(Debug, Serialize)]

@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 
 use super::assets;
-use super::opened::Opened;
 use super::titled::Titles;
-use crate::address::{NoSuchRun, RunNumbers};
-use crate::entry::Entry;
-use crate::report::json_line;
-use crate::sequence::style;
-use crate::shown::{ActionKind, Colours};
-use crate::svg::escaped;
+use crate::families::entry::Entry;
+use crate::reports::address::{NoSuchRun, RunNumbers};
+use crate::reports::opened::Opened;
+use crate::reports::report::json_line;
+use crate::reports::sequence::style;
+use crate::reports::shown::{ActionKind, Colours};
+use crate::reports::svg::escaped;
 
 /// The width of the page's column for the diagram, in pixels.
 const DIAGRAM_WIDTH: u16 = 420;

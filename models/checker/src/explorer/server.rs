@@ -12,16 +12,16 @@ use super::assets;
 use super::exhibition::{Exhibition, Search, lock};
 use super::hosts::Hosts;
 use super::http::{self, Request, Response};
-use super::opened::Opened;
 use super::parameters::parameters;
 use super::titled::Titles;
-use crate::address::RunNumbers;
-use crate::entry::{Entry, find};
-use crate::limits::Limits;
-use crate::panic_message;
-use crate::report::json_line;
-use crate::selection::{Selection, query_value};
-use crate::shown::Colours;
+use crate::families::entry::{Entry, find};
+use crate::families::selection::{Selection, query_value};
+use crate::reports::address::RunNumbers;
+use crate::reports::opened::Opened;
+use crate::reports::report::json_line;
+use crate::reports::shown::Colours;
+use crate::search::explore::panic_message;
+use crate::search::limits::Limits;
 
 /// The default width of a diagram, in pixels.
 const WIDTH: u16 = 900;

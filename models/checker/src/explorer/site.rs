@@ -6,9 +6,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddr
 
 use super::error::ServeError;
 use super::hosts::Hosts;
-use super::opened::Opened;
 use super::server::{Server, ServerSettings};
-use crate::entry::Entry;
+use crate::families::entry::Entry;
+use crate::reports::opened::Opened;
 
 /// An address at which an Explorer serves. It is taken from the moment that the value exists.
 pub struct Site {

@@ -6,10 +6,10 @@ use itertools::Itertools;
 use serde::Serialize;
 use stateright::Model;
 
-use super::exhibit::Exhibit;
-use crate::Condition;
-use crate::address::RunNumbers;
-use crate::erased::ErasedState;
+use crate::properties::Condition;
+use crate::reports::address::RunNumbers;
+use crate::reports::exhibit::Exhibit;
+use crate::search::erased::ErasedState;
 
 /// A larger graph is cut off, because it is neither readable nor quick to lay out.
 const STATES_MAX: usize = 120;

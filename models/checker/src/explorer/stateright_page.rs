@@ -8,9 +8,11 @@ use serde_json::Value;
 use stateright::Model;
 
 use super::error::ServeError;
-use crate::erased::ErasedModel;
-use crate::limits::{Limiter, Limits};
-use crate::{AsStateright, Claimed};
+use crate::properties::Claimed;
+use crate::reports::exhibit::Exhibit;
+use crate::search::as_stateright::AsStateright;
+use crate::search::erased::ErasedModel;
+use crate::search::limits::{Limiter, Limits};
 
 /// The number of ports that are tried, if other programs take them before Stateright does.
 const TRIES_MAX: usize = 8;
@@ -139,5 +141,16 @@ impl StaterightPage {
                 .limit(ANSWER_MAX)
                 .read_to_vec()?,
         })
+    }
+}
+
+impl Exhibit {
+    /// Begins to serve the model in Stateright's own Explorer, on a free port of this machine.
+    ///
+    /// # Errors
+    ///
+    /// If no port can be had.
+    pub fn open_stateright(&self) -> Result<StaterightPage, ServeError> {
+        serve_stateright(&self.claimed, Limits::default())
     }
 }

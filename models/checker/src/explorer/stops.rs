@@ -1,8 +1,9 @@
 //! Replays a tour in its model to find the address of each stop.
 
-use crate::address::RunNumbers;
-use crate::entry::{Entry, Subject, UsageError, no_flags};
-use crate::tours::{Stop, Tour};
+use crate::families::entry::{Entry, Subject, no_flags};
+use crate::reports::address::RunNumbers;
+use crate::reports::listed::UsageError;
+use crate::reports::tours::{Stop, Tour};
 
 impl Tour {
     /// The places of the tour through this model, in their order.

@@ -6,9 +6,11 @@ use stateright::{Expectation, Model};
 
 use super::site::host_and_port;
 use super::*;
-use crate::as_stateright::AsStateright;
-use crate::check::any_model;
-use crate::{Claimed, Condition, Fairness, Options, Property, Run, explore};
+use crate::families::check::any_model;
+use crate::properties::{Claimed, Condition, Fairness, Property, Run};
+use crate::search::Options;
+use crate::search::as_stateright::AsStateright;
+use crate::search::explore::explore;
 
 /// Counts to 3 by ones; half of its actions change nothing.
 struct Counter;
@@ -86,7 +88,7 @@ fn a_search_to_the_end_has_a_claim_more_that_nothing_decides() {
 
 #[test]
 fn the_address_of_a_run_leads_to_its_end() {
-    let three = crate::Property::holds(
+    let three = Property::holds(
         "three",
         Condition::sometimes(|_: &Counter, state: &u8| *state == 3),
     );

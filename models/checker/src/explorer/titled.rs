@@ -5,12 +5,12 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::claims::Kept;
-use super::exhibit::{ShownClaim, ShownRun};
-use super::opened::{About, Opened};
-use crate::entry::Entry;
-use crate::listed::MutantSummary;
-use crate::presentation::Presentation;
+use crate::families::entry::Entry;
+use crate::reports::claims::Kept;
+use crate::reports::exhibit::{ShownClaim, ShownRun};
+use crate::reports::listed::MutantSummary;
+use crate::reports::opened::{About, Opened};
+use crate::reports::presentation::Presentation;
 
 /// The titles of one model.
 pub struct Titles(Option<Presentation>);

@@ -8,31 +8,16 @@ use quorate::consistency::{Budget, Consistency, Least};
 use quorate_checker::cli::Format;
 
 use super::inputs::Inputs;
+use super::question::Question;
 use super::report::{Models, Report};
 use super::watch::{Message, Output};
 use super::{DELTA_ATOMIC, K_ATOMIC};
 use crate::files::FileError;
 use crate::history::{Checked, Finding, Hints, Judgement, Options, Reason, ToldOperation};
 use crate::picture;
-use crate::workloads::Workload;
 
 /// The name that stands for standard input.
 const STANDARD_INPUT: &str = "-";
-
-/// A question about a history.
-#[derive(Clone, Copy)]
-pub(super) enum Question {
-    /// Whether it satisfies this model.
-    Is(Consistency),
-    /// The strongest models that it satisfies.
-    Strongest,
-    /// The smallest Δ for which it is Δ-atomic.
-    LeastDelta,
-    /// The smallest k for which it is k-atomic.
-    LeastK,
-    /// Whether it passes this workload's checks.
-    Workload(Workload),
-}
 
 pub(super) struct Judging {
     pub options: Options,

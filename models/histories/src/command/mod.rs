@@ -2,6 +2,7 @@
 
 mod inputs;
 mod judging;
+mod question;
 mod report;
 mod watch;
 
@@ -15,7 +16,8 @@ use quorate_checker::cli::{AddedCommand, Format};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
 
-use self::judging::{Judging, Question};
+use self::judging::Judging;
+use self::question::Question;
 use self::watch::Limits;
 use crate::datum::Datum;
 use crate::files::edn;

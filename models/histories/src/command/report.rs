@@ -8,7 +8,7 @@ use quorate_checker::cli::Format;
 use quorate_checker::report::Outcome;
 use serde::{Serialize, Serializer};
 
-use super::judging::Question;
+use super::question::Question;
 use super::watch::{Message, Output};
 use crate::datum::AsEdn;
 use crate::history::{Assumptions, Checked, Finding, Hints, Judgement, Reason, ToldOperation};

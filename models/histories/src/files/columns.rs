@@ -3,8 +3,8 @@
 
 use std::borrow::Cow;
 
+use super::parsed::{Parsed, Problem, Step, line_end};
 use super::record::Fields;
-use super::syntax::{Parsed, Problem, Step, line_end};
 use super::{FileError, edn};
 use crate::datum::Datum;
 

@@ -7,8 +7,8 @@ use std::borrow::Cow;
 
 use itertools::Itertools;
 
+use super::parsed::{Parsed, Problem, Step, line_end};
 use super::record::{Field, Fields};
-use super::syntax::{Parsed, Problem, Step, line_end};
 use crate::datum::{Datum, Quota};
 
 /// The limit on nested collections and tags, which bounds the parser's recursion.

@@ -6,8 +6,8 @@ use std::fmt;
 use serde::Deserialize;
 use serde::de::{self, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
+use super::parsed::{Parsed, Problem, Step};
 use super::record::{Field, Fields};
-use super::syntax::{Parsed, Problem, Step};
 use crate::datum::{Datum, DatumVisitor, Quota};
 
 /// Parses the object at the start of `text`.

@@ -15,6 +15,7 @@ mod columns;
 pub(crate) mod edn;
 mod encoding;
 mod json;
+mod parsed;
 pub(crate) mod record;
 mod syntax;
 mod window;
@@ -24,8 +25,9 @@ use std::io::BufRead;
 
 use thiserror::Error;
 
+use self::parsed::{Problem, Step};
 use self::record::{Fields, Record, Synonym};
-use self::syntax::{Problem, Step, Syntax};
+use self::syntax::Syntax;
 use self::window::Window;
 use crate::event::Event;
 use crate::text::abridged;

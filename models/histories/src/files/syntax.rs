@@ -1,29 +1,9 @@
 //! Detects a file's format, and parses what lies between its events.
 
 use super::columns::Columns;
+use super::parsed::{Parsed, Problem, Step, line_end};
 use super::record::Fields;
 use super::{FileError, edn, json};
-
-/// The reason why a parser returned nothing.
-#[derive(Debug)]
-pub(crate) enum Problem {
-    /// The parser reached the end of its text, and may succeed with more.
-    Incomplete,
-    /// The text is invalid at this offset.
-    Invalid(usize, String),
-    /// The file is invalid at an earlier line.
-    File(FileError),
-}
-
-/// What a parser consumed, with its length in bytes.
-pub(super) enum Step {
-    /// An event, whose fields the parser has stored.
-    Event(usize),
-    /// Text between events.
-    Skip(usize),
-}
-
-pub(super) type Parsed = Result<Step, Problem>;
 
 /// A format, with the state of its parser.
 pub(super) enum Syntax {
@@ -105,15 +85,5 @@ impl Syntax {
             }
             Self::Columns(columns) => columns.finish(),
         }
-    }
-}
-
-/// The offset at which the line that contains the offset `from` ends.
-pub(super) fn line_end(text: &str, from: usize, is_last: bool) -> Result<usize, Problem> {
-    let is_end = |byte: &u8| matches!(byte, b'\n' | b'\r');
-    match text.as_bytes()[from..].iter().position(is_end) {
-        Some(length) => Ok(from + length),
-        None if is_last => Ok(text.len()),
-        None => Err(Problem::Incomplete),
     }
 }

@@ -1,4 +1,4 @@
-//! The check that spent messages change nothing. `crate::forgetting` has the argument, and the
+//! The check that spent messages change nothing. `reductions::forgetting` has the argument, and the
 //! four conditions that this module checks.
 
 use std::collections::BTreeSet;

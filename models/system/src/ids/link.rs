@@ -10,7 +10,7 @@ use itertools::Itertools;
 use quorate::protocol::ProcessId;
 
 use super::Message;
-use crate::{Environment, NetworkKind};
+use crate::environment::{Environment, NetworkKind};
 
 /// A handle to a message.
 pub trait Handle: Copy + PartialEq {

@@ -17,6 +17,7 @@ pub mod derived;
 pub mod directory;
 pub mod index;
 pub mod inquiry;
+pub mod interned;
 pub mod judge;
 pub mod link;
 pub mod model;

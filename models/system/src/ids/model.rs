@@ -14,6 +14,7 @@ use smallvec::SmallVec;
 use stateright::Model;
 
 use super::renumbering::{Form, NumberCode, Renumberer};
+use super::scope::address;
 use super::state::{Counters, State, hash_parts, part_hashes};
 use super::{Action, Id, IdSystem, Scratch};
 
@@ -366,5 +367,31 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
             Kind::InfinitelyOften => Condition::InfinitelyOften(goal()),
             Kind::EventuallyAlways => Condition::EventuallyAlways(goal()),
         },
+    }
+}
+
+/// A property without its functions.
+pub fn outline<M: Model>(property: &Property<M>) -> Outline {
+    let (kind, goal, trigger) = match &property.condition {
+        Condition::Always(holds) => (Kind::Always, address(holds), None),
+        Condition::Sometimes(holds) => (Kind::Sometimes, address(holds), None),
+        Condition::EveryStep(holds) => (Kind::EveryStep, address(holds), None),
+        Condition::SomeStep(holds) => (Kind::SomeStep, address(holds), None),
+        Condition::Eventually(goal) => (Kind::Eventually, address(goal), None),
+        Condition::InfinitelyOften(goal) => (Kind::InfinitelyOften, address(goal), None),
+        Condition::EventuallyAlways(goal) => (Kind::EventuallyAlways, address(goal), None),
+        Condition::LeadsTo {
+            cases,
+            trigger,
+            goal,
+        } => (Kind::LeadsTo(*cases), address(goal), Some(address(trigger))),
+    };
+    Outline {
+        name: property.name,
+        expected: property.expected,
+        kind,
+        goal,
+        trigger,
+        bound: property.bound.as_ref().map(address),
     }
 }

@@ -12,11 +12,11 @@ use quorate::protocol::{Permutation, Permute, ProcessId};
 use smallvec::SmallVec;
 
 use super::derived::Derived;
+use super::interned::content_hash;
 use super::permutations::{Ranks, Symmetry};
 use super::row::Row;
 use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
 use super::{Id, IdSystem, Part};
-use crate::interned::content_hash;
 
 /// A part under each permutation.
 #[derive(Clone, Copy)]

@@ -6,8 +6,8 @@ use itertools::Itertools;
 use quorate::protocol::{Permutation, ProcessId, ProcessSet};
 
 use super::Id;
-use crate::PROCESSES_MAX;
-use crate::interned::Memo;
+use super::interned::Memo;
+use crate::environment::cuts::PROCESSES_MAX;
 
 /// The interchangeable processes of a system.
 pub struct Symmetry {

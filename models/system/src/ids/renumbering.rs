@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::cache::{Cache, key};
 use super::derived::Derived;
+use super::interned::content_hash;
 pub use super::number_tables::Number;
 use super::state::{Counters, parts, parts_mut};
 use super::{Id, IdSystem, Part};
-use crate::interned::content_hash;
 
 /// The new value of each number. A number that is missing keeps its value.
 pub type Renaming = BTreeMap<Number, u64>;

@@ -1,4 +1,4 @@
-//! Removes spent and lost messages from states. `crate::forgetting` says when that is sound.
+//! Removes spent and lost messages from states. `reductions::forgetting` says when that is sound.
 
 use quorate::protocol::ProcessId;
 

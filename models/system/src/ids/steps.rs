@@ -6,7 +6,8 @@ use super::derived::Derived;
 use super::spent::Touched;
 use super::state::{self, Counters, State, VIEW, cut_bits, parts, parts_mut};
 use super::{Action, Id, IdSystem, Input, Message, News, Note, Scratch, link};
-use crate::{FullLinks, NetworkKind, cuts, one_way_cuts};
+use crate::environment::cuts::{cuts, one_way_cuts};
+use crate::environment::{FullLinks, NetworkKind};
 
 impl IdSystem<'_> {
     /// The state in which all processes have started.

@@ -8,12 +8,12 @@ use smallvec::SmallVec;
 
 use super::derived::Derived;
 use super::index::{ID_BITS, Records};
+use super::interned::content_hash;
 use super::number_tables::NumberTables;
 use super::permutations::Symmetry;
 use super::row::Row;
 use super::{Id, IdSystem, Input, Message, News, Outcome, link};
-use crate::Environment;
-use crate::interned::content_hash;
+use crate::environment::Environment;
 
 /// Stands for `None` in a row.
 const NONE: Id = Id::MAX;

@@ -41,7 +41,7 @@ use smallvec::SmallVec;
 use super::state::{Counters, parts};
 use super::tables::{ProcessRecord, Timer};
 use super::{Action, Id, IdSystem, Scratch};
-use crate::{Campaigns, Timers};
+use crate::environment::{Campaigns, Timers};
 
 /// A timer that is set.
 #[derive(Clone, Copy)]

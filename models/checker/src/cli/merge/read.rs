@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::report::Report;
 use crate::cli::shard::{Frame, Header, Shard, Work};
-use crate::report::Outcome;
+use crate::reports::report::Outcome;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 

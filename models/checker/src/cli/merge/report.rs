@@ -6,7 +6,7 @@ use super::{Merged, escaped};
 use crate::cli::layout::{self, counted};
 use crate::cli::shard::Work;
 use crate::cli::verdict::Shown;
-use crate::report::{Outcome, RunReport, StepReport};
+use crate::reports::report::{Outcome, RunReport, StepReport};
 
 /// The fields that `merge` shows, from the JSON of an instance or a mutant.
 #[derive(Deserialize)]

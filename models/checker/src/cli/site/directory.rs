@@ -1,14 +1,13 @@
 //! The directory of a report.
 
 use std::collections::HashSet;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use itertools::Itertools;
 
-use crate::cli::write_file;
-use crate::entry::UsageError;
+use crate::cli::layout::write_file;
+use crate::reports::listed::UsageError;
 
 /// This file marks a directory whose files a new report may overwrite.
 const MARKER: &str = ".quorate-report";

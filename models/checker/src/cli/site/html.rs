@@ -1,6 +1,6 @@
 //! HTML in which all text is escaped.
 
-use crate::svg::escaped;
+use crate::reports::svg::escaped;
 
 /// A piece of markup. Text can enter it only through the escaping conversions.
 #[derive(Clone, Default)]

@@ -2,19 +2,23 @@
 
 use std::path::PathBuf;
 
-use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
+use clap::ArgMatches;
 use itertools::Itertools;
 use serde_json::json;
 
+use super::layout::print;
+use super::line::{CommandLine, Format};
 use super::plan::Plan;
 use super::session::Session;
-use super::{CommandLine, Format, arguments, json, print};
-use crate::entry::{Entry, UsageError, find};
-use crate::explorer::RunNumbers;
+use super::syntax::REPORT;
+use super::{arguments, json};
 use crate::explorer::recording::{RecordedPage, shared_files};
-use crate::report::{CheckReport, Engine, MutantReport, Outcome};
-use crate::selection::Selection;
-use crate::tours::Tour;
+use crate::families::entry::{Entry, find};
+use crate::families::selection::Selection;
+use crate::reports::address::RunNumbers;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{CheckReport, Engine, MutantReport, Outcome};
+use crate::reports::tours::Tour;
 
 mod directory;
 mod html;
@@ -23,27 +27,10 @@ mod pages;
 use directory::Directory;
 use pages::{InstanceRow, ModelPages, Trace};
 
-pub const NAME: &str = "report";
 const INDEX: &str = "index.html";
 
-pub fn command(line: &CommandLine) -> Command {
-    let directory = Arg::new("report-directory")
-        .value_name("DIRECTORY")
-        .help("A new or empty directory, or that of an earlier report")
-        .value_parser(value_parser!(PathBuf))
-        .required(true);
-    let mutants = Arg::new("report-mutants")
-        .long("mutants")
-        .help("Also include each mutant's counterexample")
-        .action(ArgAction::SetTrue);
-    let report = Command::new(NAME)
-        .about("Check models, and write the results as a static website")
-        .args([directory, mutants.clone()]);
-    arguments::with_checked_models(line, report, &[mutants])
-}
-
 pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> {
-    let flags = all.subcommand_matches(NAME).expect("it is the command");
+    let flags = all.subcommand_matches(REPORT).expect("it is the command");
     let path: &PathBuf = flags.get_one("report-directory").expect("it is required");
     let with_mutants = flags.get_flag("report-mutants")
         || arguments::last_given(flags, "report-mutants") == Some(&true);

@@ -3,13 +3,13 @@
 use itertools::Itertools;
 
 use super::html::{Html, document, element, link, list, table};
-use crate::Strength;
 use crate::cli::layout::{count, counted};
 use crate::cli::output::{evidence, search_line};
 use crate::cli::summary::Judged;
 use crate::cli::verdict::{Shown, kind, rank};
-use crate::entry::Entry;
-use crate::report::{CheckReport, MutantReport, Outcome, PropertyReport};
+use crate::families::entry::Entry;
+use crate::properties::Strength;
+use crate::reports::report::{CheckReport, MutantReport, Outcome, PropertyReport};
 
 /// The files of a counterexample.
 pub struct Trace {

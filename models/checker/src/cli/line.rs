@@ -1,0 +1,79 @@
+//! The description of a program: its models and its added commands.
+
+use std::fmt::{self, Debug};
+
+use clap::{ArgMatches, Command, ValueEnum};
+
+use crate::families::entry::Entry;
+use crate::reports::listed::UsageError;
+use crate::reports::report::Outcome;
+
+/// The output format.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub enum Format {
+    /// Text and tables.
+    Table,
+    /// One JSON object per line.
+    Json,
+}
+
+/// The command line of a program that checks models.
+#[derive(Clone, Copy)]
+pub struct CommandLine {
+    /// The command that starts the program, as a user types it.
+    pub name: &'static str,
+    /// The program's purpose in a line, without a full stop.
+    pub about: &'static str,
+    /// Its version.
+    pub version: &'static str,
+    /// The models, in the order in which they are checked.
+    pub models: &'static [&'static dyn Entry],
+    /// Commands that the program has beside the checker's. One that is named `completions`,
+    /// `coverage`, `export`, `merge` or `report` replaces the checker's command of that name.
+    pub commands: &'static [&'static dyn AddedCommand],
+}
+
+/// A command of a program, beside those of the checker.
+pub trait AddedCommand: Sync {
+    /// Its name and its arguments. Those of the checker that are global are understood, too.
+    fn command(&self) -> Command;
+
+    /// Runs it.
+    ///
+    /// # Errors
+    ///
+    /// If the usage is wrong: exit code 2.
+    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError>;
+
+    /// Like [`run`](Self::run), for a command whose hints need the [name](CommandLine::name) of the
+    /// program. The command line calls this method, and by default it calls `run`.
+    ///
+    /// # Errors
+    ///
+    /// If the usage is wrong: exit code 2.
+    fn run_as(
+        &self,
+        _program: &str,
+        matches: &ArgMatches,
+        format: Format,
+    ) -> Result<Outcome, UsageError> {
+        self.run(matches, format)
+    }
+}
+
+impl Debug for CommandLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let models: Vec<&str> = self.models.iter().map(|model| model.name()).collect();
+        f.debug_struct("CommandLine")
+            .field("name", &self.name)
+            .field("models", &models)
+            .finish_non_exhaustive()
+    }
+}
+
+impl CommandLine {
+    /// Whether the program adds its own command of this name.
+    pub(super) fn adds(&self, name: &str) -> bool {
+        (self.commands.iter()).any(|added| added.command().get_name() == name)
+    }
+}

@@ -1,0 +1,258 @@
+//! A program that checks one model, which is a value and not a [`Family`](crate::entry::Family).
+//!
+//! This module is public for `quorate-system`, and may change in any release.
+
+use std::ffi::OsString;
+use std::fmt::{self, Debug};
+use std::path::Path;
+use std::process::ExitCode;
+
+use clap::{ArgMatches, Args, Command};
+use serde::Serialize;
+
+use super::failure;
+use super::line::CommandLine;
+use crate::families::check::AnyModel;
+use crate::families::entry::{Entry, Subject};
+use crate::families::instances::{
+    DEFAULT, Instance, instance, json, named, parameter_flags, with_flags,
+};
+use crate::reports::listed::{InstanceSummary, MutantSummary, Named, UsageError};
+use crate::reports::opened::{About, Opened};
+use crate::reports::presentation::Presentation;
+use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
+use crate::reports::tours::Tour;
+use crate::search::{Options, Settings};
+
+const SUMMARY: &str = "check every reachable state";
+
+/// Makes the model for some parameters, or says why they are invalid.
+pub type Build<P> = Box<dyn Fn(&P) -> Result<Box<dyn AnyModel>, String> + Sync>;
+
+/// One model with one instance. Each field of `P` is a flag.
+pub struct Program<P> {
+    /// The model's name. The default is the program's file name.
+    pub name: Option<&'static str>,
+    /// The parameters that apply if no flag is given.
+    pub parameters: P,
+    /// Titles and bounds.
+    pub presentation: Presentation,
+    /// Makes the model.
+    pub build: Build<P>,
+}
+
+impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
+    /// Runs the command line with the arguments of this process.
+    pub fn main(self) -> ExitCode {
+        self.main_with_args(std::env::args_os().collect())
+    }
+
+    /// Runs the command line with these arguments, the program's name first.
+    pub fn main_with_args(mut self, mut arguments: Vec<OsString>) -> ExitCode {
+        let command = arguments.first().map(|first| first.to_string_lossy());
+        let command: &'static str = command.unwrap_or_default().into_owned().leak();
+        let file = Path::new(command)
+            .file_stem()
+            .and_then(|stem| stem.to_str());
+        let name = *self.name.get_or_insert(file.unwrap_or("model"));
+        insert_model_name(&mut arguments, name);
+        let entry: &'static dyn Entry = Box::leak(Box::new(self));
+        let line = CommandLine {
+            name: command,
+            about: format!("Model checker for {name}").leak(),
+            version: env!("CARGO_PKG_VERSION"),
+            models: vec![entry].leak(),
+            commands: &[],
+        };
+        line.run(arguments)
+    }
+
+    /// Checks the model without printing anything.
+    ///
+    /// # Panics
+    ///
+    /// If the parameters are invalid.
+    #[track_caller]
+    pub fn check(&self) -> CheckReport {
+        let model = match (self.build)(&self.parameters) {
+            Ok(model) => model,
+            Err(why) => panic!("{why}"),
+        };
+        let named = named(self.name(), &self.instance(), &self.parameters);
+        model.check_with(named, Engine::Quorate, &Settings::default())
+    }
+
+    /// Like [`check`](Self::check), for a test.
+    ///
+    /// # Panics
+    ///
+    /// With the counterexamples, if the check does not pass.
+    #[track_caller]
+    pub fn assert_properties(&self) -> CheckReport {
+        let report = self.check();
+        if let Some(failure) = failure(&report) {
+            panic!("{failure}");
+        }
+        report
+    }
+
+    fn instance(&self) -> Instance<P> {
+        Instance::new(DEFAULT, SUMMARY, self.parameters.clone())
+    }
+
+    fn model(
+        &self,
+        name: &str,
+        flags: &ArgMatches,
+    ) -> Result<(Named, Box<dyn AnyModel>), UsageError> {
+        let instance = instance(self.name(), name, vec![self.instance()])?;
+        let parameters = with_flags(self.parameters.clone(), flags)?;
+        let model = (self.build)(&parameters).map_err(UsageError)?;
+        Ok((named(self.name(), &instance, &parameters), model))
+    }
+
+    fn no_mutant(&self, name: &str) -> UsageError {
+        UsageError(format!(
+            "there is no mutant '{name}': {} has none",
+            self.name()
+        ))
+    }
+}
+
+/// Inserts the model's name after a command that takes one, unless it is already there.
+fn insert_model_name(arguments: &mut Vec<OsString>, name: &str) {
+    let commands = [
+        "check", "simulate", "explore", "draw", "list", "export", "report",
+    ];
+    let is_command = |argument: &OsString| commands.iter().any(|command| argument == command);
+    let Some(command) = arguments.iter().skip(1).position(is_command) else {
+        return;
+    };
+    let mut after = command + 2;
+    if arguments[command + 1] == "report" {
+        // The directory comes before the model.
+        match arguments.get(after) {
+            Some(next) if !next.as_encoded_bytes().starts_with(b"-") => after += 1,
+            _ => return,
+        }
+    }
+    if arguments.get(after).is_none_or(|next| next != name) {
+        arguments.insert(after, name.into());
+    }
+}
+
+impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
+    fn name(&self) -> &'static str {
+        self.name.unwrap_or("model")
+    }
+
+    fn summary(&self) -> &'static str {
+        "the model of this program"
+    }
+
+    fn presentation(&self) -> Presentation {
+        self.presentation.clone()
+    }
+
+    fn instances(&self) -> Vec<InstanceSummary> {
+        vec![self.instance().summary(self.name())]
+    }
+
+    fn mutants(&self) -> Vec<MutantSummary> {
+        Vec::new()
+    }
+
+    fn tours(&self) -> Vec<Tour> {
+        Vec::new()
+    }
+
+    fn flags(&self, command: Command) -> Command {
+        parameter_flags::<P>(command)
+    }
+
+    fn check(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        options: &Options<'_>,
+    ) -> Result<CheckReport, UsageError> {
+        self.check_with(instance, flags, engine, &options.clone().into())
+    }
+
+    fn check_with(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<CheckReport, UsageError> {
+        let (named, model) = self.model(instance, flags)?;
+        Ok(model.check_with(named, engine, settings))
+    }
+
+    fn tables(&self, _: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
+        Vec::new()
+    }
+
+    fn tabulates_refuted(&self) -> bool {
+        false
+    }
+
+    fn check_mutant(&self, name: &str, _: &Options<'_>) -> Result<MutantReport, UsageError> {
+        Err(self.no_mutant(name))
+    }
+
+    fn parameters(&self, _: Subject<'_>, flags: &ArgMatches) -> Option<serde_json::Value> {
+        Some(json(&with_flags(self.parameters.clone(), flags).ok()?))
+    }
+
+    fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
+        let ((model, instance, _), built) = match subject {
+            Subject::Instance(name) => self.model(name, flags)?,
+            Subject::Mutant { name, .. } => return Err(self.no_mutant(name)),
+        };
+        let about = About {
+            model,
+            instance,
+            summary: SUMMARY,
+            mutant: None,
+        };
+        let exhibit = built.exhibit(None);
+        Ok(Opened { about, exhibit })
+    }
+}
+
+impl<P> Debug for Program<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Program")
+            .field("name", &self.name)
+            .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_the_only_model_may_be_given_or_omitted() {
+        let completed = |line: &str| {
+            let mut arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+            insert_model_name(&mut arguments, "lock");
+            arguments.join(" ".as_ref())
+        };
+        assert_eq!(completed("check"), "check");
+        assert_eq!(completed("p report out --n 3"), "p report out lock --n 3");
+        assert_eq!(completed("p report --help"), "p report --help");
+        assert_eq!(completed("p check lock -v"), "p check lock -v");
+        assert_eq!(
+            completed("p check --property lock"),
+            "p check lock --property lock"
+        );
+        assert_eq!(
+            completed("p --threads 1 simulate"),
+            "p --threads 1 simulate lock"
+        );
+    }
+}

@@ -1,0 +1,35 @@
+//! The Explorer: a model in the browser, state by state.
+//!
+//! Its page draws the cluster, and shows each process's state, each property and the enabled
+//! actions. It needs no network. Stateright's own Explorer is at `/stateright/`.
+//!
+//! A [`Site`] is a listening socket that serves [`Opened`] models. [`address_of_run`] gives the URL
+//! of a run.
+
+mod assets;
+mod bounds;
+mod error;
+mod exhibition;
+pub(crate) mod hosts;
+mod http;
+mod itf;
+mod parameters;
+pub(crate) mod recording;
+pub(crate) mod server;
+mod site;
+mod state_graph;
+mod stateright_page;
+mod stops;
+#[cfg(test)]
+mod tests;
+mod titled;
+
+pub use crate::reports::address::{DEFAULT_ADDRESS, NoSuchRun, RunNumbers, address_of_run};
+pub use crate::reports::claims::{Here, Kept, Standing};
+pub use crate::reports::exhibit::{
+    Exhibit, Found, FoundVerdict, Next, ShownClaim, ShownRun, ShownState,
+};
+pub use crate::reports::opened::{About, Opened};
+pub use error::ServeError;
+pub use site::Site;
+pub use stateright_page::StaterightPage;

@@ -1,0 +1,249 @@
+//! Models as the command line sees them: named instances, mutants, and how to check and to explore them.
+
+use std::fmt;
+
+use clap::{ArgMatches, Args, Command};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::check::AnyModel;
+use super::instances::DEFAULT;
+use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
+use crate::reports::opened::Opened;
+use crate::reports::presentation::Presentation;
+use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
+use crate::reports::tours::Tour;
+use crate::search::{Options, Settings};
+
+/// A mutant in Stateright's `ActorModel`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum ActorMutant {
+    /// The mutant violates its property in its instance, with these flags added.
+    Exposed(MutantSummary, String),
+    /// The mutant with this name needs a feature that `ActorModel` lacks, such as "a buffered disk".
+    Needs(&'static str, &'static str),
+}
+
+impl ActorMutant {
+    /// The mutant's name.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Exposed(summary, _) => summary.mutant,
+            Self::Needs(name, _) => name,
+        }
+    }
+}
+
+/// A family of models, whatever the type of its parameters.
+pub trait Entry: Sync {
+    /// The family's name.
+    fn name(&self) -> &'static str;
+
+    /// The family's purpose, in a line.
+    fn summary(&self) -> &'static str;
+
+    /// See [`Family::presentation`](crate::entry::Family::presentation).
+    fn presentation(&self) -> Presentation {
+        Presentation::default()
+    }
+
+    /// The named instances: the written ones, and then the generated ones.
+    fn instances(&self) -> Vec<InstanceSummary>;
+
+    /// The mutants.
+    fn mutants(&self) -> Vec<MutantSummary>;
+
+    /// The guided tours.
+    fn tours(&self) -> Vec<Tour>;
+
+    /// See [`Family::SWARM`](crate::entry::Family::SWARM).
+    fn swarm(&self) -> &'static str {
+        ""
+    }
+
+    /// See [`Family::FEATURES`](crate::entry::Family::FEATURES).
+    fn features(&self) -> &'static str {
+        ""
+    }
+
+    /// See [`Family::COMBINATIONS`](crate::entry::Family::COMBINATIONS).
+    fn combinations(&self) -> &'static str {
+        ""
+    }
+
+    /// The model of the default instance, with these flags. They are written as on the command line.
+    ///
+    /// # Errors
+    ///
+    /// If the flags are invalid. By default, always.
+    fn model_with(&self, _flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Err(UsageError(format!(
+            "{} takes no flags as text",
+            self.name()
+        )))
+    }
+
+    /// Adds a flag for each parameter to a command.
+    fn flags(&self, command: Command) -> Command;
+
+    /// Checks an instance, with the given flags in place of its own parameters.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such instance, or the parameters make no sense.
+    fn check(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        options: &Options<'_>,
+    ) -> Result<CheckReport, UsageError>;
+
+    /// Like [`check`](Self::check), with all settings. By default it uses only their options.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such instance, or the parameters are invalid.
+    fn check_with(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<CheckReport, UsageError> {
+        self.check(instance, flags, engine, &settings.options)
+    }
+
+    /// Tables beside the checks: see [`Family::tables`](crate::entry::Family::tables).
+    fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable>;
+
+    /// See [`Family::TABULATES_REFUTED`](crate::entry::Family::TABULATES_REFUTED).
+    fn tabulates_refuted(&self) -> bool;
+
+    /// Looks for a mutant.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such mutant.
+    fn check_mutant(&self, mutant: &str, options: &Options<'_>)
+    -> Result<MutantReport, UsageError>;
+
+    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only their
+    /// options.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such mutant.
+    fn check_mutant_with(
+        &self,
+        mutant: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        self.check_mutant(mutant, &settings.options)
+    }
+
+    /// See [`Family::actor_mutants`](crate::entry::Family::actor_mutants).
+    fn actor_mutants(&self) -> Vec<ActorMutant> {
+        Vec::new()
+    }
+
+    /// Looks for a violation of `mutant.breaks` in `mutant.instance`, whose parameters `flags`
+    /// override. The flags are written as on the command line.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such mutant or instance, or the flags are invalid. By default, always.
+    fn check_mutant_in(
+        &self,
+        mutant: &MutantSummary,
+        flags: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        let _ = (flags, settings);
+        let why = format!("mutant {} runs only in its own instance", mutant.mutant);
+        Err(UsageError(why))
+    }
+
+    /// The parameters with which [`open`](Self::open) would build the model, as a JSON object. If
+    /// this is `None`, the Explorer does not offer to change them.
+    fn parameters(&self, _subject: Subject<'_>, _flags: &ArgMatches) -> Option<Value> {
+        None
+    }
+
+    /// Opens an instance, or a mutant's, in the Explorer.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such instance or mutant, or the parameters make no sense.
+    fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError>;
+}
+
+/// A model's flags, parsed from a command line that gives none.
+pub fn no_flags(entry: &dyn Entry) -> ArgMatches {
+    entry
+        .flags(Command::new(entry.name()))
+        .get_matches_from([entry.name()])
+}
+
+/// A model's flags, parsed from text such as `--crashes 1 --disk buffered`.
+///
+/// # Errors
+///
+/// If a flag or a value is invalid.
+pub fn parsed_flags(entry: &dyn Entry, flags: &str) -> Result<ArgMatches, UsageError> {
+    let parser = entry.flags(Command::new(entry.name()).no_binary_name(true));
+    let parsed = parser.try_get_matches_from(flags.split_whitespace());
+    parsed.map_err(|error| UsageError(error.to_string()))
+}
+
+/// The model with this name or alias.
+///
+/// # Errors
+///
+/// If there is none.
+pub fn find(models: &[&'static dyn Entry], name: &str) -> Result<&'static dyn Entry, UsageError> {
+    let known = || models.iter().map(|model| model.name());
+    let found = models.iter().find(|model| model.name() == name);
+    let has_alias = |model: &&&dyn Entry| model.presentation().alias == Some(name);
+    found
+        .or_else(|| models.iter().find(has_alias))
+        .copied()
+        .ok_or_else(|| UsageError::unknown("model", name, known()))
+}
+
+/// The model that the Explorer serves.
+#[derive(Clone, Copy, Debug)]
+pub enum Subject<'a> {
+    /// The model, in an instance of this name.
+    Instance(&'a str),
+    /// A mutant, in the instance in which it must be found or in the one named.
+    Mutant {
+        /// Its name.
+        name: &'a str,
+        /// The instance's.
+        instance: Option<&'a str>,
+    },
+}
+
+impl<'a> Subject<'a> {
+    /// The subject that these names mean: without any the default instance.
+    pub fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
+        match mutant {
+            Some(name) => Self::Mutant { name, instance },
+            None => Self::Instance(instance.unwrap_or(DEFAULT)),
+        }
+    }
+}
+
+impl fmt::Display for Subject<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Subject::Instance(name) => write!(f, "instance {name}"),
+            Subject::Mutant { name, instance } => {
+                write!(f, "mutant {name}")?;
+                instance.map_or(Ok(()), |instance| write!(f, " in instance {instance}"))
+            }
+        }
+    }
+}

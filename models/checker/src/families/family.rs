@@ -1,0 +1,322 @@
+//! A family of models with typed parameters, and the [`Entry`] that every family is.
+
+use clap::{ArgMatches, Args, Command};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::check::AnyModel;
+use super::entry::{ActorMutant, Entry, Subject, no_flags, parsed_flags};
+use super::features::Generated;
+use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
+use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
+use crate::reports::opened::{About, Opened};
+use crate::reports::presentation::Presentation;
+use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
+use crate::reports::tours::{Tour, read_tours};
+use crate::search::{Options, Settings};
+
+/// A family of models, which differ in parameters: all that is particular to it. The rest is [`Entry`].
+pub trait Family: Sync {
+    /// The parameters, each a flag (`#[arg(long)]`; a `bool` with `action = ArgAction::Set`).
+    type Parameters: Args + Clone + Serialize;
+
+    /// The family's name on the command line.
+    const NAME: &'static str;
+
+    /// The family's purpose, in a line.
+    const SUMMARY: &'static str;
+
+    /// The named instances. If a user gives parameters and no name, they are put in place of those of `default`, or of the first.
+    fn instances() -> Vec<Instance<Self::Parameters>>;
+
+    /// Refuses parameters that make no sense.
+    ///
+    /// # Errors
+    ///
+    /// A sentence that names the parameter and says what to do.
+    fn validate(_parameters: &Self::Parameters) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// The model with these parameters, which are valid.
+    fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
+
+    /// The mutants: wrong models that a check must find.
+    fn mutants() -> Vec<MutantSummary> {
+        Vec::new()
+    }
+
+    /// The model of a mutant, one of [`Family::mutants`], with these parameters.
+    ///
+    /// # Errors
+    ///
+    /// If the mutant cannot be had with these parameters.
+    fn mutant(
+        parameters: &Self::Parameters,
+        mutant: &str,
+    ) -> Result<Box<dyn AnyModel>, UsageError> {
+        let _ = parameters;
+        unreachable!("{} lists no mutant {mutant}", Self::NAME)
+    }
+
+    /// How Stateright's `ActorModel` exposes each mutant, for `mutants --framework actor-model`.
+    fn actor_mutants() -> Vec<ActorMutant> {
+        Vec::new()
+    }
+
+    /// Guided tours through runs of the model, as [`read_tours`] reads them.
+    const TOURS: &'static str = "";
+
+    /// The flags of a swarm: random walks, each with a random subset of the model's features. The
+    /// default run takes a short swarm, and `simulate --swarm` a longer one. Empty for no swarm.
+    ///
+    /// Every flag needs a value, and a later value replaces an earlier one. Every combination must be
+    /// valid in the default instance. Lines that begin with `#` are comments.
+    ///
+    /// ```text
+    /// always: --servers 5 --terms 8
+    /// # Half of the walks get one of these options.
+    /// sometimes: --crashes 3 | --crashes 3 --disk buffered
+    /// never: --symmetry
+    /// ```
+    const SWARM: &'static str = "";
+
+    /// The model's features and faults, from which instances are generated. Empty for none.
+    ///
+    /// Flags override those of the default instance. The text after `|` is a part of the
+    /// description of a step that shows the feature. `docs/combinations.md` has the whole format.
+    ///
+    /// ```text
+    /// base: --servers 2
+    /// feature leases: --leases true | renews its lease
+    /// feature batching: --batch-max 2 | receives Batch
+    /// fault crash: --crashes 1 | crashes
+    /// deep: --servers 3
+    /// states per instance: 100,000
+    /// ```
+    const FEATURES: &'static str = "";
+
+    /// The generated instances of the default run: the file that `coverage --generate` writes.
+    const COMBINATIONS: &'static str = "";
+
+    /// Tables beside the checks: the costs of a decision, say, or a comparison with other protocols. `checked` has the reports of
+    /// the instances that are checked by default, and `options` are those of the searches that a table needs.
+    fn tables(_checked: &[CheckReport], _options: &Options<'_>) -> Vec<AddedTable> {
+        Vec::new()
+    }
+
+    /// Whether its tables give the verdicts. If so, `check MODEL` prints them instead of a list of
+    /// properties.
+    const TABULATES_REFUTED: bool = false;
+
+    /// Titles, bounds and headline properties. By default, people see names and parameters.
+    fn presentation() -> Presentation {
+        Presentation::default()
+    }
+}
+
+/// An instance, and its parameters with some flags in place of its own.
+struct Chosen<P> {
+    instance: Instance<P>,
+    parameters: P,
+    generated: Option<Generated>,
+}
+
+/// The written or generated instance with this name.
+fn choose<F: Family>(
+    family: &F,
+    name: &str,
+    flags: &ArgMatches,
+) -> Result<Chosen<F::Parameters>, UsageError> {
+    let (instance, generated) = match instance(F::NAME, name, F::instances()) {
+        Ok(written) => (written, None),
+        Err(unknown) => {
+            let generated = Generated::named(family, name)?.ok_or(unknown)?;
+            (instance_of(family, &generated)?, Some(generated))
+        }
+    };
+    let parameters = with_flags(instance.parameters.clone(), flags)?;
+    F::validate(&parameters).map_err(UsageError)?;
+    Ok(Chosen {
+        instance,
+        parameters,
+        generated,
+    })
+}
+
+fn default_with<F: Family>(family: &F, flags: &str) -> Result<F::Parameters, UsageError> {
+    Ok(choose(family, DEFAULT, &parsed_flags(family, flags)?)?.parameters)
+}
+
+fn instance_of<F: Family>(
+    family: &F,
+    generated: &Generated,
+) -> Result<Instance<F::Parameters>, UsageError> {
+    let parameters = default_with(family, &generated.flags)?;
+    Ok(Instance {
+        flags: generated.flags.clone(),
+        ..Instance::new(generated.name, generated.summary, parameters)
+    })
+}
+
+fn mutant<F: Family>(name: &str) -> Result<MutantSummary, UsageError> {
+    let mutants = F::mutants();
+    let found = mutants.iter().find(|mutant| mutant.mutant == name);
+    found.cloned().ok_or_else(|| {
+        let known = mutants.iter().map(|mutant| mutant.mutant);
+        UsageError::unknown(&format!("mutant of {}", F::NAME), name, known)
+    })
+}
+
+fn instance_and_mutant<F: Family>(
+    subject: Subject<'_>,
+) -> Result<(&str, Option<MutantSummary>), UsageError> {
+    Ok(match subject {
+        Subject::Instance(name) => (name, None),
+        Subject::Mutant { name, instance } => {
+            let mutant = mutant::<F>(name)?;
+            (instance.unwrap_or(mutant.instance), Some(mutant))
+        }
+    })
+}
+
+impl<F: Family> Entry for F {
+    fn name(&self) -> &'static str {
+        F::NAME
+    }
+
+    fn summary(&self) -> &'static str {
+        F::SUMMARY
+    }
+
+    fn presentation(&self) -> Presentation {
+        F::presentation()
+    }
+
+    fn instances(&self) -> Vec<InstanceSummary> {
+        let mut instances = F::instances();
+        for generated in Generated::by_default(self) {
+            instances.push(instance_of(self, &generated).expect("its flags were validated"));
+        }
+        instances.iter().map(|i| i.summary(F::NAME)).collect()
+    }
+
+    fn mutants(&self) -> Vec<MutantSummary> {
+        F::mutants()
+    }
+
+    fn tours(&self) -> Vec<Tour> {
+        read_tours(F::TOURS)
+    }
+
+    fn swarm(&self) -> &'static str {
+        F::SWARM
+    }
+
+    fn features(&self) -> &'static str {
+        F::FEATURES
+    }
+
+    fn combinations(&self) -> &'static str {
+        F::COMBINATIONS
+    }
+
+    fn model_with(&self, flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(F::model(&default_with(self, flags)?))
+    }
+
+    fn flags(&self, command: Command) -> Command {
+        parameter_flags::<F::Parameters>(command)
+    }
+
+    fn check(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        options: &Options<'_>,
+    ) -> Result<CheckReport, UsageError> {
+        self.check_with(instance, flags, engine, &options.clone().into())
+    }
+
+    fn check_with(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<CheckReport, UsageError> {
+        let chosen = choose(self, instance, flags)?;
+        let named = named(F::NAME, &chosen.instance, &chosen.parameters);
+        let model = F::model(&chosen.parameters);
+        Ok(match chosen.generated {
+            None => model.check_with(named, engine, settings),
+            Some(generated) => generated.check(&*model, named, engine, settings),
+        })
+    }
+
+    fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
+        F::tables(checked, options)
+    }
+
+    fn tabulates_refuted(&self) -> bool {
+        F::TABULATES_REFUTED
+    }
+
+    fn check_mutant(&self, name: &str, options: &Options<'_>) -> Result<MutantReport, UsageError> {
+        self.check_mutant_with(name, &options.clone().into())
+    }
+
+    fn check_mutant_with(
+        &self,
+        name: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        let mutant = mutant::<F>(name)?;
+        let chosen = choose(self, mutant.instance, &no_flags(self))?;
+        let model = F::mutant(&chosen.parameters, name)?;
+        Ok(model.check_mutant_with(&mutant, settings))
+    }
+
+    fn actor_mutants(&self) -> Vec<ActorMutant> {
+        F::actor_mutants()
+    }
+
+    fn check_mutant_in(
+        &self,
+        moved: &MutantSummary,
+        flags: &str,
+        settings: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        let name = mutant::<F>(moved.mutant)?.mutant;
+        let parameters = choose(self, moved.instance, &parsed_flags(self, flags)?)?.parameters;
+        Ok(F::mutant(&parameters, name)?.check_mutant_with(moved, settings))
+    }
+
+    fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {
+        let (name, _) = instance_and_mutant::<F>(subject).ok()?;
+        Some(json(&choose(self, name, flags).ok()?.parameters))
+    }
+
+    fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
+        let (name, mutant) = instance_and_mutant::<F>(subject)?;
+        let Chosen {
+            instance,
+            parameters,
+            ..
+        } = choose(self, name, flags)?;
+        let model = match &mutant {
+            None => F::model(&parameters),
+            Some(mutant) => F::mutant(&parameters, mutant.mutant)?,
+        };
+        let exhibit = model.exhibit(mutant.as_ref());
+        let (model, name, _) = named(F::NAME, &instance, &parameters);
+        let about = About {
+            model,
+            instance: name,
+            summary: instance.summary,
+            mutant,
+        };
+        Ok(Opened { about, exhibit })
+    }
+}

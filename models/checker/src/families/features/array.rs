@@ -1,0 +1,92 @@
+//! The generator's result: the covering array, and what it learned about the other cells.
+
+use std::fmt::Write;
+
+use super::{Combination, Declaration};
+use crate::reports::listed::UsageError;
+
+const HEADER: &str = "\
+# Written by `coverage MODEL --generate FILE`. The names of instances never change.
+# An instance is a line with a name. The other lines are about cells of the matrix.";
+
+const LARGER: &str = "needs a larger size";
+const APART: &str = "never together";
+const TOO_LARGE: &str = "left to --deep";
+
+/// An instance of the default run.
+#[derive(Clone)]
+pub struct Row {
+    pub name: &'static str,
+    pub summary: &'static str,
+    pub combination: Combination,
+}
+
+/// The parsed form of [`Family::COMBINATIONS`](crate::entry::Family::COMBINATIONS).
+#[derive(Clone, Default)]
+pub struct Array {
+    pub rows: Vec<Row>,
+    /// The cells whose features first occur together at a size beyond the base, with that size.
+    pub larger: Vec<Combination>,
+    /// The cells whose features occur together at no size.
+    pub apart: Vec<Combination>,
+    /// The required cells that no instance within the limit covers.
+    pub too_large: Vec<Combination>,
+}
+
+impl Array {
+    pub fn parse(declaration: &Declaration, text: &'static str) -> Result<Self, UsageError> {
+        let mut array = Self::default();
+        let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+        for line in lines.filter(|line| !line.is_empty() && !line.starts_with('#')) {
+            let Some((name, summary)) = line.split_once(": ") else {
+                let why = format!("'{line}': expected a name, a colon and a combination");
+                return Err(UsageError(why));
+            };
+            let combination = Combination::parse(declaration, summary)?;
+            match name {
+                LARGER => array.larger.push(combination),
+                APART => array.apart.push(combination),
+                TOO_LARGE => array.too_large.push(combination),
+                _ => array.rows.push(Row {
+                    name,
+                    summary,
+                    combination,
+                }),
+            }
+        }
+        Ok(array)
+    }
+
+    pub fn text(&self, declaration: &Declaration) -> String {
+        let rows = self.rows.iter().map(|row| (row.name, row.combination));
+        let cells = [
+            (LARGER, &self.larger),
+            (APART, &self.apart),
+            (TOO_LARGE, &self.too_large),
+        ];
+        let cells = cells.map(|(name, cells)| cells.iter().map(move |cell| (name, *cell)));
+        let mut text = format!("{HEADER}\n");
+        for (name, combination) in rows.chain(cells.into_iter().flatten()) {
+            let _ = writeln!(
+                text,
+                "{name}: {}",
+                combination.names(declaration).join(", ")
+            );
+        }
+        text
+    }
+
+    /// The combination at the largest size that a part of it needs. `None` if the features of a
+    /// part never occur together.
+    pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
+        if self.apart.iter().any(|cell| combination.extends(*cell)) {
+            return None;
+        }
+        let parts = self
+            .larger
+            .iter()
+            .filter(|cell| combination.extends(**cell));
+        combination.size = parts.map(|cell| cell.size).max().unwrap_or(0);
+        Some(combination)
+    }
+}

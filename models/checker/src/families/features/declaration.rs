@@ -1,0 +1,273 @@
+//! A model's features and faults, and the flags of their combinations.
+
+use std::collections::BTreeMap;
+
+use itertools::Itertools;
+
+use super::Combination;
+use crate::families::entry::Entry;
+use crate::reports::listed::UsageError;
+use crate::search::together::Sign;
+
+/// The values of each flag. A flag that may be repeated can have several.
+type Flags = BTreeMap<&'static str, Vec<&'static str>>;
+
+/// A feature, a fault or a size.
+pub struct Item {
+    pub name: &'static str,
+    flags: Flags,
+    /// The texts of the steps that show it.
+    texts: Vec<&'static str>,
+}
+
+/// The parsed form of [`Family::FEATURES`](crate::entry::Family::FEATURES).
+#[derive(Default)]
+pub struct Declaration {
+    pub features: Vec<Item>,
+    pub faults: Vec<Item>,
+    /// The sizes beyond the base, in increasing order.
+    pub sizes: Vec<Item>,
+    /// The written instances that `--deep` adds.
+    pub deep_instances: Vec<&'static str>,
+    /// The most states of one instance of the default run.
+    pub instance_states_max: usize,
+    /// The generator stops adding optional instances to a column at this number of states.
+    pub column_states_max: usize,
+    base: Flags,
+    liveness: Flags,
+    symmetry: Flags,
+    deep: Flags,
+    when: Vec<(Vec<&'static str>, Flags)>,
+    never: Vec<(Vec<&'static str>, &'static str)>,
+}
+
+impl Declaration {
+    /// A model's declaration.
+    ///
+    /// # Panics
+    ///
+    /// If a line is wrong, because the declaration is a part of the program.
+    pub fn of(entry: &dyn Entry) -> Self {
+        let parsed = Self::parse(entry.features());
+        parsed.unwrap_or_else(|error| panic!("features of {}: {error}", entry.name()))
+    }
+
+    pub fn parse(text: &'static str) -> Result<Self, String> {
+        let mut declaration = Self::default();
+        let lines = text.lines().map(str::trim);
+        for line in lines.filter(|line| !line.is_empty() && !line.starts_with('#')) {
+            (declaration.read(line)).map_err(|error| format!("'{line}': {error}"))?;
+        }
+        if declaration.features.len() > Combination::FEATURES_MAX {
+            let max = Combination::FEATURES_MAX;
+            return Err(format!("there are more than {max} features"));
+        }
+        if let Some(name) = declaration.names().duplicates().next() {
+            return Err(format!("'{name}' is declared twice"));
+        }
+        let when = declaration.when.iter().flat_map(|(names, _)| names);
+        let used = when.chain(declaration.never.iter().flat_map(|(names, _)| names));
+        match used
+            .copied()
+            .find(|name| !declaration.names().contains(name))
+        {
+            Some(name) => Err(format!("a rule names '{name}', which is not declared")),
+            None => Ok(declaration),
+        }
+    }
+
+    fn read(&mut self, line: &'static str) -> Result<(), String> {
+        let (head, rest) = line.split_once(':').ok_or("expected a colon")?;
+        let (keyword, subject) = head.split_once(' ').unwrap_or((head, ""));
+        let (rest, names) = (rest.trim(), subject.split(',').collect());
+        let item = || {
+            let mut parts = rest.split(" | ");
+            Ok::<_, String>(Item {
+                name: subject,
+                flags: flags(parts.next().unwrap_or_default())?,
+                texts: parts.collect(),
+            })
+        };
+        let states = || (rest.replace(',', "").parse()).map_err(|_| "expected a number of states");
+        match (keyword, subject) {
+            ("base", "") => self.base.extend(flags(rest)?),
+            ("liveness", "") => self.liveness.extend(flags(rest)?),
+            ("symmetry", "") => self.symmetry.extend(flags(rest)?),
+            ("deep", "") => self.deep.extend(flags(rest)?),
+            ("deep", "instances") => self.deep_instances.extend(rest.split_whitespace()),
+            ("states", "per instance") => self.instance_states_max = states()?,
+            ("states", "per column") => self.column_states_max = states()?,
+            (_, "") => return Err("unknown keyword, or a missing name".to_owned()),
+            ("feature", _) => self.features.push(item()?),
+            ("fault", _) => self.faults.push(item()?),
+            ("size", _) => self.sizes.push(item()?),
+            ("when", _) => self.when.push((names, flags(rest)?)),
+            ("never", _) => self.never.push((names, rest)),
+            ("unused", _) => {}
+            _ => return Err("unknown keyword".to_owned()),
+        }
+        Ok(())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.features.is_empty()
+    }
+
+    pub fn has_liveness_flags(&self) -> bool {
+        !self.liveness.is_empty()
+    }
+
+    pub fn has_symmetry(&self) -> bool {
+        !self.symmetry.is_empty()
+    }
+
+    /// The names that a combination may have.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        let items = self.features.iter().chain(&self.faults).chain(&self.sizes);
+        (items.map(|item| item.name)).chain([Combination::LIVENESS, Combination::DEEP])
+    }
+
+    /// The features and the fault of a combination.
+    pub fn items(&self, combination: Combination) -> impl Iterator<Item = &Item> {
+        let features = combination.features().map(|at| &self.features[at]);
+        features.chain(combination.fault.map(|at| &self.faults[at]))
+    }
+
+    /// What a run must show for the combination to occur.
+    pub fn signs(&self, combination: Combination) -> Vec<Sign> {
+        let signs = self
+            .items(combination)
+            .flat_map(|item| match &item.texts[..] {
+                [] => vec![Sign::Named(item.name)],
+                texts => texts.iter().copied().map(Sign::Text).collect(),
+            });
+        signs.unique().collect()
+    }
+
+    /// The flags of a combination, as on the command line.
+    ///
+    /// # Errors
+    ///
+    /// If a `never` rule applies, or two features disagree on a flag.
+    pub fn flags(
+        &self,
+        combination: Combination,
+        uses_symmetry: bool,
+    ) -> Result<String, UsageError> {
+        let names = combination.names(self);
+        let applies = |rule: &[&str]| rule.iter().all(|name| names.contains(name));
+        if let Some((_, reason)) = self.never.iter().find(|(rule, _)| applies(rule)) {
+            return Err(UsageError((*reason).to_owned()));
+        }
+        let when = self.when.iter().filter(|(rule, _)| applies(rule));
+        let overrides: Flags = when.flat_map(|(_, flags)| flags.clone()).collect();
+        let mut added = Flags::new();
+        for feature in combination.features().map(|at| &self.features[at]) {
+            let mut conflicts = raise(&mut added, &feature.flags).into_iter();
+            if let Some(flag) = conflicts.find(|flag| !overrides.contains_key(flag)) {
+                return Err(UsageError(format!(
+                    "the features are alternative values of {flag}"
+                )));
+            }
+        }
+        let fault = combination.fault.map(|at| &self.faults[at].flags);
+        for flags in fault
+            .into_iter()
+            .chain(combination.is_live.then_some(&self.liveness))
+        {
+            raise(&mut added, flags);
+        }
+        let mut all = self.base.clone();
+        all.extend(added);
+        all.extend(overrides);
+        let sizes = self.sizes[..combination.size]
+            .iter()
+            .map(|size| &size.flags);
+        let deep = combination.is_deep.then_some(&self.deep);
+        for flags in sizes
+            .chain(deep)
+            .chain(uses_symmetry.then_some(&self.symmetry))
+        {
+            raise(&mut all, flags);
+        }
+        let pairs = all
+            .iter()
+            .flat_map(|(flag, values)| values.iter().map(move |value| format!("{flag} {value}")));
+        Ok(pairs.format(" ").to_string())
+    }
+}
+
+impl Combination {
+    /// Reads names that are joined by commas.
+    pub fn parse(declaration: &Declaration, text: &str) -> Result<Self, UsageError> {
+        let mut combination = Self::default();
+        for name in text
+            .split(',')
+            .map(str::trim)
+            .filter(|name| !name.is_empty())
+        {
+            let find = |items: &[Item]| items.iter().position(|item| item.name == name);
+            if let Some(feature) = find(&declaration.features) {
+                combination = combination.with(feature);
+            } else if let Some(fault) = find(&declaration.faults) {
+                if combination.fault.replace(fault).is_some() {
+                    return Err(UsageError(format!(
+                        "'{text}' has two faults: name one, and add the other with its flags"
+                    )));
+                }
+            } else if let Some(size) = find(&declaration.sizes) {
+                combination.size = combination.size.max(size + 1);
+            } else if name == Self::LIVENESS {
+                combination.is_live = true;
+            } else if name == Self::DEEP {
+                combination.is_deep = true;
+            } else {
+                return Err(UsageError(format!(
+                    "unknown feature or fault: '{name}'; the known ones are: {}",
+                    declaration.names().join(", ")
+                )));
+            }
+        }
+        Ok(combination)
+    }
+
+    /// The names that [`parse`](Self::parse) reads.
+    pub fn names(self, declaration: &Declaration) -> Vec<&'static str> {
+        let items = declaration.items(self).map(|item| item.name);
+        let size = (self.size.checked_sub(1)).map(|at| declaration.sizes[at].name);
+        let names = items
+            .chain(self.is_live.then_some(Self::LIVENESS))
+            .chain(size);
+        names.chain(self.is_deep.then_some(Self::DEEP)).collect()
+    }
+}
+
+fn flags(text: &'static str) -> Result<Flags, String> {
+    let mut flags = Flags::new();
+    for pair in text.split_whitespace().collect_vec().chunks(2) {
+        match *pair {
+            [flag, value] if flag.starts_with("--") && !value.starts_with("--") => {
+                flags.entry(flag).or_default().push(value);
+            }
+            _ => return Err(format!("expected a flag and a value at '{}'", pair[0])),
+        }
+    }
+    Ok(flags)
+}
+
+/// Adds flags. Of two numbers the larger one stays, and otherwise the new value. Returns the flags
+/// that lost a value which is not a number.
+fn raise(flags: &mut Flags, added: &Flags) -> Vec<&'static str> {
+    let number = |values: &[&str]| values.first()?.parse::<u64>().ok();
+    let mut conflicts = Vec::new();
+    for (&flag, new) in added {
+        let old = flags.entry(flag).or_insert_with(|| new.clone());
+        match number(old).zip(number(new)) {
+            Some((old, new)) if old >= new => continue,
+            None if old != new => conflicts.push(flag),
+            _ => {}
+        }
+        old.clone_from(new);
+    }
+    conflicts
+}

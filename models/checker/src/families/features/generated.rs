@@ -1,0 +1,190 @@
+//! The instance of a combination, and its check.
+
+use super::array::{Array, Row};
+use super::{Combination, Declaration};
+use crate::families::check::AnyModel;
+use crate::families::entry::Entry;
+use crate::reports::exhibit::ShownClaim;
+use crate::reports::listed::{Named, UsageError};
+use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
+use crate::search::Settings;
+use crate::search::together::Sign;
+
+/// The name of the property that every generated instance has.
+pub const TOGETHER: &str = "the features and the fault occur together in one run";
+
+/// The most states that the search for such a run visits.
+pub(super) const TOGETHER_STATES_MAX: usize = 150_000;
+
+/// The instance of a combination.
+pub(crate) struct Generated {
+    pub name: &'static str,
+    pub summary: &'static str,
+    pub flags: String,
+    pub(super) signs: Vec<Sign>,
+    is_live: bool,
+}
+
+impl Generated {
+    /// The instance of a combination, with symmetry if that is sound. It has no name.
+    ///
+    /// # Errors
+    ///
+    /// If the declaration excludes the combination, or the model refuses its flags.
+    pub fn new(
+        entry: &dyn Entry,
+        declaration: &Declaration,
+        combination: Combination,
+    ) -> Result<(Self, Box<dyn AnyModel>), UsageError> {
+        let with = |uses_symmetry| {
+            let flags = declaration.flags(combination, uses_symmetry)?;
+            let model = entry.model_with(&flags)?;
+            let generated = Self {
+                name: "",
+                summary: "",
+                flags,
+                signs: declaration.signs(combination),
+                is_live: combination.is_live,
+            };
+            Ok((generated, model))
+        };
+        // Symmetry reduction skips liveness.
+        match declaration.has_symmetry() && !combination.is_live {
+            true => with(true).or_else(|_: UsageError| with(false)),
+            false => with(false),
+        }
+    }
+
+    /// The generated instances of the default run.
+    ///
+    /// # Panics
+    ///
+    /// If one is invalid, because the array is a part of the program.
+    pub fn by_default(entry: &dyn Entry) -> Vec<Self> {
+        let (declaration, array) = declared(entry);
+        let rows = array.rows.iter().map(|row| {
+            let generated = Self::listed(entry, &declaration, row);
+            generated.unwrap_or_else(|error| panic!("{} {}: {error}", entry.name(), row.name))
+        });
+        rows.collect()
+    }
+
+    /// The instance with this name: a row of the array, or names joined by commas. `None` if the
+    /// name is neither.
+    ///
+    /// # Errors
+    ///
+    /// If the combination is invalid.
+    pub fn named(entry: &dyn Entry, name: &str) -> Result<Option<Self>, UsageError> {
+        let (declaration, array) = declared(entry);
+        if let Some(row) = array.rows.iter().find(|row| row.name == name) {
+            return Self::listed(entry, &declaration, row).map(Some);
+        }
+        if !name.contains(',') || declaration.is_empty() {
+            return Ok(None);
+        }
+        let combination = Combination::parse(&declaration, name)?;
+        Ok(Some(Self {
+            name: name.to_owned().leak(),
+            summary: "a combination of features",
+            ..Self::new(entry, &declaration, combination)?.0
+        }))
+    }
+
+    fn listed(entry: &dyn Entry, declaration: &Declaration, row: &Row) -> Result<Self, UsageError> {
+        Ok(Self {
+            name: row.name,
+            summary: row.summary,
+            ..Self::new(entry, declaration, row.combination)?.0
+        })
+    }
+
+    /// The model's guarantees: the safety properties that are expected to hold, and such liveness
+    /// properties if the combination includes liveness. Examples and expected violations are left
+    /// out, because a model states them for instances that are large enough to have them.
+    fn guarantees(&self, model: &dyn AnyModel) -> Vec<ShownClaim> {
+        let mut claims = model.exhibit(None).claims();
+        claims.retain(|claim| {
+            let is_safety = ["always", "every step"].contains(&claim.kind);
+            claim.expected && (is_safety || self.is_live && is_liveness(claim.kind))
+        });
+        claims
+    }
+
+    /// Whether the combination includes liveness, and the model guarantees none.
+    pub(super) fn lacks_liveness(&self, model: &dyn AnyModel) -> bool {
+        self.is_live && !(self.guarantees(model).iter()).any(|claim| is_liveness(claim.kind))
+    }
+
+    /// Checks the guarantees, and then [`TOGETHER`].
+    pub fn check(
+        &self,
+        model: &dyn AnyModel,
+        named: Named,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> CheckReport {
+        let mut report = self.check_guarantees(model, named, engine, settings);
+        let is_selected = settings.properties.is_some() || settings.options.walks.is_some();
+        if is_selected || report.outcome() == Outcome::NotAsExpected {
+            return report;
+        }
+        let start = std::time::Instant::now();
+        report.properties.push(PropertyReport {
+            name: TOGETHER,
+            kind: "sometimes",
+            expected: true,
+            holds: model.occur_together(&self.signs, TOGETHER_STATES_MAX),
+            vacuous: false,
+            counterexample: None,
+            reason: Vec::new(),
+            address: None,
+        });
+        report.seconds += start.elapsed().as_secs_f64();
+        report
+    }
+
+    pub(super) fn check_guarantees(
+        &self,
+        model: &dyn AnyModel,
+        named: Named,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> CheckReport {
+        let guarantees = self.guarantees(model).into_iter();
+        let names: Vec<_> = guarantees.map(|claim| claim.name).collect();
+        let mut settings = settings.clone();
+        settings.properties = settings.properties.or(Some(&names));
+        let mut report = model.check_with(named, engine, &settings);
+        // A liveness property whose trigger never occurs says nothing about this combination.
+        report.properties.retain(|property| !property.vacuous);
+        // Symmetry skips only liveness, and is used only where that is not asked for.
+        if engine == Engine::Quorate && !self.is_live {
+            report.unchecked.clear();
+        }
+        report
+    }
+}
+
+pub(super) fn is_liveness(kind: &str) -> bool {
+    ![
+        "always",
+        "every step",
+        "sometimes",
+        "some step",
+        "reduction",
+    ]
+    .contains(&kind)
+}
+
+/// A model's declaration and its array.
+///
+/// # Panics
+///
+/// If a line is wrong, because both are a part of the program.
+pub(crate) fn declared(entry: &dyn Entry) -> (Declaration, Array) {
+    let declaration = Declaration::of(entry);
+    let array = Array::parse(&declaration, entry.combinations());
+    let array = array.unwrap_or_else(|error| panic!("combinations of {}: {error}", entry.name()));
+    (declaration, array)
+}

@@ -1,0 +1,105 @@
+//! Every feature and every pair of features, with every fault, for safety and for liveness.
+
+use std::collections::HashSet;
+
+use itertools::Itertools;
+
+use super::{Array, Combination, Declaration, Generated};
+use crate::families::check::AnyModel;
+use crate::families::entry::Entry;
+
+const NO_LIVENESS: &str = "the model guarantees no liveness property under these assumptions";
+const APART: &str = "no run in which they all occur was found, at any declared size";
+
+/// The run that checks a cell.
+pub enum Coverage {
+    /// This instance of the default run, and `--deep`.
+    Default(&'static str),
+    /// Only `--deep`.
+    Deep,
+    /// No run, for this reason.
+    Empty(String),
+}
+
+/// A model's matrix. A cell is a [`Combination`] of one or two features.
+pub struct Matrix<'a> {
+    pub entry: &'a dyn Entry,
+    pub declaration: &'a Declaration,
+    pub array: &'a Array,
+}
+
+impl Matrix<'_> {
+    /// No fault, and then each fault.
+    pub fn faults(&self) -> impl Iterator<Item = Option<usize>> + use<> {
+        std::iter::once(None).chain((0..self.declaration.faults.len()).map(Some))
+    }
+
+    /// The cells with this fault and kind of property: single features, and then pairs.
+    pub fn column(&self, fault: Option<usize>, is_live: bool) -> Vec<Combination> {
+        let mut none = Combination::default();
+        (none.fault, none.is_live) = (fault, is_live);
+        let features = 0..self.declaration.features.len();
+        let singles = features.clone().map(|feature| none.with(feature));
+        let pairs = features.array_combinations();
+        (singles.chain(pairs.map(|[one, other]| none.with(one).with(other)))).collect()
+    }
+
+    /// The instance of a combination at the size that it needs, or the reason why it has none.
+    pub fn instance(
+        &self,
+        combination: Combination,
+    ) -> Result<(Combination, Generated, Box<dyn AnyModel>), String> {
+        let sized = self.array.sized(combination);
+        let combination = sized.unwrap_or(combination);
+        let (generated, model) =
+            Generated::new(self.entry, self.declaration, combination).map_err(|error| error.0)?;
+        match sized {
+            _ if generated.lacks_liveness(&*model) => Err(NO_LIVENESS.to_owned()),
+            None => Err(APART.to_owned()),
+            Some(_) => Ok((combination, generated, model)),
+        }
+    }
+
+    /// [`instance`](Self::instance) with the bounds of `--deep`.
+    pub fn deep_instance(
+        &self,
+        mut cell: Combination,
+    ) -> Result<(Combination, Generated, Box<dyn AnyModel>), String> {
+        cell.is_deep = true;
+        self.instance(cell)
+    }
+
+    /// The first instance of the default run that covers a cell. An instance with liveness covers
+    /// safety too, unless liveness has assumptions of its own.
+    pub fn covering(&self, cell: Combination) -> Option<&'static str> {
+        let mut rows = self.array.rows.iter();
+        let row = match self.declaration.has_liveness_flags() {
+            true => rows.find(|row| row.combination.extends(cell)),
+            false => rows.find(|row| row.combination.covers(cell)),
+        };
+        row.map(|row| row.name)
+    }
+
+    pub fn coverage(&self, cell: Combination) -> Coverage {
+        match self.covering(cell) {
+            Some(name) => Coverage::Default(name),
+            None => (self.deep_instance(cell)).map_or_else(Coverage::Empty, |_| Coverage::Deep),
+        }
+    }
+
+    /// The names of the instances of `--deep`. Cells with the same flags share one.
+    pub fn deep_instances(&self) -> Vec<String> {
+        let (mut names, mut known) = (Vec::new(), HashSet::new());
+        // Pairs and liveness come first, because they cover the others.
+        for (fault, is_live) in self.faults().cartesian_product([true, false]) {
+            for cell in self.column(fault, is_live).into_iter().rev() {
+                if let Ok((sized, ..)) = self.deep_instance(cell)
+                    && known.insert(self.declaration.flags(sized, false).ok())
+                {
+                    names.push(sized.names(self.declaration).join(","));
+                }
+            }
+        }
+        names
+    }
+}

@@ -1,0 +1,48 @@
+//! Instances that are generated from a model's features and faults.
+//!
+//! A `Declaration` turns a `Combination` of features into flags. The `Matrix` has a cell for
+//! each pair of features with each fault, and an `Array` lists the instances that cover cells in
+//! the default run. `docs/combinations.md` describes the method and the formats.
+
+use super::entry::Entry;
+
+mod array;
+mod combination;
+mod declaration;
+mod generate;
+mod generated;
+mod matrix;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use array::Array;
+pub(crate) use combination::Combination;
+pub(crate) use declaration::Declaration;
+pub(crate) use generate::generate;
+pub use generated::TOGETHER;
+pub(crate) use generated::{Generated, declared};
+pub(crate) use matrix::{Coverage, Matrix};
+
+pub use crate::search::together::{Sign, occur_together};
+
+/// The cells that the default run must cover, but that the model's array does not mention.
+pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
+    let (declaration, array) = &declared(entry);
+    let matrix = Matrix {
+        entry,
+        declaration,
+        array,
+    };
+    let columns = matrix
+        .faults()
+        .flat_map(|fault| [(fault, false), (fault, true)]);
+    let cells = columns.flat_map(|(fault, is_live)| matrix.column(fault, is_live));
+    let cells = cells.filter(|cell| {
+        generate::is_required(*cell)
+            && !array.too_large.iter().any(|part| cell.extends(*part))
+            && matches!(matrix.coverage(*cell), Coverage::Deep)
+    });
+    cells
+        .map(|cell| cell.names(declaration).join(","))
+        .collect()
+}

@@ -1,0 +1,9 @@
+//! Named instances and mutants of a model, and the function that checks one: [`request::run`].
+
+pub mod check;
+pub(crate) mod entry;
+pub(crate) mod family;
+pub mod features;
+pub mod instances;
+pub(crate) mod selection;
+pub(crate) mod swarm;

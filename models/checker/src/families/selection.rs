@@ -1,0 +1,178 @@
+//! The choice of a model, an instance or a mutant, and parameters, as a URL encodes it.
+//!
+//! A parameter keeps the dashes of its flag, so that it cannot collide with a key of the API:
+//! `model=raft&instance=crash&--servers=5`.
+
+use std::borrow::Cow;
+
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Command};
+use itertools::Itertools;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+use super::entry::{Entry, Subject};
+use crate::reports::listed::UsageError;
+use crate::reports::opened::Opened;
+
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
+
+/// A model with its instance or mutant, and the parameters that override the instance's.
+#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
+pub struct Selection {
+    pub model: String,
+    pub instance: Option<String>,
+    pub mutant: Option<String>,
+    /// Each flag, with its dashes, and its value. The value of a switch is empty.
+    pub flags: Vec<(String, String)>,
+}
+
+/// The decoded keys and values of a URL's query.
+fn pairs(query: &str) -> impl Iterator<Item = (String, String)> {
+    let decoded = |text: &str| {
+        let text = text.replace('+', " ");
+        percent_decode_str(&text).decode_utf8_lossy().into_owned()
+    };
+    let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+    pairs.map(move |(key, value)| (decoded(key), decoded(value)))
+}
+
+/// The first value of a key in a URL's query.
+pub fn query_value(query: &str, key: &str) -> Option<String> {
+    pairs(query).find_map(|(other, value)| (other == key).then_some(value))
+}
+
+impl Selection {
+    /// `None` if the query names no model.
+    pub fn of_query(query: &str) -> Option<Self> {
+        Some(Self {
+            model: query_value(query, "model")?,
+            instance: query_value(query, "instance"),
+            mutant: query_value(query, "mutant"),
+            flags: (pairs(query).filter(|(key, _)| key.starts_with("--"))).collect(),
+        })
+    }
+
+    /// Reads the arguments of `explore`, such as `raft --instance crash --servers 5`.
+    pub fn of_arguments(arguments: &[String]) -> Self {
+        let mut arguments = arguments.iter().cloned().peekable();
+        let mut selection = Self {
+            model: arguments.next().unwrap_or_default(),
+            ..Self::default()
+        };
+        while let Some(flag) = arguments.next() {
+            let value = arguments.next_if(|next| !next.starts_with("--"));
+            match flag.as_str() {
+                "--instance" => selection.instance = value,
+                "--mutant" => selection.mutant = value,
+                _ => selection.flags.push((flag, value.unwrap_or_default())),
+            }
+        }
+        selection
+    }
+
+    /// The selection that a parsed command line makes.
+    pub fn of_matches(entry: &dyn Entry, subject: Subject<'_>, matches: &ArgMatches) -> Self {
+        let (instance, mutant) = match subject {
+            Subject::Instance(name) => (Some(name), None),
+            Subject::Mutant { name, instance } => (instance, Some(name)),
+        };
+        let mut flags = Vec::new();
+        for flag in parser(entry).get_arguments() {
+            let id = flag.get_id().as_str();
+            let is_given = matches.value_source(id) == Some(ValueSource::CommandLine);
+            let Some(long) = flag.get_long().filter(|_| is_given) else {
+                continue;
+            };
+            for value in matches.get_raw(id).into_iter().flatten() {
+                let value = match flag.get_action().takes_values() {
+                    true => value.to_string_lossy(),
+                    false => Cow::default(),
+                };
+                flags.push((format!("--{long}"), value.into_owned()));
+            }
+        }
+        Self {
+            model: entry.name().to_owned(),
+            instance: instance.map(str::to_owned),
+            mutant: mutant.map(str::to_owned),
+            flags,
+        }
+    }
+
+    /// The query of a URL, without the question mark.
+    pub fn query(&self) -> String {
+        let names = [
+            ("model", Some(&self.model)),
+            ("instance", self.instance.as_ref()),
+            ("mutant", self.mutant.as_ref()),
+        ];
+        let names = (names.into_iter()).filter_map(|(key, name)| Some((key, name?)));
+        let flags = (self.flags.iter()).map(|(flag, value)| (flag.as_str(), value));
+        let encoded = |text| utf8_percent_encode(text, ENCODED);
+        let pairs = names.chain(flags);
+        (pairs.map(|(key, value)| format!("{}={}", encoded(key), encoded(value)))).join("&")
+    }
+
+    /// The same selection, with this value in place of the flag's.
+    #[must_use]
+    pub fn with(mut self, flag: &str, value: &str) -> Self {
+        self.flags.retain(|(other, _)| other != flag);
+        self.flags.push((flag.to_owned(), value.to_owned()));
+        self
+    }
+
+    pub fn subject(&self) -> Subject<'_> {
+        Subject::named(self.instance.as_deref(), self.mutant.as_deref())
+    }
+
+    /// Parses the flags.
+    pub fn matches(&self, entry: &dyn Entry) -> Result<ArgMatches, UsageError> {
+        let arguments = self.flags.iter().map(|(flag, value)| match value.as_str() {
+            "" => flag.clone(),
+            value => format!("{flag}={value}"),
+        });
+        let matches = parser(entry).try_get_matches_from(arguments);
+        matches.map_err(|error| {
+            // The paragraphs after the first describe the command line.
+            let text = error.to_string();
+            let cause = text.lines().take_while(|line| !line.is_empty());
+            let cause = cause.map(str::trim).join(" ");
+            UsageError(cause.trim_start_matches("error: ").to_owned())
+        })
+    }
+
+    pub fn open(&self, entry: &dyn Entry) -> Result<Opened, UsageError> {
+        entry.open(self.subject(), &self.matches(entry)?)
+    }
+}
+
+/// The parser of a model's parameters.
+pub fn parser(entry: &dyn Entry) -> Command {
+    let command = Command::new(entry.name()).no_binary_name(true);
+    entry.flags(command.disable_help_flag(true))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_selection_survives_its_url_whatever_characters_its_values_have() {
+        let arguments = [
+            "m",
+            "--mutant",
+            "x",
+            "--name",
+            "a&b =+#%é",
+            "--switch",
+            "--skew",
+            "-1",
+        ];
+        let selection = Selection::of_arguments(&arguments.map(str::to_owned));
+        assert_eq!(
+            selection.query(),
+            "model=m&mutant=x&--name=a%26b%20%3D%2B%23%25%C3%A9&--switch=&--skew=-1"
+        );
+        assert_eq!(Selection::of_query(&selection.query()), Some(selection));
+    }
+}

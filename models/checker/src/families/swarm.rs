@@ -1,0 +1,187 @@
+//! A swarm of random walks, each in an instance with a random subset of a model's features.
+
+use std::collections::BTreeMap;
+use std::panic::resume_unwind;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Instant;
+
+use fastrand::Rng;
+use itertools::Itertools;
+
+use super::entry::{Entry, parsed_flags};
+use super::instances::DEFAULT;
+use crate::properties::End;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{CheckReport, Engine, Outcome};
+use crate::search::memory_limit::MemoryLimit;
+use crate::search::{Settings, Walks};
+
+/// The instance name in the report of a swarm that found no violation.
+pub const NAME: &str = "swarm";
+
+/// The flags of the walk with this seed. See [`Family::SWARM`](crate::entry::Family::SWARM).
+fn flags(declaration: &str, seed: u64) -> String {
+    // The walk itself draws from the same seed.
+    let mut random = Rng::with_seed(seed).fork();
+    let mut values = BTreeMap::new();
+    for (kind, flags) in declaration.lines().filter_map(|line| line.split_once(": ")) {
+        let chosen = match kind {
+            "always" => Some(flags),
+            // A range of `usize` would draw different numbers on 32-bit machines.
+            "sometimes" if random.bool() => {
+                let options = flags.split('|').collect_vec();
+                Some(options[random.u32(..options.len() as u32) as usize])
+            }
+            _ => None,
+        };
+        values.extend(
+            chosen
+                .unwrap_or_default()
+                .split_whitespace()
+                .tuples::<(_, _)>(),
+        );
+    }
+    values
+        .iter()
+        .map(|(flag, value)| format!("{flag} {value}"))
+        .join(" ")
+}
+
+/// Takes the walks, and returns a report with the number of walks taken. The report is that of the
+/// first walk that finds a violation, or else the sum of all.
+///
+/// # Errors
+///
+/// If the model has no swarm, or a walk's flags are invalid.
+pub fn run(
+    entry: &dyn Entry,
+    walks: Walks,
+    settings: &Settings<'_>,
+) -> Result<(CheckReport, u64), UsageError> {
+    if entry.swarm().is_empty() {
+        return Err(UsageError(format!(
+            "{} has no swarm: omit --swarm",
+            entry.name()
+        )));
+    }
+    let swarm = Swarm {
+        entry,
+        settings,
+        steps: walks.steps,
+        next: AtomicU64::new(0),
+        count: walks.count,
+        is_over: AtomicBool::new(false),
+        memory: MemoryLimit::starting_now(settings.options.memory_max),
+        start: Instant::now(),
+    };
+    let parts: Vec<_> = std::thread::scope(|scope| {
+        let workers = (0..settings.options.threads.max(1)).map(|_| scope.spawn(|| swarm.work()));
+        let workers = workers.collect_vec().into_iter();
+        workers
+            .map(|worker| worker.join().unwrap_or_else(|panic| resume_unwind(panic)))
+            .collect()
+    });
+    let mut taken: Vec<(u64, CheckReport)> = parts.into_iter().flatten_ok().try_collect()?;
+    taken.sort_by_key(|(offset, _)| *offset);
+    if let Some(failed) = taken.iter().position(|(_, report)| is_failure(report)) {
+        let (offset, report) = taken.swap_remove(failed);
+        return Ok((report, offset + 1));
+    }
+    let count = taken.len() as u64;
+    let end = swarm.limit().unwrap_or(End::Walks(count));
+    let sum = taken.into_iter().map(|(_, report)| report).reduce(added);
+    let report = CheckReport {
+        instance: NAME.to_owned(),
+        parameters: serde_json::json!({}),
+        stopped: end.stopped(),
+        seconds: swarm.start.elapsed().as_secs_f64(),
+        ..sum.expect("the first walk is always taken")
+    };
+    Ok((report, count))
+}
+
+fn is_failure(report: &CheckReport) -> bool {
+    report.outcome() == Outcome::NotAsExpected
+}
+
+/// The sum of two reports without violations. A property is decided if either walk decided it.
+fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
+    sum.states.unique += report.states.unique;
+    sum.states.generated += report.states.generated;
+    sum.states.depth = sum.states.depth.max(report.states.depth);
+    for property in report.properties {
+        match sum
+            .properties
+            .iter_mut()
+            .find(|known| known.name == property.name)
+        {
+            Some(known) if known.holds.is_none() => *known = property,
+            Some(_) => {}
+            None => sum.properties.push(property),
+        }
+    }
+    sum
+}
+
+/// The state that the threads of a swarm share. Seeds are offsets from the first.
+struct Swarm<'a> {
+    entry: &'a dyn Entry,
+    settings: &'a Settings<'a>,
+    steps: usize,
+    next: AtomicU64,
+    count: u64,
+    is_over: AtomicBool,
+    /// Interned values outlive a walk, so the limit applies to the whole swarm.
+    memory: MemoryLimit,
+    start: Instant,
+}
+
+impl Swarm<'_> {
+    fn limit(&self) -> Option<End> {
+        let options = &self.settings.options;
+        match () {
+            () if options
+                .interrupt
+                .is_some_and(|flag| flag.load(Ordering::Relaxed)) =>
+            {
+                Some(End::Interrupted)
+            }
+            () if options
+                .time_max
+                .is_some_and(|time| self.start.elapsed() >= time) =>
+            {
+                Some(End::Time)
+            }
+            () if self.memory.is_exceeded(0) => Some(End::Memory),
+            () => None,
+        }
+    }
+
+    fn work(&self) -> Result<Vec<(u64, CheckReport)>, UsageError> {
+        let mut taken = Vec::new();
+        // Every seed that a thread claims is walked, so the seeds taken have no gap.
+        while !self.is_over.load(Ordering::Relaxed) {
+            let offset = self.next.fetch_add(1, Ordering::Relaxed);
+            if offset >= self.count {
+                break;
+            }
+            let report = self.walk(self.settings.first_seed + offset)?;
+            if is_failure(&report) || self.limit().is_some() {
+                self.is_over.store(true, Ordering::Relaxed);
+            }
+            taken.push((offset, report));
+        }
+        Ok(taken)
+    }
+
+    fn walk(&self, seed: u64) -> Result<CheckReport, UsageError> {
+        let mut settings = self.settings.clone();
+        let (count, steps) = (1, self.steps);
+        settings.options.walks = Some(Walks { count, steps });
+        (settings.options.threads, settings.options.progress) = (1, None);
+        (settings.first_seed, settings.walks_taken) = (seed, None);
+        let flags = parsed_flags(self.entry, &flags(self.entry.swarm(), seed))?;
+        self.entry
+            .check_with(DEFAULT, &flags, Engine::Quorate, &settings)
+    }
+}

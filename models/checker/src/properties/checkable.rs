@@ -1,0 +1,26 @@
+//! The bounds on the types of a model.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+
+use stateright::Model;
+
+/// A model that the command line and the Explorer accept. The bounds are those of Stateright's own
+/// Explorer, and every model that meets them implements this trait.
+pub trait Checkable:
+    Model<
+        State: Clone + Debug + Hash + PartialEq + Send + Sync,
+        Action: Clone + Debug + PartialEq + Send + Sync,
+    > + Send
+    + Sync
+    + 'static
+{
+}
+
+impl<M> Checkable for M
+where
+    M: Model + Send + Sync + 'static,
+    M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + Debug + PartialEq + Send + Sync,
+{
+}

@@ -1,0 +1,13 @@
+//! Properties, fairness assumptions, and the results of checking them.
+
+mod checkable;
+mod property;
+mod results;
+pub(crate) mod validate;
+
+pub use checkable::Checkable;
+pub(crate) use property::class_of;
+pub use property::{
+    Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Property, SAME_STEPS, Strength,
+};
+pub use results::{Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict};

@@ -1,0 +1,377 @@
+//! What is claimed of a model, and which fairness the claim may rely on.
+
+use std::fmt::{self, Debug};
+use std::sync::Arc;
+
+use derive_where::derive_where;
+use serde::Serialize;
+use stateright::Model;
+
+/// The claim that states may be taken for one.
+pub const SAME_STEPS: &str =
+    "states that are taken for one have the same steps (one class in eight is asked)";
+
+/// A predicate over states.
+pub type OnState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
+/// A predicate over steps: state, action, next state.
+pub type OnStep<M> = Arc<
+    dyn Fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as Model>::State) -> bool
+        + Send
+        + Sync,
+>;
+/// A predicate over states, for each of several cases: of each process, say.
+pub type OnCase<M> = Arc<dyn Fn(&M, &<M as Model>::State, usize) -> bool + Send + Sync>;
+/// The class of an action, if it has one.
+pub type ClassOf<M> = Arc<dyn Fn(&M, &<M as Model>::Action) -> Option<u64> + Send + Sync>;
+
+/// The demand of a property.
+///
+/// The last four are claims about *fair runs*: infinite ones, in which every [`Fairness`] assumption is
+/// kept. A run may stutter, that is stay in a state for ever, where fairness allows it.
+///
+/// Each is made by the function of its name, from functions or closures.
+#[derive_where(Clone)]
+pub enum Condition<M: Model> {
+    /// True in every reachable state.
+    Always(OnState<M>),
+    /// True in some reachable state: the model is not vacuous.
+    Sometimes(OnState<M>),
+    /// True of every step.
+    EveryStep(OnStep<M>),
+    /// True of some step.
+    SomeStep(OnStep<M>),
+    /// On every fair run, true in some state (TLA+: `<>P`).
+    Eventually(OnState<M>),
+    /// On every fair run, for each case: whenever `trigger` is true, `goal` is then or later (TLA+:
+    /// `\A case : trigger ~> goal`).
+    LeadsTo {
+        /// How many cases there are, numbered from 0.
+        cases: usize,
+        /// The states that ask for the goal.
+        trigger: OnCase<M>,
+        /// The states that meet the goal: one must come, then or later.
+        goal: OnCase<M>,
+    },
+    /// On every fair run, true again and again (TLA+: `[]<>P`).
+    InfinitelyOften(OnState<M>),
+    /// On every fair run, true from some time on (TLA+: `<>[]P`).
+    EventuallyAlways(OnState<M>),
+}
+
+impl<M: Model> Debug for Condition<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.kind())
+    }
+}
+
+impl<M: Model> Condition<M> {
+    /// [`Condition::Always`].
+    pub fn always(holds: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        Self::Always(Arc::new(holds))
+    }
+
+    /// [`Condition::Sometimes`].
+    pub fn sometimes(holds: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        Self::Sometimes(Arc::new(holds))
+    }
+
+    /// [`Condition::EveryStep`].
+    pub fn every_step(
+        holds: impl Fn(&M, &M::State, &M::Action, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self::EveryStep(Arc::new(holds))
+    }
+
+    /// [`Condition::SomeStep`].
+    pub fn some_step(
+        holds: impl Fn(&M, &M::State, &M::Action, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self::SomeStep(Arc::new(holds))
+    }
+
+    /// [`Condition::Eventually`].
+    pub fn eventually(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        Self::Eventually(Arc::new(goal))
+    }
+
+    /// [`Condition::LeadsTo`].
+    pub fn leads_to(
+        cases: usize,
+        trigger: impl Fn(&M, &M::State, usize) -> bool + Send + Sync + 'static,
+        goal: impl Fn(&M, &M::State, usize) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self::LeadsTo {
+            cases,
+            trigger: Arc::new(trigger),
+            goal: Arc::new(goal),
+        }
+    }
+
+    /// [`Condition::InfinitelyOften`].
+    pub fn infinitely_often(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        Self::InfinitelyOften(Arc::new(goal))
+    }
+
+    /// [`Condition::EventuallyAlways`].
+    pub fn eventually_always(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        Self::EventuallyAlways(Arc::new(goal))
+    }
+
+    /// The name of the kind, as reports have it.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Condition::Always(_) => "always",
+            Condition::Sometimes(_) => "sometimes",
+            Condition::EveryStep(_) => "every step",
+            Condition::SomeStep(_) => "some step",
+            Condition::Eventually(_) => "eventually",
+            Condition::LeadsTo { .. } => "leads to",
+            Condition::InfinitelyOften(_) => "infinitely often",
+            Condition::EventuallyAlways(_) => "eventually always",
+        }
+    }
+
+    /// Whether it is a claim about fair runs.
+    pub fn is_liveness(&self) -> bool {
+        match self {
+            Condition::Always(_)
+            | Condition::Sometimes(_)
+            | Condition::EveryStep(_)
+            | Condition::SomeStep(_) => false,
+            Condition::Eventually(_)
+            | Condition::LeadsTo { .. }
+            | Condition::InfinitelyOften(_)
+            | Condition::EventuallyAlways(_) => true,
+        }
+    }
+
+    /// Whether a witness of the condition shows that the property holds, and not that it does not.
+    pub(crate) fn witness_is_example(&self) -> bool {
+        matches!(self, Condition::Sometimes(_) | Condition::SomeStep(_))
+    }
+
+    /// Whether a state shows that the property holds, or that it does not.
+    pub(crate) fn is_shown_by(&self, model: &M, state: &M::State) -> bool {
+        match self {
+            Condition::Always(holds) => !holds(model, state),
+            Condition::Sometimes(holds) => holds(model, state),
+            _ => false,
+        }
+    }
+
+    /// Whether a step shows that the property holds, or that it does not.
+    pub(crate) fn is_shown_by_step(
+        &self,
+        model: &M,
+        from: &M::State,
+        action: &M::Action,
+        to: &M::State,
+    ) -> bool {
+        match self {
+            Condition::EveryStep(holds) => !holds(model, from, action, to),
+            Condition::SomeStep(holds) => holds(model, from, action, to),
+            _ => false,
+        }
+    }
+
+    /// How many cases it has: one, unless it is about several.
+    pub(crate) fn cases(&self) -> usize {
+        match *self {
+            Condition::LeadsTo { cases, .. } => cases,
+            _ => 1,
+        }
+    }
+
+    /// Whether a state is the goal of a claim about fair runs, in a case.
+    pub(crate) fn is_goal(&self, model: &M, state: &M::State, case: usize) -> bool {
+        match self {
+            Condition::Eventually(goal)
+            | Condition::InfinitelyOften(goal)
+            | Condition::EventuallyAlways(goal) => goal(model, state),
+            Condition::LeadsTo { goal, .. } => goal(model, state, case),
+            Condition::Always(_)
+            | Condition::Sometimes(_)
+            | Condition::EveryStep(_)
+            | Condition::SomeStep(_) => false,
+        }
+    }
+
+    /// Whether a state asks for the goal of a *leads to*, in a case.
+    pub(crate) fn is_trigger(&self, model: &M, state: &M::State, case: usize) -> bool {
+        match self {
+            Condition::LeadsTo { trigger, .. } => trigger(model, state, case),
+            _ => false,
+        }
+    }
+}
+
+/// A named claim about a model.
+///
+/// ```
+/// use quorate_checker::{Condition, Options, Property, explore};
+/// # use quorate_checker::stateright::Model;
+/// # struct Counter;
+/// # impl Model for Counter {
+/// #     type State = u8;
+/// #     type Action = ();
+/// #     fn init_states(&self) -> Vec<u8> { vec![0] }
+/// #     fn actions(&self, _: &u8, actions: &mut Vec<()>) { actions.push(()); }
+/// #     fn next_state(&self, state: &u8, _: ()) -> Option<u8> { (*state < 5).then_some(*state + 1) }
+/// # }
+/// // A counter that goes from 0 to 5. What a closure captures may differ from one claim to the next.
+/// let stays_below = |bound| Property::holds("it stays small", Condition::always(move |_: &Counter, state| *state < bound));
+/// let six = explore(&Counter, &[stays_below(6)], &[], &Options::default());
+/// assert!(six.verdicts[0].holds());
+/// let three = explore(&Counter, &[stays_below(3)], &[], &Options::default());
+/// let run = three.verdicts[0].counterexample().expect("it does not");
+/// assert_eq!((run.steps.len(), *run.last()), (3, 3));
+/// ```
+#[derive_where(Clone)]
+pub struct Property<M: Model> {
+    /// Its name, as the literature has it.
+    pub name: &'static str,
+    /// The condition that it demands.
+    pub condition: Condition<M>,
+    /// Whether it is expected to hold. A theorem of impossibility is one that does not.
+    pub expected: bool,
+    /// Of a claim about fair runs: where a bound of the model, and not the protocol, withholds a step.
+    /// A claim that could fail only by way of such states is *inconclusive*.
+    pub bound: Option<OnState<M>>,
+}
+
+impl<M: Model> Debug for Property<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Property")
+            .field("name", &self.name)
+            .field("kind", &self.condition.kind())
+            .field("expected", &self.expected)
+            .finish()
+    }
+}
+
+impl<M: Model> Property<M> {
+    /// A property that is expected to hold.
+    pub fn holds(name: &'static str, condition: Condition<M>) -> Self {
+        Self {
+            name,
+            condition,
+            expected: true,
+            bound: None,
+        }
+    }
+
+    /// A property that is expected to fail: a theorem of impossibility.
+    pub fn fails(name: &'static str, condition: Condition<M>) -> Self {
+        Self {
+            expected: false,
+            ..Self::holds(name, condition)
+        }
+    }
+
+    /// The same claim about fair runs, where a bound of the model withholds a step in these states.
+    #[must_use]
+    pub fn bounded(
+        self,
+        is_withheld: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            bound: Some(Arc::new(is_withheld)),
+            ..self
+        }
+    }
+}
+
+/// How much fairness is assumed of a class of actions. A class is *enabled* in a state if one of its
+/// actions leads to another state.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Strength {
+    /// A class that is enabled from some time on is taken (TLA+: `WF`).
+    Weak,
+    /// A class that is enabled again and again is taken (TLA+: `SF`).
+    Strong,
+}
+
+/// An assumption of fairness: classes of actions, none of which is put off for ever.
+///
+/// Actions that belong to no class of any assumption may be put off for ever.
+#[derive_where(Clone)]
+pub struct Fairness<M: Model> {
+    /// The actions that are not put off for ever, as a noun: "delivery of each message".
+    pub name: &'static str,
+    /// The strength of the assumption.
+    pub strength: Strength,
+    /// The class of an action, if it has one: actions with equal numbers are of one class. An action
+    /// that two assumptions speak of belongs to the first.
+    pub class: ClassOf<M>,
+}
+
+impl<M: Model> Debug for Fairness<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Fairness")
+            .field("name", &self.name)
+            .field("strength", &self.strength)
+            .finish()
+    }
+}
+
+impl<M: Model> Fairness<M> {
+    /// Weak fairness of each class.
+    pub fn weak(
+        name: &'static str,
+        class: impl Fn(&M, &M::Action) -> Option<u64> + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            name,
+            strength: Strength::Weak,
+            class: Arc::new(class),
+        }
+    }
+
+    /// Strong fairness of each class.
+    pub fn strong(
+        name: &'static str,
+        class: impl Fn(&M, &M::Action) -> Option<u64> + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            strength: Strength::Strong,
+            ..Self::weak(name, class)
+        }
+    }
+}
+
+/// The class of an action: the number of its assumption, and its number within it.
+pub(crate) fn class_of<M: Model>(
+    fairness: &[Fairness<M>],
+    model: &M,
+    action: &M::Action,
+) -> Option<(usize, u64)> {
+    let classes = fairness.iter().enumerate();
+    let mut classes = classes.filter_map(|(at, f)| Some((at, (f.class)(model, action)?)));
+    classes.next()
+}
+
+/// A model, what is claimed of it, and what that relies on.
+#[derive(Debug)]
+pub struct Claimed<M: Model> {
+    /// The model.
+    pub model: M,
+    /// The claims about states, steps and fair runs.
+    pub properties: Vec<Property<M>>,
+    /// The fairness assumptions of the claims about fair runs.
+    pub fairness: Vec<Fairness<M>>,
+}
+
+impl<M: Model> Claimed<M> {
+    /// Keeps the named properties and the check of the quotient. `None` keeps all.
+    #[doc(hidden)]
+    pub fn select(&mut self, names: Option<&[&str]>) {
+        let Some(names) = names else {
+            return;
+        };
+        (self.properties).retain(|p| p.name == SAME_STEPS || names.contains(&p.name));
+        if !self.properties.iter().any(|p| p.condition.is_liveness()) {
+            self.fairness.clear();
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! The sequence diagram of a run of an `ActorModel`.
+
+use super::reading::{Action, Envelope, Network, ReadRun, State, actor_name};
+use crate::reports::sequence::{
+    Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
+};
+
+/// A message in flight.
+struct Sending {
+    envelope: Envelope,
+    beat: usize,
+    /// A duplicating network keeps a message after its delivery.
+    was_delivered: bool,
+}
+
+struct Builder {
+    sequence: Sequence,
+    in_flight: Vec<Sending>,
+}
+
+/// The diagram of a run. The model has at least one actor.
+pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
+    let mut builder = Builder {
+        sequence: Sequence {
+            has_application: false,
+            lanes: names.to_vec(),
+            beats: Vec::new(),
+            flights: Vec::new(),
+            outages: Vec::new(),
+        },
+        in_flight: Vec::new(),
+    };
+    for sent in run.initial.in_flight.chunk_by(|a, b| a.from == b.from) {
+        builder.begin_beat(0).lane = builder.lane_of(&sent[0]).into();
+        builder.send(sent.to_vec());
+    }
+    if builder.sequence.beats.is_empty() {
+        builder.begin_beat(0);
+    }
+    for (taken, (before, action, next)) in run.transitions().enumerate() {
+        if run.cycle == Some(taken) {
+            builder.begin_beat(taken).turning_point = Some(TurningPoint::Cycle);
+        }
+        builder.step(taken + 1, before, action, next);
+    }
+    if run.cycle == Some(run.steps.len()) {
+        builder.begin_beat(run.steps.len()).turning_point = Some(TurningPoint::DeadEnd);
+    }
+    for Sending { envelope, beat, .. } in builder.in_flight.iter().filter(|s| !s.was_delivered) {
+        let (message, to) = (envelope.message.to_string(), actor_name(names, envelope.to));
+        builder.sequence.beats[*beat].not_received(LineKind::InFlight, &message, &to);
+    }
+    builder.sequence
+}
+
+impl Builder {
+    fn begin_beat(&mut self, step: usize) -> &mut Beat {
+        let beats = &mut self.sequence.beats;
+        beats.push(Beat {
+            step,
+            is_first: beats.last().is_none_or(|last| last.step != step),
+            ..Beat::default()
+        });
+        beats.last_mut().expect("a beat was added")
+    }
+
+    fn now(&self) -> usize {
+        self.sequence.beats.len() - 1
+    }
+
+    fn has_lane(&self, id: usize) -> bool {
+        id < self.sequence.lanes.len()
+    }
+
+    /// The lane beside which a message's text stands: the sender's, if the sender is an actor.
+    fn lane_of(&self, envelope: &Envelope) -> usize {
+        let mut ends = [envelope.from, envelope.to].into_iter();
+        ends.find(|id| self.has_lane(*id)).unwrap_or(0)
+    }
+
+    fn step(&mut self, number: usize, before: &State, action: &Action, next: &State) {
+        let (lane, mark, text) = match action {
+            Action::Deliver(sent) => (sent.to, Some(Mark::Delivery), sent.message.to_string()),
+            Action::Drop(lost) => {
+                let text = format!(
+                    "{} ⇢ {}",
+                    lost.message,
+                    actor_name(&self.sequence.lanes, lost.to)
+                );
+                (self.lane_of(lost), None, text)
+            }
+            Action::Timeout(id, timer) => (*id, Some(Mark::Timeout), timer.to_string()),
+            Action::Crash(id) => (*id, Some(Mark::Crash), "crashes".to_owned()),
+            Action::Recover(id) => (*id, Some(Mark::Recovery), "recovers".to_owned()),
+            Action::Choose(id, key, option) => (
+                *id,
+                Some(Mark::Delivery),
+                format!("chooses {option} for {key}"),
+            ),
+        };
+        let beat = self.begin_beat(number);
+        (beat.lane, beat.mark) = (Some(lane), mark);
+        let kind = mark.map_or(LineKind::Lost, LineKind::Heading);
+        beat.lines.push(Line { kind, text });
+        let storage = &next.actors[lane].storage;
+        if let Some(saved) = storage
+            .as_ref()
+            .filter(|_| *storage != before.actors[lane].storage)
+        {
+            let (kind, text) = (LineKind::Durable, saved.to_string());
+            beat.lines.push(Line { kind, text });
+        }
+        let now = self.now();
+        let outages = &mut self.sequence.outages;
+        match action {
+            Action::Deliver(envelope) => {
+                self.land(
+                    envelope,
+                    End::Delivered(now),
+                    before.network == Network::Duplicating,
+                );
+            }
+            Action::Drop(envelope) => self.land(envelope, End::Lost(now), false),
+            Action::Crash(_) => outages.push(Outage {
+                lane,
+                from: now,
+                to: None,
+            }),
+            Action::Recover(_) => {
+                if let Some(outage) = outages.iter_mut().rfind(|outage| outage.lane == lane) {
+                    outage.to = Some(now);
+                }
+            }
+            Action::Timeout(..) | Action::Choose(..) => {}
+        }
+        self.send(before.sent(action, next));
+    }
+
+    fn send(&mut self, envelopes: Vec<Envelope>) {
+        let beat = self.now();
+        self.in_flight
+            .extend(envelopes.into_iter().map(|envelope| Sending {
+                envelope,
+                beat,
+                was_delivered: false,
+            }));
+    }
+
+    /// Draws the arrow of the oldest copy of a message.
+    fn land(&mut self, envelope: &Envelope, end: End, stays_in_flight: bool) {
+        let Some(place) = self.in_flight.iter().position(|s| s.envelope == *envelope) else {
+            return;
+        };
+        if self.has_lane(envelope.from) && self.has_lane(envelope.to) {
+            self.sequence.flights.push(Flight {
+                from: envelope.from,
+                to: envelope.to,
+                sent: self.in_flight[place].beat,
+                end,
+                text: envelope.message.to_string(),
+            });
+        }
+        match stays_in_flight {
+            true => self.in_flight[place].was_delivered = true,
+            false => drop(self.in_flight.remove(place)),
+        }
+    }
+}

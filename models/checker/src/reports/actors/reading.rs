@@ -1,0 +1,341 @@
+//! Reads the states and actions of an `ActorModel` from their `{:#?}` output.
+//!
+//! That format indents every line of a nested value. The reader finds the parts by their indentation,
+//! so brackets and quotation marks in an actor's own `Debug` output cannot confuse it.
+
+use std::fmt::{self, Debug, Display};
+
+use crate::properties::{Checkable, Run};
+use crate::reports::words::words;
+
+/// The `Debug` output of one of the model's own values, on one line.
+#[derive(Clone, Default, Eq, Ord, PartialEq, PartialOrd)]
+pub struct Text(String);
+
+impl Text {
+    fn of(pretty: &str) -> Self {
+        let mut text = String::new();
+        for line in pretty.lines().map(str::trim) {
+            if line.starts_with([')', ']', '}']) && text.ends_with(',') {
+                text.pop();
+            }
+            if !text.is_empty() && !text.ends_with(['(', '[']) && !line.starts_with([')', ']']) {
+                text.push(' ');
+            }
+            text.extend(line.chars().map(|c| if c.is_control() { '�' } else { c }));
+        }
+        Self(text)
+    }
+}
+
+impl Debug for Text {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Display for Text {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&words(self))
+    }
+}
+
+/// A message in flight. Its sender and its receiver need not be actors of the model.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub struct Envelope {
+    pub from: usize,
+    pub to: usize,
+    pub message: Text,
+}
+
+/// The variants of Stateright's `Network`.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Network {
+    Duplicating,
+    NonDuplicating,
+    Ordered,
+}
+
+/// One actor in a state.
+#[derive(Debug)]
+pub struct Actor {
+    pub state: Text,
+    pub timers: Vec<Text>,
+    /// The pending random choices, each with its key and its options.
+    pub choices: Vec<Text>,
+    pub storage: Option<Text>,
+    pub is_crashed: bool,
+}
+
+/// An `ActorModelState`.
+#[derive(Debug)]
+pub struct State {
+    pub actors: Vec<Actor>,
+    pub network: Network,
+    /// Every copy in flight, sorted by link. An ordered link has its oldest message first.
+    pub in_flight: Vec<Envelope>,
+    /// `None` if the history is `()`.
+    pub history: Option<Text>,
+}
+
+/// An `ActorModelAction`.
+#[derive(Debug, Eq, PartialEq)]
+pub enum Action {
+    Deliver(Envelope),
+    Drop(Envelope),
+    Timeout(usize, Text),
+    Crash(usize),
+    Recover(usize),
+    /// The actor, the key and the chosen option.
+    Choose(usize, Text, Text),
+}
+
+impl Action {
+    pub fn read(action: &dyn Debug) -> Self {
+        let text = pretty(action);
+        let parts = parts(&text);
+        let field = |name| field(&parts, name);
+        match name(&text) {
+            "Deliver" => Self::Deliver(envelope(&text)),
+            "Drop" => Self::Drop(envelope(&parts.join(",\n"))),
+            "Timeout" => Self::Timeout(id(&parts[0]), Text::of(&parts[1..].join(",\n"))),
+            "Crash" => Self::Crash(id(&parts[0])),
+            "Recover" => Self::Recover(id(&parts[0])),
+            _ => {
+                let [key, option] = ["key", "random"].map(|name| Text::of(field(name)));
+                Self::Choose(id(field("actor")), key, option)
+            }
+        }
+    }
+
+    /// The actor that takes the step, if one does.
+    pub fn actor(&self) -> Option<usize> {
+        match *self {
+            Self::Deliver(Envelope { to: id, .. })
+            | Self::Timeout(id, _)
+            | Self::Crash(id)
+            | Self::Recover(id)
+            | Self::Choose(id, ..) => Some(id),
+            Self::Drop(_) => None,
+        }
+    }
+}
+
+impl State {
+    pub fn read(state: &dyn Debug) -> Self {
+        let fields = parts(&pretty(state));
+        // The history's own lines may look like fields.
+        let [
+            states,
+            history @ ..,
+            timers,
+            choices,
+            messages,
+            crashed,
+            storages,
+        ] = &fields[..]
+        else {
+            panic!("Stateright prints seven fields");
+        };
+        let [states, timers, choices, crashed, storages] =
+            [states, timers, choices, crashed, storages].map(|list| parts(list));
+        let actors = crashed.iter().enumerate().map(|(id, crashed)| Actor {
+            state: states
+                .get(id)
+                .map(|text| Text::of(text))
+                .unwrap_or_default(),
+            timers: members(&timers[id]),
+            choices: members(&choices[id]),
+            storage: (storages[id] != "None").then(|| Text::of(&parts(&storages[id]).join(",\n"))),
+            is_crashed: crashed == "true",
+        });
+        let (network, in_flight) = network(field(std::slice::from_ref(messages), "network"));
+        let history = [history.join(",\n")];
+        let history = Some(field(&history, "history")).filter(|history| *history != "()");
+        Self {
+            actors: actors.collect(),
+            network,
+            in_flight,
+            history: history.map(Text::of),
+        }
+    }
+
+    /// The messages that a step from this state to `next` has added to the network.
+    pub fn sent(&self, action: &Action, next: &Self) -> Vec<Envelope> {
+        let mut old: Vec<&Envelope> = self.in_flight.iter().collect();
+        let mut remove = |envelope: &Envelope| {
+            let place = old.iter().position(|known| *known == envelope);
+            place.map(|place| old.swap_remove(place)).is_some()
+        };
+        if let (Action::Deliver(envelope), false) = (action, self.network == Network::Duplicating) {
+            remove(envelope);
+        }
+        next.in_flight
+            .iter()
+            .filter(|envelope| !remove(envelope))
+            .cloned()
+            .collect()
+    }
+}
+
+/// The `{:#?}` output of a value, without the line breaks that custom `Debug` implementations write.
+///
+/// The `{:?}` output has only those line breaks. They stay if the two outputs differ in more than
+/// their layout.
+fn pretty(value: &dyn Debug) -> String {
+    let (pretty, compact) = (format!("{value:#?}"), format!("{value:?}"));
+    let is_content = |c: char| !c.is_whitespace() && c != ',';
+    if !compact.contains('\n') || !pretty.matches(is_content).eq(compact.matches(is_content)) {
+        return pretty;
+    }
+    let mut text = String::new();
+    let [pieces, compact_pieces] = [&pretty, &compact].map(|text| text.split_inclusive(is_content));
+    for (piece, compact_piece) in pieces.zip(compact_pieces) {
+        let custom_breaks = compact_piece.matches('\n').count();
+        for (number, line) in piece.split('\n').enumerate() {
+            match number {
+                0 => text += line,
+                _ if number > custom_breaks => text.extend(["\n", line]),
+                _ => {
+                    text.truncate(text.trim_end().len());
+                    text.extend([" ", line.trim_start()]);
+                }
+            }
+        }
+    }
+    text
+}
+
+/// The fields or elements of a value, without their indentation.
+fn parts(text: &str) -> Vec<String> {
+    let lines: Vec<&str> = text.lines().collect();
+    let (mut parts, mut part, mut has_parts) = (Vec::new(), String::new(), false);
+    for line in lines
+        .get(1..lines.len().saturating_sub(1))
+        .unwrap_or_default()
+    {
+        let line = line.strip_prefix("    ").unwrap_or(line).trim_end();
+        if part.is_empty() {
+            has_parts = line.ends_with(['(', '[', '{']);
+        }
+        let is_nested = has_parts && line.starts_with(' ');
+        match line.strip_suffix(',').filter(|_| !is_nested) {
+            Some(last) => parts.push(std::mem::take(&mut part) + last),
+            None => part.extend([line, "\n"]),
+        }
+    }
+    parts
+}
+
+/// The name of a struct or a variant.
+fn name(text: &str) -> &str {
+    text.split(['(', ' ']).next().unwrap_or_default()
+}
+
+fn field<'a>(fields: &'a [String], name: &str) -> &'a str {
+    let value = |field: &'a String| field.strip_prefix(name)?.strip_prefix(": ");
+    fields
+        .iter()
+        .find_map(value)
+        .expect("Stateright prints this field")
+}
+
+fn id(text: &str) -> usize {
+    let number = text.trim_start_matches("Id(").trim_end_matches(')');
+    number
+        .parse()
+        .expect("Stateright prints an id as Id(number)")
+}
+
+/// The sorted members of the set or map that is the only field of a struct.
+fn members(wrapper: &str) -> Vec<Text> {
+    let members = parts(&parts(wrapper).concat());
+    let mut members: Vec<Text> = members.iter().map(|member| Text::of(member)).collect();
+    members.sort();
+    members
+}
+
+fn envelope(text: &str) -> Envelope {
+    let fields = parts(text);
+    // The message is the last field, whatever its own lines end with.
+    let message = [fields[2..].join(",\n")];
+    Envelope {
+        from: id(field(&fields, "src")),
+        to: id(field(&fields, "dst")),
+        message: Text::of(field(&message, "msg")),
+    }
+}
+
+fn network(text: &str) -> (Network, Vec<Envelope>) {
+    let entries = parts(&parts(text)[0]);
+    let (network, mut in_flight): (_, Vec<Envelope>) = match name(text) {
+        "Ordered" => {
+            return (
+                Network::Ordered,
+                entries.iter().flat_map(|l| link(l)).collect(),
+            );
+        }
+        "UnorderedDuplicating" => (
+            Network::Duplicating,
+            entries.iter().map(|e| envelope(e)).collect(),
+        ),
+        _ => (
+            Network::NonDuplicating,
+            entries.iter().flat_map(|e| copies(e)).collect(),
+        ),
+    };
+    in_flight.sort();
+    (network, in_flight)
+}
+
+/// An entry `Envelope { .. }: count` of a network without duplication.
+fn copies(entry: &str) -> Vec<Envelope> {
+    let (key, count) = entry.rsplit_once(": ").expect("a map has keys and values");
+    vec![envelope(key); count.parse().expect("the value is a count")]
+}
+
+/// An entry `(sender, receiver): [messages]` of an ordered network.
+fn link(entry: &str) -> Vec<Envelope> {
+    let (key, queue) = entry.split_once(": ").expect("a map has keys and values");
+    let ends = parts(key);
+    let envelope = |message: &String| Envelope {
+        from: id(&ends[0]),
+        to: id(&ends[1]),
+        message: Text::of(message),
+    };
+    parts(queue).iter().map(envelope).collect()
+}
+
+/// A run whose states and actions have been read.
+pub(super) struct ReadRun {
+    pub initial: State,
+    pub steps: Vec<(Action, State)>,
+    pub cycle: Option<usize>,
+}
+
+impl ReadRun {
+    pub fn of<M: Checkable>(run: &Run<M>) -> Self {
+        let steps = run.steps.iter();
+        Self {
+            initial: State::read(&run.initial),
+            steps: steps
+                .map(|(action, next)| (Action::read(action), State::read(next)))
+                .collect(),
+            cycle: run.cycle,
+        }
+    }
+
+    /// Each step with the state before it.
+    pub fn transitions(&self) -> impl Iterator<Item = (&State, &Action, &State)> {
+        let before = std::iter::once(&self.initial).chain(self.steps.iter().map(|(_, next)| next));
+        before
+            .zip(&self.steps)
+            .map(|(before, (action, next))| (before, action, next))
+    }
+}
+
+/// The name of an actor. A message may be addressed to an id that has no actor.
+pub(super) fn actor_name(names: &[String], id: usize) -> String {
+    let name = names.get(id).cloned();
+    name.unwrap_or_else(|| format!("actor {id}"))
+}

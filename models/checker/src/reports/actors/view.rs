@@ -1,0 +1,254 @@
+//! Shows an `ActorModel` to people: a card for each actor, the messages in flight, and steps as
+//! sentences.
+
+use std::fmt::Debug;
+
+use itertools::Itertools;
+use stateright::Path;
+
+use super::diagram::sequence;
+use super::reading::{Action, Actor, Envelope, ReadRun, State, Text, actor_name};
+use crate::properties::{Checkable, Run};
+use crate::reports::report::{RunReport, StepReport};
+use crate::reports::shown::{
+    ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
+};
+
+/// Shows the states and runs of an `ActorModel`.
+#[derive(Debug)]
+pub struct ActorView {
+    /// The actors' names, by id.
+    names: Vec<String>,
+}
+
+impl ActorView {
+    /// `given` names the first actors. The others have the names that the model gives them.
+    pub fn new<M: Checkable>(model: &M, given: &[String]) -> Self {
+        let Some(initial) = model.init_states().into_iter().next() else {
+            return Self { names: Vec::new() };
+        };
+        let count = State::read(&initial).actors.len();
+        // Only Stateright's sequence diagram shows `Actor::name`.
+        let svg = Path::from_actions(model, initial, []).and_then(|path| model.as_svg(path));
+        let mut names = own_names(&svg.unwrap_or_default(), count);
+        for (name, given) in names.iter_mut().zip(given) {
+            name.clone_from(given);
+        }
+        Self { names }
+    }
+
+    /// A counterexample for a report.
+    pub fn describe<M: Checkable>(&self, run: &Run<M>) -> RunReport {
+        self.report(&ReadRun::of(run))
+    }
+
+    /// An action as a sentence.
+    pub fn describe_action(&self, action: &dyn Debug) -> String {
+        self.sentence(&Action::read(action))
+    }
+
+    fn report(&self, run: &ReadRun) -> RunReport {
+        let steps = run.transitions().map(|(before, action, next)| StepReport {
+            action: self.sentence(action),
+            events: self.effects(before, action, next),
+            state: self.lines(next),
+        });
+        RunReport {
+            initial: self.lines(&run.initial),
+            steps: steps.collect(),
+            cycle: run.cycle,
+        }
+    }
+
+    fn name(&self, id: usize) -> String {
+        actor_name(&self.names, id)
+    }
+
+    fn sentence(&self, action: &Action) -> String {
+        let name = |id: &usize| self.name(*id);
+        match action {
+            Action::Deliver(Envelope { from, to, message }) => {
+                format!("{} receives {message} from {}", name(to), name(from))
+            }
+            Action::Drop(Envelope { from, to, message }) => {
+                format!(
+                    "the network loses {message} from {} to {}",
+                    name(from),
+                    name(to)
+                )
+            }
+            Action::Timeout(id, timer) => format!("{}'s timer {timer} fires", name(id)),
+            Action::Crash(id) => format!("{} crashes", name(id)),
+            Action::Recover(id) => format!("{} recovers", name(id)),
+            Action::Choose(id, key, option) => format!("{} chooses {option} for {key}", name(id)),
+        }
+    }
+
+    /// The changes that a step makes to its actor, and the messages that it sends.
+    fn effects(&self, before: &State, action: &Action, next: &State) -> Vec<String> {
+        let Some(id) = action.actor() else {
+            return Vec::new();
+        };
+        let (name, old, new) = (self.name(id), &before.actors[id], &next.actors[id]);
+        let mut effects = Vec::new();
+        if new.state != old.state {
+            effects.push(format!("{name}'s state becomes {}", new.state));
+        }
+        if let Some(storage) = new.storage.as_ref().filter(|_| new.storage != old.storage) {
+            effects.push(format!("{name} saves {storage}"));
+        }
+        for Envelope { to, message, .. } in before.sent(action, next) {
+            effects.push(format!("{name} sends {message} to {}", self.name(to)));
+        }
+        effects
+    }
+
+    fn panels(&self, state: &State) -> Vec<Panel> {
+        let actors = state.actors.iter().enumerate();
+        let mut panels: Vec<Panel> = actors
+            .map(|(id, actor)| card(self.name(id), actor))
+            .collect();
+        let mut network = Panel::around("in flight");
+        for link in state
+            .in_flight
+            .chunk_by(|a, b| (a.from, a.to) == (b.from, b.to))
+        {
+            let name = format!("{} → {}", self.name(link[0].from), self.name(link[0].to));
+            let messages = link.iter().map(|envelope| envelope.message.to_string());
+            network = network.with(Fact::new(name, messages.collect_vec()));
+        }
+        panels.push(network);
+        let history = |history| Panel::around("history").with(Fact::new("", Value::of(history)));
+        panels.extend(state.history.as_ref().map(history));
+        panels
+    }
+
+    fn scene_of(&self, state: &State) -> Scene {
+        let mut scene = Scene::default();
+        scene.messages.extend(state.in_flight.iter().map(in_flight));
+        for (id, actor) in state.actors.iter().enumerate() {
+            let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
+            scene.timers.extend(actor.timers.iter().map(fires));
+        }
+        scene
+    }
+
+    /// A state as a table, with a line for each actor, link and history.
+    fn lines(&self, state: &State) -> Vec<String> {
+        let mut rows: Vec<(String, String)> = Vec::new();
+        for panel in self.panels(state) {
+            match panel.around {
+                true => rows.extend(
+                    panel
+                        .facts
+                        .iter()
+                        .map(|f| (panel.name.clone(), f.to_string())),
+                ),
+                false => rows.push((panel.name, panel.belief)),
+            }
+        }
+        let widths = rows.iter().map(|(name, _)| name.chars().count());
+        let width = widths.max().unwrap_or(0);
+        rows.iter()
+            .map(|(name, text)| format!("{name:width$}  {text}"))
+            .collect()
+    }
+}
+
+/// The names of so many actors, from the labels `{id} {name}` of Stateright's diagram. A name that
+/// several actors share gets the id appended.
+fn own_names(svg: &str, count: usize) -> Vec<String> {
+    let labels = svg.split("class='svg-actor-label'>").skip(1);
+    let names = labels.map(|label| label.split_once("</text>")?.0.split_once(' ').map(|l| l.1));
+    let names: Vec<Option<&str>> = names.pad_using(count, |_| None).take(count).collect();
+    let name = |(id, name): (usize, &Option<&str>)| match *name {
+        Some(name) if names.iter().filter(|other| **other == Some(name)).count() == 1 => {
+            name.to_owned()
+        }
+        Some(name) => format!("{name} {id}"),
+        None => format!("actor {id}"),
+    };
+    names.iter().enumerate().map(name).collect()
+}
+
+fn in_flight(envelope: &Envelope) -> InFlight {
+    InFlight::new((envelope.from, envelope.to), envelope.message.to_string())
+}
+
+fn card(name: String, actor: &Actor) -> Panel {
+    let mut panel = Panel::new(name);
+    panel.down = actor.is_crashed;
+    let mut belief = vec!["down".to_owned()];
+    if !actor.is_crashed {
+        belief = vec![actor.state.to_string()];
+        panel = panel.with(Fact::new("", Value::of(&actor.state)));
+    }
+    for (name, values) in [
+        ("timers", &actor.timers),
+        ("random choices", &actor.choices),
+    ] {
+        if !values.is_empty() {
+            panel = panel.with(Fact::new(
+                name,
+                values.iter().map(Text::to_string).collect_vec(),
+            ));
+        }
+    }
+    if let Some(storage) = &actor.storage {
+        belief.push(format!("on disk: {storage}"));
+        let fact = Fact::new("on disk", Value::of(storage));
+        panel = panel.with(fact.meaning("The actor recovers from this state."));
+    }
+    panel.belief = belief.join("; ");
+    panel
+}
+
+impl<M: Checkable> Shows<M> for ActorView {
+    fn state(&self, _: &M, state: &M::State) -> Vec<Panel> {
+        self.panels(&State::read(state))
+    }
+
+    fn action(&self, _: &M, _: &M::State, action: &M::Action) -> ShownAction {
+        let action = Action::read(action);
+        ShownAction {
+            words: self.sentence(&action),
+            process: action.actor(),
+            kind: match action {
+                Action::Deliver(_) => ActionKind::Delivery,
+                Action::Timeout(..) => ActionKind::Timer,
+                Action::Drop(_) | Action::Crash(_) | Action::Recover(_) => ActionKind::Fault,
+                Action::Choose(..) => ActionKind::Other,
+            },
+        }
+    }
+
+    fn events(&self, model: &M, state: &M::State, action: &M::Action) -> Vec<String> {
+        let Some(next) = model.next_state(state, action.clone()) else {
+            return Vec::new();
+        };
+        self.effects(
+            &State::read(state),
+            &Action::read(action),
+            &State::read(&next),
+        )
+    }
+
+    fn scene(&self, _: &M, state: &M::State) -> Option<Scene> {
+        Some(self.scene_of(&State::read(state)))
+    }
+
+    fn intervention(&self, _: &M, action: &M::Action) -> Option<Intervention> {
+        match Action::read(action) {
+            Action::Deliver(envelope) => Some(Intervention::Deliver(in_flight(&envelope))),
+            Action::Drop(envelope) => Some(Intervention::Drop(in_flight(&envelope))),
+            Action::Crash(_) => Some(Intervention::Crash),
+            Action::Recover(_) => Some(Intervention::Recover),
+            Action::Timeout(..) | Action::Choose(..) => None,
+        }
+    }
+
+    fn diagram(&self, _: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
+        let has_lanes = !self.names.is_empty();
+        has_lanes.then(|| sequence(&self.names, &ReadRun::of(run)).draw(width, colours))
+    }
+}

@@ -1,0 +1,195 @@
+//! Explorer addresses: a run encoded as the numbers of its initial state and its actions.
+
+use std::fmt::{self, Display};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::str::FromStr;
+
+use stateright::Model;
+use thiserror::Error;
+
+use crate::properties::Run;
+use crate::search::explore::panic_message;
+
+/// Where the Explorer serves unless told otherwise.
+pub const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
+
+/// The address under which an Explorer of `model` at `address`, a host and a port, opens a run.
+///
+/// # Panics
+///
+/// If it is not a run of this model.
+pub fn address_of_run<M>(address: &str, model: &M, run: &Run<M>) -> String
+where
+    M: Model,
+    M::State: PartialEq,
+    M::Action: Clone + PartialEq,
+{
+    format!("http://{address}/#/steps/{}", RunNumbers::of(model, run))
+}
+
+/// A run as indices: of its initial state, and of each action among the actions that change the
+/// state in which it is taken.
+///
+/// As text it is a part of an address, such as `0/3/1?cycle=1`.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct RunNumbers {
+    /// The initial state's.
+    pub initial: usize,
+    /// Each action's.
+    pub actions: Vec<usize>,
+    /// For an infinite run, the number of steps before its cycle.
+    pub cycle: Option<usize>,
+}
+
+impl RunNumbers {
+    /// The numbers of a run.
+    ///
+    /// # Panics
+    ///
+    /// If it is not a run of this model.
+    pub fn of<M>(model: &M, run: &Run<M>) -> Self
+    where
+        M: Model<State: PartialEq, Action: Clone + PartialEq>,
+    {
+        let initial = model
+            .init_states()
+            .iter()
+            .position(|state| *state == run.initial)
+            .expect("a run begins in an initial state");
+        let mut at = &run.initial;
+        let actions = run.steps.iter().map(|(taken, next)| {
+            let mut offered = numbered(model, std::mem::replace(&mut at, next));
+            let number = offered.find_map(|(action, leads)| match leads {
+                Leads::On(number) if action == *taken => Some(number),
+                _ => None,
+            });
+            number.expect("a run takes steps that the model has")
+        });
+        Self {
+            initial,
+            actions: actions.collect(),
+            cycle: run.cycle,
+        }
+    }
+
+    /// The numbers in a URL that [`address_of_run`] made.
+    pub(crate) fn of_address(address: &str) -> Option<Self> {
+        address.split_once("#/steps/")?.1.parse().ok()
+    }
+
+    /// The run of these numbers.
+    pub(crate) fn follow<M>(&self, model: &M) -> Result<Run<M>, NoSuchRun>
+    where
+        M: Model<State: PartialEq, Action: Clone>,
+    {
+        let mut initials = model.init_states();
+        if self.initial >= initials.len() {
+            return Err(NoSuchRun::Initial(self.initial, initials.len()));
+        }
+        let mut run = Run::of(initials.swap_remove(self.initial));
+        for (step, &wanted) in (1..).zip(&self.actions) {
+            let action = numbered(model, run.last()).find(|(_, leads)| *leads == Leads::On(wanted));
+            let (action, _) = action.ok_or(NoSuchRun::Step(step, wanted))?;
+            let next = model.next_state(run.last(), action.clone());
+            run.steps
+                .push((action, next.expect("it changes something")));
+        }
+        run.cycle = self.cycle;
+        let closes = |begins: usize| {
+            let begins = match begins.checked_sub(1) {
+                None => Some(&run.initial),
+                Some(step) => run.steps.get(step).map(|(_, state)| state),
+            };
+            begins == Some(run.last())
+        };
+        match self.cycle {
+            Some(begins) if !closes(begins) => Err(NoSuchRun::Cycle(begins)),
+            _ => Ok(run),
+        }
+    }
+}
+
+impl Display for RunNumbers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.initial)?;
+        for action in &self.actions {
+            write!(f, "/{action}")?;
+        }
+        match self.cycle {
+            Some(begins) => write!(f, "?cycle={begins}"),
+            None => Ok(()),
+        }
+    }
+}
+
+impl FromStr for RunNumbers {
+    type Err = NoSuchRun;
+
+    fn from_str(text: &str) -> Result<Self, NoSuchRun> {
+        let no_run = || NoSuchRun::Text(text.to_owned());
+        let (numbers, cycle) = match text.split_once("?cycle=") {
+            Some((numbers, cycle)) => (numbers, Some(cycle.parse().map_err(|_| no_run())?)),
+            None => (text, None),
+        };
+        let numbers = numbers
+            .split('/')
+            .map(|number| number.parse().map_err(|_| no_run()));
+        let mut numbers = numbers.collect::<Result<Vec<usize>, _>>()?;
+        let actions = numbers.split_off(1);
+        Ok(Self {
+            initial: numbers[0],
+            actions,
+            cycle,
+        })
+    }
+}
+
+/// The model has no run of these numbers.
+#[derive(Clone, Debug, Eq, Error, PartialEq)]
+pub enum NoSuchRun {
+    /// The text is no list of numbers.
+    #[error("invalid run “{0}”: expected numbers such as 0/3/1")]
+    Text(String),
+    /// The model has fewer initial states.
+    #[error("there is no initial state {0}: the model has {1}, numbered from 0")]
+    Initial(usize, usize),
+    /// Fewer actions change something in that state.
+    #[error("step {0} has no action {1}: the run may be from another instance or version")]
+    Step(usize, usize),
+    /// No action of that step reads like this.
+    #[error("step {0} has no action “{1}”: use the exact text that the Explorer shows")]
+    Action(usize, String),
+    /// The last state is not that one.
+    #[error("the run has no such cycle: it does not end in the state after step {0}")]
+    Cycle(usize),
+}
+
+/// Where an action leads.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Leads {
+    /// To another state. This is its number among the actions that do.
+    On(usize),
+    /// Nowhere: it changes nothing.
+    Nowhere,
+    /// To a panic of the model's own code, with this message.
+    ToPanic(String),
+}
+
+/// The actions of a state, and where each leads.
+pub(crate) fn numbered<M>(model: &M, state: &M::State) -> impl Iterator<Item = (M::Action, Leads)>
+where
+    M: Model<Action: Clone>,
+{
+    let mut actions = Vec::new();
+    model.actions(state, &mut actions);
+    let mut numbers = 0..;
+    actions.into_iter().map(move |action| {
+        let next = || model.next_state(state, action.clone()).is_some();
+        let leads = match catch_unwind(AssertUnwindSafe(next)) {
+            Ok(true) => Leads::On(numbers.next().expect("numbers have no end")),
+            Ok(false) => Leads::Nowhere,
+            Err(panic) => Leads::ToPanic(panic_message(&*panic)),
+        };
+        (action, leads)
+    })
+}

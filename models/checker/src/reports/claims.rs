@@ -1,0 +1,228 @@
+//! Every claim at each state of a run: what holds there, what is violated, and what is still to come.
+
+use serde::Serialize;
+use stateright::Model;
+
+use crate::properties::validate::{Treated, steps, treated, validate};
+use crate::properties::{Claimed, Condition, OnStep, Property, Run, Strength};
+
+/// The standing of a claim at a state of a run.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Standing {
+    /// The state, or the step to it, satisfies the claim.
+    Holds,
+    /// The state, the step to it, or a run that goes on for ever, violates the claim.
+    Violated,
+    /// The state, or the step to it, is an example of what the claim asks for.
+    Example,
+    /// The claim asks for an example, and the state is none.
+    Elsewhere,
+    /// The claim's goal has been asked for, and has not come yet.
+    Pending,
+    /// The claim's goal has come.
+    Met,
+    /// Nothing has asked for the claim's goal yet.
+    Idle,
+}
+
+/// A claim at a state of a run.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct Here {
+    /// The claim's standing at this state.
+    pub standing: Standing,
+    /// The reason, in words.
+    pub words: String,
+}
+
+impl Here {
+    fn new(standing: Standing, words: impl Into<String>) -> Self {
+        let words = words.into();
+        Self { standing, words }
+    }
+}
+
+/// For each state of a run, the first included, each claim in its order.
+pub fn along<M>(claimed: &Claimed<M>, run: &Run<M>) -> Vec<Vec<Here>>
+where
+    M: Model<State: PartialEq, Action: Clone>,
+{
+    let of_claims = claimed.properties.iter().map(|claim| {
+        let mut along = of_claim(&claimed.model, claim, run);
+        let is_refuted = claim.condition.is_liveness()
+            && run.cycle.is_some()
+            && validate(&claimed.model, claim, &claimed.fairness, run).is_ok();
+        if let (true, Some(begins)) = (is_refuted, run.cycle) {
+            for here in &mut along[begins..] {
+                *here = Here::new(Standing::Violated, never(&claim.condition));
+            }
+        }
+        along
+    });
+    let of_claims: Vec<Vec<Here>> = of_claims.collect();
+    let states = 0..=run.steps.len();
+    let at = |state: usize| of_claims.iter().map(|along| along[state].clone()).collect();
+    states.map(at).collect()
+}
+
+/// The reason why a run that goes on for ever violates a claim.
+fn never<M: Model>(condition: &Condition<M>) -> &'static str {
+    match condition {
+        Condition::EventuallyAlways(_) => "false infinitely often in this run",
+        Condition::InfinitelyOften(_) => "never true again in this infinite run",
+        _ => "this infinite run never reaches the goal",
+    }
+}
+
+/// The claim at each state of the run so far.
+fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here> {
+    let states: Vec<&M::State> = run.states().collect();
+    let of_states = |of_state: &dyn Fn(usize, &M::State) -> Here| {
+        let states = states.iter().enumerate();
+        states.map(|(at, state)| of_state(at, state)).collect()
+    };
+    let of_steps = |holds: &OnStep<M>, first: Here, yes: Here, no: Here| {
+        let steps = steps(run).map(|(from, action, to)| match holds(model, from, action, to) {
+            true => yes.clone(),
+            false => no.clone(),
+        });
+        std::iter::once(first).chain(steps).collect()
+    };
+    match &claim.condition {
+        Condition::Always(holds) => of_states(&|_, state| match holds(model, state) {
+            true => Here::new(Standing::Holds, "true in this state"),
+            false => Here::new(Standing::Violated, "false in this state"),
+        }),
+        Condition::Sometimes(holds) => of_states(&|_, state| match holds(model, state) {
+            true => Here::new(Standing::Example, "this state is an example"),
+            false => Here::new(Standing::Elsewhere, "this state is not an example"),
+        }),
+        Condition::EveryStep(holds) => of_steps(
+            holds,
+            Here::new(Standing::Holds, "no step has been taken yet"),
+            Here::new(Standing::Holds, "true for the last step"),
+            Here::new(Standing::Violated, "false for the last step"),
+        ),
+        Condition::SomeStep(holds) => of_steps(
+            holds,
+            Here::new(Standing::Elsewhere, "no step has been taken yet"),
+            Here::new(Standing::Example, "the last step is an example"),
+            Here::new(Standing::Elsewhere, "the last step is not an example"),
+        ),
+        Condition::Eventually(goal) => {
+            let met = states.iter().position(|state| goal(model, state));
+            of_states(&|at, _| match met.filter(|met| *met <= at) {
+                Some(met) => Here::new(Standing::Met, format!("became true {}", after(met))),
+                None => Here::new(Standing::Pending, "not true yet"),
+            })
+        }
+        Condition::LeadsTo {
+            cases,
+            trigger,
+            goal,
+        } => {
+            let case_of = |case: usize| match cases {
+                1 => String::new(),
+                _ => format!(" (case {} of {cases})", case + 1),
+            };
+            of_states(&|at, _| {
+                let so_far = &states[..=at];
+                // Since the last goal, if it was asked for again.
+                let waits = |case: usize| {
+                    let goals = so_far.iter().rposition(|state| goal(model, state, case));
+                    let next = goals.map_or(0, |goal| goal + 1);
+                    let asks = so_far[next..].iter().position(|s| trigger(model, s, case));
+                    asks.map(|asks| (next + asks, case))
+                };
+                if let Some((since, case)) = (0..*cases).filter_map(waits).min() {
+                    let words = format!(
+                        "triggered {}{}; the goal is not reached yet",
+                        after(since),
+                        case_of(case)
+                    );
+                    return Here::new(Standing::Pending, words);
+                }
+                let was_asked =
+                    (0..*cases).any(|case| so_far.iter().any(|s| trigger(model, s, case)));
+                match was_asked {
+                    true => Here::new(Standing::Met, "the goal followed every trigger so far"),
+                    false => Here::new(Standing::Idle, "the trigger has not occurred yet"),
+                }
+            })
+        }
+        Condition::InfinitelyOften(goal) => of_states(&|at, state| {
+            if goal(model, state) {
+                return Here::new(Standing::Met, "true here; it must be true infinitely often");
+            }
+            let last = states[..at].iter().rposition(|state| goal(model, state));
+            let words = match last {
+                Some(last) => format!("last true {}; it must become true again", after(last)),
+                None => "not true yet".to_owned(),
+            };
+            Here::new(Standing::Pending, words)
+        }),
+        Condition::EventuallyAlways(goal) => of_states(&|at, state| {
+            if !goal(model, state) {
+                return Here::new(
+                    Standing::Pending,
+                    "false here; it must become true and stay true",
+                );
+            }
+            let before = states[..at].iter().rposition(|state| !goal(model, state));
+            let since = match before {
+                None => "the start".to_owned(),
+                Some(before) => format!("step {}", before + 1),
+            };
+            Here::new(
+                Standing::Met,
+                format!("true since {since}; it must stay true"),
+            )
+        }),
+    }
+}
+
+/// The place of a state, after so many steps.
+fn after(steps: usize) -> String {
+    match steps {
+        0 => "at the start".to_owned(),
+        steps => format!("after step {steps}"),
+    }
+}
+
+/// A fairness assumption, and why it does not end a run that goes on for ever.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct Kept {
+    /// The actions that are not put off for ever, as a noun.
+    pub name: &'static str,
+    /// The strength of the assumption.
+    pub strength: Strength,
+    /// Whether the run keeps it.
+    pub kept: bool,
+    /// The reason, in words.
+    pub words: &'static str,
+}
+
+/// Each fairness assumption, and whether the run keeps it. Empty unless the run goes on for ever.
+pub fn kept<M>(claimed: &Claimed<M>, run: &Run<M>) -> Vec<Kept>
+where
+    M: Model<State: PartialEq, Action: Clone>,
+{
+    let Some(begins) = run.cycle else {
+        return Vec::new();
+    };
+    let cycle: Vec<&M::State> = run.states().skip(begins).collect();
+    let treated = treated(&claimed.model, &claimed.fairness, &cycle);
+    let assumed = claimed.fairness.iter().zip(treated);
+    let kept = assumed.map(|(assumption, treated)| Kept {
+        name: assumption.name,
+        strength: assumption.strength,
+        kept: treated != Treated::PutOffForEver,
+        words: match treated {
+            Treated::Disabled => "no such action is enabled in the cycle",
+            Treated::Taken => "every enabled action is taken",
+            Treated::Interrupted => "every action is taken or is repeatedly disabled",
+            Treated::PutOffForEver => "an action is enabled but never taken, which is not fair",
+        },
+    });
+    kept.collect()
+}

@@ -1,0 +1,425 @@
+//! A model as the Explorer's page needs it: states, claims and runs in words, whatever the model's types.
+
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use serde::Serialize;
+use stateright::Model;
+
+use super::address::{Leads, NoSuchRun, RunNumbers, numbered};
+use super::claims::{Here, Kept, along, kept};
+use super::shown::{Colours, Intervention, Panel, Scene, ShownAction, Shows};
+use crate::properties::validate::steps;
+use crate::properties::{
+    Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, class_of,
+};
+use crate::search::Options;
+use crate::search::erased::{
+    ErasedAction, ErasedModel, ErasedState, erased_claim, erased_fairness, revealed_run,
+};
+use crate::search::explore::explore;
+
+/// A claim, for people.
+#[derive(Clone, Debug, Serialize)]
+pub struct ShownClaim {
+    /// Its name.
+    pub name: &'static str,
+    /// Its kind, as reports have it.
+    pub kind: &'static str,
+    /// Whether the claim is expected to hold.
+    pub expected: bool,
+}
+
+/// A run, for people.
+#[derive(Clone, Debug, Serialize)]
+pub struct ShownRun {
+    /// Its states, the first included.
+    pub states: Vec<ShownState>,
+    /// Of a run that goes on for ever: how many steps come before its cycle.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cycle: Option<usize>,
+    /// Of such a run: each fairness assumption, and whether the run keeps it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fairness: Vec<Kept>,
+    /// The number of initial states that the model has.
+    pub initial_states: usize,
+}
+
+/// A state of a run, and the step to it.
+#[derive(Clone, Debug, Serialize)]
+pub struct ShownState {
+    /// The action that led to it; none to the first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub action: Option<ShownAction>,
+    /// The events on the way, in sentences.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<String>,
+    /// The parts of the state.
+    pub panels: Vec<Panel>,
+    /// Each claim here, in its order.
+    pub claims: Vec<Here>,
+    /// The possible actions.
+    pub next: Vec<Next>,
+}
+
+/// A possible action.
+#[derive(Clone, Debug, Serialize)]
+pub struct Next {
+    /// The action.
+    #[serde(flatten)]
+    pub action: ShownAction,
+    /// Its number among those that change something; none if it changes nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub number: Option<usize>,
+    /// The message of the panic of the model's own code to which it leads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub panic: Option<String>,
+    /// Whether a fairness assumption keeps it from being put off for ever.
+    pub fair: bool,
+}
+
+/// The result of a search.
+#[derive(Clone, Debug, Serialize)]
+pub struct Found {
+    /// The number of states that the search visited.
+    pub states: usize,
+    /// The number of states on the longest of all shortest runs.
+    pub depth: usize,
+    /// The duration of the search, in seconds.
+    pub seconds: f64,
+    /// Whether the search visited every state.
+    pub exhausted: bool,
+    /// The reason why the search ended before that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<String>,
+    /// The verdict on each claim, in their order; none if it is undecided.
+    pub verdicts: Vec<Option<FoundVerdict>>,
+}
+
+/// The verdict on a claim.
+#[derive(Clone, Debug, Serialize)]
+pub struct FoundVerdict {
+    /// Whether the claim holds.
+    pub holds: bool,
+    /// Whether the claim holds vacuously.
+    pub vacuous: bool,
+    /// The number of states that the search had visited by then.
+    pub states: usize,
+    /// The run to a counterexample or an example, as text of [`RunNumbers`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub run: Option<String>,
+}
+
+/// A model with its claims, of whatever type: all that a page does with it.
+pub struct Exhibit {
+    pub(crate) claimed: Claimed<ErasedModel>,
+    pub(crate) typed: Box<dyn Typed>,
+}
+
+/// The picture of a state.
+#[derive(Serialize)]
+pub(crate) struct Picture {
+    scene: Option<Scene>,
+    /// One for each item of [`ShownState::next`].
+    pub interventions: Vec<Option<Intervention>>,
+}
+
+/// The rest, which needs the model's types.
+pub(crate) trait Typed: Send + Sync {
+    fn panels(&self, state: &ErasedState) -> Vec<Panel>;
+    fn action(&self, state: &ErasedState, action: &ErasedAction) -> ShownAction;
+    fn events(&self, state: &ErasedState, action: &ErasedAction) -> Vec<String>;
+    fn scene(&self, state: &ErasedState) -> Option<Scene>;
+    fn intervention(&self, action: &ErasedAction) -> Option<Intervention>;
+    fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String>;
+    fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found;
+}
+
+/// A model with its types, and how it is shown.
+struct TypedModel<M: Model, S> {
+    model: Arc<M>,
+    properties: Vec<Property<M>>,
+    fairness: Vec<Fairness<M>>,
+    shows: S,
+    search: Search<M>,
+}
+
+/// Searches a model for its properties.
+type Search<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found;
+
+impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
+    fn panels(&self, state: &ErasedState) -> Vec<Panel> {
+        self.shows.state(&self.model, state.revealed())
+    }
+
+    fn action(&self, state: &ErasedState, action: &ErasedAction) -> ShownAction {
+        let (state, action) = (state.revealed(), action.revealed());
+        self.shows.action(&self.model, state, action)
+    }
+
+    fn events(&self, state: &ErasedState, action: &ErasedAction) -> Vec<String> {
+        let (state, action) = (state.revealed(), action.revealed());
+        self.shows.events(&self.model, state, action)
+    }
+
+    fn scene(&self, state: &ErasedState) -> Option<Scene> {
+        self.shows.scene(&self.model, state.revealed())
+    }
+
+    fn intervention(&self, action: &ErasedAction) -> Option<Intervention> {
+        self.shows.intervention(&self.model, action.revealed())
+    }
+
+    fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String> {
+        let run = revealed_run(run);
+        self.shows.diagram(&self.model, &run, width, colours)
+    }
+
+    fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found {
+        let options = Options {
+            stop_at: claim.map(|claim| self.properties[claim].name),
+            ..options.clone()
+        };
+        (self.search)(&self.model, &self.properties, &self.fairness, &options)
+    }
+}
+
+impl Found {
+    /// The result of a search of a model.
+    #[doc(hidden)]
+    pub fn of<M>(model: &M, found: &Exploration<M>) -> Self
+    where
+        M: Model<State: PartialEq, Action: Clone + PartialEq>,
+    {
+        let states = found.progress.unique;
+        let verdicts = found.verdicts.iter().map(|verdict| {
+            let run = verdict.witness.as_ref();
+            (verdict.answer != Answer::Undecided).then(|| FoundVerdict {
+                holds: verdict.answer == Answer::Holds,
+                vacuous: verdict.is_vacuous,
+                states,
+                run: run.map(|run| RunNumbers::of(model, run).to_string()),
+            })
+        });
+        Self {
+            states,
+            depth: found.progress.depth,
+            seconds: found.progress.elapsed.as_secs_f64(),
+            exhausted: found.exhausted(),
+            stopped: match &found.panic {
+                Some(panic) => Some(format!("when the model panicked: {}", panic.message)),
+                None if found.end == End::Found => Some("when the property was decided".to_owned()),
+                None => found.end.stopped(),
+            },
+            verdicts: verdicts.collect(),
+        }
+    }
+}
+
+impl Exhibit {
+    /// A model with its claims, shown like this.
+    pub fn new<M>(claimed: Claimed<M>, shows: impl Shows<M>) -> Self
+    where
+        M: Model + Send + Sync + 'static,
+        M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
+        M::Action: Clone + Debug + PartialEq + Send + Sync,
+    {
+        Self::with_search(claimed, shows, |model, properties, fairness, options| {
+            Found::of(model, &explore(model, properties, fairness, options))
+        })
+    }
+
+    /// [`Exhibit::new`] with another search of the same model.
+    #[doc(hidden)]
+    pub fn with_search<M>(claimed: Claimed<M>, shows: impl Shows<M>, search: Search<M>) -> Self
+    where
+        M: Model + Send + Sync + 'static,
+        M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
+        M::Action: Clone + Debug + PartialEq + Send + Sync,
+    {
+        let model = Arc::new(claimed.model);
+        Self::of_shared(model, claimed.properties, claimed.fairness, shows, search)
+    }
+
+    /// [`Exhibit::with_search`] for a model that has other owners.
+    pub(crate) fn of_shared<M: Checkable>(
+        model: Arc<M>,
+        properties: Vec<Property<M>>,
+        fairness: Vec<Fairness<M>>,
+        shows: impl Shows<M>,
+        search: Search<M>,
+    ) -> Self {
+        Self {
+            claimed: Claimed {
+                model: ErasedModel::new(Arc::clone(&model)),
+                properties: properties.iter().map(erased_claim).collect(),
+                fairness: fairness.iter().map(erased_fairness).collect(),
+            },
+            typed: Box::new(TypedModel {
+                model,
+                properties,
+                fairness,
+                shows,
+                search,
+            }),
+        }
+    }
+
+    /// Its claims.
+    pub fn claims(&self) -> Vec<ShownClaim> {
+        let claims = self.claimed.properties.iter().map(|claim| ShownClaim {
+            name: claim.name,
+            kind: claim.condition.kind(),
+            expected: claim.expected,
+        });
+        claims.collect()
+    }
+
+    /// A run, state by state.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such run.
+    pub fn run(&self, numbers: &RunNumbers) -> Result<ShownRun, NoSuchRun> {
+        let model = &self.claimed.model;
+        let run = numbers.follow(model)?;
+        let mut claims = along(&self.claimed, &run).into_iter();
+        let mut state = |step: Option<(&ErasedState, &ErasedAction)>, state| ShownState {
+            action: step.map(|(from, action)| self.typed.action(from, action)),
+            events: step.map_or_else(Vec::new, |(from, action)| self.typed.events(from, action)),
+            panels: self.typed.panels(state),
+            claims: claims.next().expect("claims stand at each state"),
+            next: self.next(state),
+        };
+        let mut states = vec![state(None, &run.initial)];
+        states.extend(steps(&run).map(|(from, action, to)| state(Some((from, action)), to)));
+        Ok(ShownRun {
+            states,
+            cycle: run.cycle,
+            fairness: kept(&self.claimed, &run),
+            initial_states: model.init_states().len(),
+        })
+    }
+
+    /// The numbers of the run from the initial state of this number whose actions read like these.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such run.
+    pub fn numbers_of(&self, initial: usize, actions: &[&str]) -> Result<RunNumbers, NoSuchRun> {
+        let run = self.replay(initial, actions)?;
+        Ok(RunNumbers::of(&self.claimed.model, &run))
+    }
+
+    /// The run from this initial state whose actions have these words.
+    pub(crate) fn replay(
+        &self,
+        initial: usize,
+        actions: &[&str],
+    ) -> Result<Run<ErasedModel>, NoSuchRun> {
+        let model = &self.claimed.model;
+        let start = RunNumbers {
+            initial,
+            ..RunNumbers::default()
+        };
+        let mut run = start.follow(model)?;
+        for (step, wanted) in (1..).zip(actions) {
+            let mut offered = self.actions(run.last());
+            offered.retain(|action| self.typed.action(run.last(), action).words == *wanted);
+            let taken = (offered.into_iter()).find_map(|action| self.step(run.last(), action));
+            let no_action = || NoSuchRun::Action(step, (*wanted).to_owned());
+            run.steps.push(taken.ok_or_else(no_action)?);
+        }
+        Ok(run)
+    }
+
+    /// The steps from a state, in the order of their numbers.
+    pub(crate) fn successors<'a>(
+        &'a self,
+        state: &'a ErasedState,
+    ) -> impl Iterator<Item = (ErasedAction, ErasedState)> + 'a {
+        (self.actions(state).into_iter()).filter_map(|action| self.step(state, action))
+    }
+
+    fn actions(&self, state: &ErasedState) -> Vec<ErasedAction> {
+        let mut actions = Vec::new();
+        self.claimed.model.actions(state, &mut actions);
+        actions
+    }
+
+    /// `None` if the action changes nothing, or if the model panics.
+    fn step(
+        &self,
+        state: &ErasedState,
+        action: ErasedAction,
+    ) -> Option<(ErasedAction, ErasedState)> {
+        let next = || self.claimed.model.next_state(state, action.clone());
+        let next = catch_unwind(AssertUnwindSafe(next)).ok()??;
+        Some((action, next))
+    }
+
+    /// The picture of each state of a run.
+    pub(crate) fn scenes(&self, numbers: &RunNumbers) -> Result<Vec<Picture>, NoSuchRun> {
+        let run = numbers.follow(&self.claimed.model)?;
+        let pictures = run.states().map(|state| Picture {
+            scene: self.typed.scene(state),
+            interventions: (self.actions(state).iter())
+                .map(|action| self.typed.intervention(action))
+                .collect(),
+        });
+        Ok(pictures.collect())
+    }
+
+    /// A sequence diagram of a run, as SVG; none if the model draws none.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such run.
+    pub fn diagram(
+        &self,
+        numbers: &RunNumbers,
+        width: u16,
+        colours: Colours,
+    ) -> Result<Option<String>, NoSuchRun> {
+        let mut run = numbers.follow(&self.claimed.model)?;
+        if kept(&self.claimed, &run).iter().any(|kept| !kept.kept) {
+            // It cannot go on like this for ever.
+            run.cycle = None;
+        }
+        Ok(self.typed.diagram(&run, width, colours))
+    }
+
+    /// Searches all states, or until the claim of this number is decided.
+    pub fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found {
+        self.typed.search(claim, options)
+    }
+
+    fn next(&self, state: &ErasedState) -> Vec<Next> {
+        let Claimed {
+            model, fairness, ..
+        } = &self.claimed;
+        let next = numbered(model, state).map(|(action, leads)| Next {
+            action: self.typed.action(state, &action),
+            fair: class_of(fairness, model, &action).is_some(),
+            number: match leads {
+                Leads::On(number) => Some(number),
+                Leads::Nowhere | Leads::ToPanic(_) => None,
+            },
+            panic: match leads {
+                Leads::ToPanic(message) => Some(message),
+                Leads::On(_) | Leads::Nowhere => None,
+            },
+        });
+        next.collect()
+    }
+}
+
+impl Debug for Exhibit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Exhibit")
+            .field("claims", &self.claimed.properties)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,71 @@
+//! Instances and mutants as lists have them, and the error for a name that is in no list.
+
+use serde::Serialize;
+use thiserror::Error;
+
+/// A named instance, for lists.
+#[derive(Clone, Debug, Serialize)]
+pub struct InstanceSummary {
+    /// The model's name.
+    pub model: &'static str,
+    /// The instance's name.
+    pub instance: &'static str,
+    /// The instance's purpose, in a line.
+    pub summary: &'static str,
+    /// The flags that distinguish it from the default parameters, if it was written as flags.
+    pub flags: String,
+    /// Whether it is checked when no instance is named.
+    pub by_default: bool,
+    /// The instance's parameters.
+    pub parameters: serde_json::Value,
+}
+
+/// A mutant, for lists.
+#[derive(Clone, Debug, Serialize)]
+pub struct MutantSummary {
+    /// The model's name.
+    pub model: &'static str,
+    /// Its name.
+    pub mutant: &'static str,
+    /// The bug, in a line.
+    pub summary: &'static str,
+    /// The property that it must break.
+    pub breaks: &'static str,
+    /// The instance in which that must be found.
+    pub instance: &'static str,
+}
+
+/// Wrong usage: the sentence says what is wrong, and what to do.
+#[derive(Clone, Debug, Eq, Error, PartialEq)]
+#[error("{0}")]
+pub struct UsageError(pub String);
+
+/// An error lists no more known names than this.
+const LISTED_MAX: usize = 8;
+
+/// Names that are at least so much alike (by Jaro and Winkler) may have been meant for each other.
+const LIKENESS_MIN: f64 = 0.8;
+
+impl UsageError {
+    /// Nothing has this name. The error names all known names if they are few, and otherwise the one that may have been meant.
+    pub fn unknown<'a>(what: &str, name: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
+        let known: Vec<&str> = known.into_iter().collect();
+        let likeness = known
+            .iter()
+            .map(|other| (strsim::jaro_winkler(name, other), *other));
+        let alike = likeness.filter(|(likeness, _)| *likeness >= LIKENESS_MIN);
+        let nearest = alike.max_by(|(one, _), (other, _)| one.total_cmp(other));
+        let hint = match nearest {
+            _ if known.is_empty() => "there are none".to_owned(),
+            _ if known.len() <= LISTED_MAX => format!("the known ones are: {}", known.join(", ")),
+            Some((_, nearest)) => {
+                format!("did you mean '{nearest}'? `list MODEL` prints the names")
+            }
+            None => "`list MODEL` prints the names".to_owned(),
+        };
+        Self(format!("unknown {what}: '{name}'; {hint}"))
+    }
+}
+
+/// The names of a model and of an instance, and the instance's parameters.
+pub type Named = (&'static str, String, serde_json::Value);

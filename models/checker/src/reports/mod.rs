@@ -1,0 +1,15 @@
+//! Results and runs without the model's types: as data, text and diagrams.
+
+pub(crate) mod actors;
+pub(crate) mod address;
+pub(crate) mod claims;
+pub(crate) mod exhibit;
+pub(crate) mod listed;
+pub(crate) mod opened;
+pub mod presentation;
+pub mod report;
+pub mod sequence;
+pub mod shown;
+pub mod svg;
+pub mod tours;
+pub mod words;

@@ -1,0 +1,564 @@
+//! What the checker reports, as data: one JSON object a line, or tables for people.
+
+use std::fmt::Debug;
+use std::slice;
+
+use serde::Serialize;
+use serde_json::Value;
+use stateright::Model;
+
+use super::address::{DEFAULT_ADDRESS, address_of_run};
+use super::listed::Named;
+use super::words::words;
+use crate::properties::{
+    Answer, Claimed, Exploration, Fairness, Panic, Property, Run, Strength, Verdict,
+};
+
+/// The end of an event in which a full link loses a message.
+#[doc(hidden)]
+pub const LINK_IS_FULL: &str = "the link is full";
+
+/// The result of checking one instance of one model.
+#[derive(Clone, Debug, Serialize)]
+pub struct CheckReport {
+    /// The model's name.
+    pub model: &'static str,
+    /// The instance's name.
+    pub instance: String,
+    /// All its parameters.
+    pub parameters: serde_json::Value,
+    /// The search that visited the states.
+    pub engine: Engine,
+    /// Whether every reachable state was visited.
+    pub exhausted: bool,
+    /// Why not, if not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<String>,
+    /// The panic of the model's own code that ended the search, if one did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub panic: Option<PanicReport>,
+    /// How many states there are.
+    pub states: States,
+    /// At most how likely it is that two states were taken for one.
+    pub collision_chance: f64,
+    /// The fairness assumptions of the claims about fair runs.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fairness: Vec<FairnessReport>,
+    /// How long it took.
+    pub seconds: f64,
+    /// Each property that the engine can check.
+    pub properties: Vec<PropertyReport>,
+    /// The names of those that it cannot, or that symmetry leaves out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unchecked: Vec<&'static str>,
+}
+
+/// The search that visits the states.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum Engine {
+    /// Quorate's breadth-first search, which checks every kind of property.
+    #[default]
+    Quorate,
+    /// Stateright's breadth-first search; state properties only.
+    StaterightBfs,
+    /// Stateright's depth-first search; state properties only.
+    StaterightDfs,
+}
+
+/// How many states were visited.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct States {
+    /// Distinct states.
+    pub unique: usize,
+    /// States generated, initial states and repetitions included.
+    pub generated: usize,
+    /// States on a longest shortest run; of Stateright's depth-first search, on its longest.
+    pub depth: usize,
+    /// The number of states that the distinct ones stand for, if symmetry takes states for one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_orbits: Option<usize>,
+}
+
+/// A fairness assumption.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize)]
+pub struct FairnessReport {
+    /// The actions that are not put off for ever, as a noun.
+    pub name: &'static str,
+    /// The strength of the assumption.
+    pub strength: Strength,
+}
+
+/// A run: a state, and how one step after the other leads on from it.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct RunReport {
+    /// The state in which it begins, line by line.
+    pub initial: Vec<String>,
+    /// Its steps.
+    pub steps: Vec<StepReport>,
+    /// Of a run that goes on for ever: after how many of the steps its cycle begins. The steps from there on are repeated; if
+    /// there are none, nothing happens any more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cycle: Option<usize>,
+}
+
+/// A step of a run.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct StepReport {
+    /// The action, in words.
+    pub action: String,
+    /// The events on the way to the next state, if the model reports them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<String>,
+    /// The next state, line by line.
+    pub state: Vec<String>,
+}
+
+impl RunReport {
+    /// A run of any model: its actions as the model formats them, its states in words.
+    pub fn of<M: Model<State: Debug, Action: Debug>>(model: &M, run: &Run<M>) -> Self {
+        let steps = run.steps.iter().map(|(action, state)| StepReport {
+            action: model.format_action(action),
+            events: Vec::new(),
+            state: vec![words(state)],
+        });
+        Self {
+            initial: vec![words(&run.initial)],
+            steps: steps.collect(),
+            cycle: run.cycle,
+        }
+    }
+
+    /// The actions, each in a line with its number.
+    pub fn actions(&self) -> Vec<String> {
+        self.lines(false)
+    }
+
+    /// The run for people, line by line: the actions, what came of each, and the state at the end.
+    pub fn narrated(&self) -> Vec<String> {
+        let mut lines = self.lines(true);
+        lines.push("Final state:".to_owned());
+        let last = self.steps.last().map_or(&self.initial, |step| &step.state);
+        lines.extend(last.iter().map(|line| format!("     {line}")));
+        lines
+    }
+
+    fn lines(&self, with_events: bool) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (at, step) in self.steps.iter().enumerate() {
+            if self.cycle == Some(at) {
+                lines.push("     The following steps repeat forever:".to_owned());
+            }
+            lines.push(format!("{:>3}. {}", at + 1, step.action));
+            // No action causes the loss on a full link, so the run would be puzzling without it.
+            let events =
+                (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
+            lines.extend(events.map(|event| format!("       {event}")));
+        }
+        if self.cycle == Some(self.steps.len()) {
+            let nothing = "     The run stutters forever: no fair action is enabled.";
+            lines.push(nothing.to_owned());
+        }
+        lines
+    }
+}
+
+/// A panic of the model's own code.
+#[derive(Clone, Debug, Serialize)]
+pub struct PanicReport {
+    /// The message of the panic.
+    pub message: String,
+    /// A shortest run to the state in which it happened. None if the engine keeps none.
+    pub run: Option<RunReport>,
+    /// The action that was tried there, if one was.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub action: Option<String>,
+}
+
+impl PanicReport {
+    /// The report of a panic that ended a search.
+    pub fn new<M: Model<Action: Debug>>(
+        panic: &Panic<M>,
+        model: &M,
+        describe: impl FnOnce(&M, &Run<M>) -> RunReport,
+    ) -> Self {
+        Self {
+            message: panic.message.clone(),
+            run: panic.run.as_ref().map(|run| describe(model, run)),
+            action: panic
+                .action
+                .as_ref()
+                .map(|action| model.format_action(action)),
+        }
+    }
+
+    /// The run to it for people, line by line.
+    pub fn lines(&self) -> Vec<String> {
+        let Some(run) = &self.run else {
+            return vec!["this engine does not record the run".to_owned()];
+        };
+        let mut lines = run.actions();
+        match &self.action {
+            Some(action) => {
+                let number = lines.len() + 1;
+                lines.push(format!("{number:>3}. {action}: the model panics"));
+            }
+            None if lines.is_empty() => lines.push("in an initial state".to_owned()),
+            None => {}
+        }
+        lines
+    }
+}
+
+/// The result on one property.
+#[derive(Clone, Debug, Serialize)]
+pub struct PropertyReport {
+    /// Its name.
+    pub name: &'static str,
+    /// Its kind: always, sometimes, every step, some step, eventually, leads to, infinitely often,
+    /// eventually always, reduction.
+    pub kind: &'static str,
+    /// Whether it was expected to hold.
+    pub expected: bool,
+    /// Whether it holds; nothing if it is undecided.
+    pub holds: Option<bool>,
+    /// Whether it holds because it asks for nothing: then it does not count.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub vacuous: bool,
+    /// A run that shows that it does not.
+    pub counterexample: Option<RunReport>,
+    /// Why it does not, where a run does not say it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reason: Vec<String>,
+    /// Where the counterexample opens when the Explorer serves this instance at its default address.
+    #[serde(skip)]
+    pub address: Option<String>,
+}
+
+/// The result of looking for one mutant.
+#[derive(Clone, Debug, Serialize)]
+pub struct MutantReport {
+    /// The model's name.
+    pub model: &'static str,
+    /// The mutant's name.
+    pub mutant: &'static str,
+    /// The property that it must break.
+    pub breaks: &'static str,
+    /// The instance in which that must be found.
+    pub instance: &'static str,
+    /// Whether it was.
+    pub found: bool,
+    /// The panic of the mutant's own code that ended the search, if one did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub panic: Option<PanicReport>,
+    /// The length of the shortest counterexample.
+    pub steps: Option<usize>,
+    /// How long it took.
+    pub seconds: f64,
+    /// The bug, in a line.
+    #[serde(skip)]
+    pub summary: &'static str,
+    /// Whether the search ended because all states were visited or the mutant was found.
+    #[serde(skip)]
+    pub complete: bool,
+    /// The shortest counterexample.
+    pub counterexample: Option<RunReport>,
+    /// The violation, in sentences, where a run alone does not explain it; or why none can be found.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reason: Vec<String>,
+    /// Where the counterexample opens when the Explorer serves the mutant at its default address.
+    #[serde(skip)]
+    pub address: Option<String>,
+}
+
+/// A table beside a model's checks. Tables of several models with the same heading are printed as one.
+#[derive(Clone, Debug)]
+pub struct AddedTable {
+    /// The sentence above the table.
+    pub heading: String,
+    /// The names of its columns.
+    pub columns: Vec<&'static str>,
+    /// Its rows, each as long as there are columns.
+    pub rows: Vec<Vec<Cell>>,
+    /// A note below the table.
+    pub footing: Option<&'static str>,
+    /// The same for programs: JSON objects, a line each.
+    pub objects: Vec<String>,
+    /// Whether all searches that the table rests on were exhausted.
+    pub is_complete: bool,
+}
+
+/// A cell of a table.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Cell {
+    /// A number.
+    Number(usize),
+    /// Words.
+    Words(String),
+}
+
+impl std::fmt::Display for Cell {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Cell::Number(number) => write!(f, "{number}"),
+            Cell::Words(words) => f.write_str(words),
+        }
+    }
+}
+
+/// Data as a line of JSON.
+pub fn json_line(data: &impl Serialize) -> String {
+    serde_json::to_string(data).expect("reports are plain data")
+}
+
+/// How a check came out.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub enum Outcome {
+    /// Every claim came out as expected.
+    AsExpected,
+    /// Nothing unexpected was found, but not every state was visited.
+    NotExhausted,
+    /// A claim did not come out as expected.
+    NotAsExpected,
+}
+
+impl Outcome {
+    /// The exit code of the command line.
+    pub fn exit_code(self) -> u8 {
+        match self {
+            Outcome::AsExpected => 0,
+            Outcome::NotAsExpected => 1,
+            Outcome::NotExhausted => 3,
+        }
+    }
+}
+
+impl CheckReport {
+    /// How it came out.
+    pub fn outcome(&self) -> Outcome {
+        let properties = self.properties.iter().map(|p| self.outcome_of(p));
+        let least = match (&self.panic, self.exhausted) {
+            (Some(_), _) => Outcome::NotAsExpected,
+            (None, true) => Outcome::AsExpected,
+            (None, false) => Outcome::NotExhausted,
+        };
+        properties.fold(least, Outcome::max)
+    }
+
+    /// The model, the instance, and the flags for the parameters that are not its own, as on the command line.
+    pub fn arguments(&self) -> Vec<String> {
+        // The name of an instance with other parameters ends with these.
+        let mut words = self.instance.split(' ');
+        let instance = words.next().unwrap_or_default();
+        let changed = words.filter_map(|word| Some(word.split_once('=')?.0));
+        let flags = changed.flat_map(|name| {
+            let values = match &self.parameters[name] {
+                Value::Array(values) => &values[..],
+                value => slice::from_ref(value),
+            };
+            let flag = format!("--{}", name.replace('_', "-"));
+            let texts = values.iter().map(|value| match value {
+                Value::String(text) => text.clone(),
+                other => other.to_string(),
+            });
+            texts.flat_map(move |text| [flag.clone(), text])
+        });
+        let named = [self.model, "--instance", instance].map(str::to_owned);
+        named.into_iter().chain(flags).collect()
+    }
+
+    /// How one of its properties came out. What is undecided is not held against it, nor for it.
+    pub fn outcome_of(&self, property: &PropertyReport) -> Outcome {
+        match property.holds {
+            None => Outcome::NotExhausted,
+            Some(holds) if holds == property.expected && !property.vacuous => Outcome::AsExpected,
+            Some(_) => Outcome::NotAsExpected,
+        }
+    }
+}
+
+impl MutantReport {
+    /// How it came out: a mutant that survives is a failure, and so is one that panics before it is found.
+    pub fn outcome(&self) -> Outcome {
+        match (self.found, self.complete, &self.panic) {
+            (true, ..) => Outcome::AsExpected,
+            (false, true, _) | (false, _, Some(_)) => Outcome::NotAsExpected,
+            (false, false, None) => Outcome::NotExhausted,
+        }
+    }
+}
+
+/// Turns a search's result into a report. `describe` makes one of a run of the model.
+pub fn check_report<M>(
+    named: Named,
+    engine: Engine,
+    claimed: &Claimed<M>,
+    exploration: &Exploration<M>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+) -> CheckReport
+where
+    M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
+{
+    let parts = (
+        &claimed.model,
+        &claimed.properties[..],
+        &claimed.fairness[..],
+    );
+    report_of_parts(named, engine, parts, exploration, describe)
+}
+
+/// [`check_report`] for the parts of a [`Claimed`].
+pub(crate) fn report_of_parts<M>(
+    (name, instance, parameters): Named,
+    engine: Engine,
+    (model, properties, fairness): (&M, &[Property<M>], &[Fairness<M>]),
+    exploration: &Exploration<M>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+) -> CheckReport
+where
+    M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
+{
+    let panic = exploration.panic.as_ref();
+    let panic = panic.map(|panic| PanicReport::new(panic, model, &describe));
+    let property = |verdict: &Verdict<M>| {
+        let run = verdict.counterexample();
+        PropertyReport {
+            name: verdict.property.name,
+            kind: verdict.property.condition.kind(),
+            expected: verdict.property.expected,
+            holds: match verdict.answer {
+                Answer::Holds => Some(true),
+                Answer::Fails => Some(false),
+                Answer::Undecided => None,
+            },
+            vacuous: verdict.is_vacuous,
+            counterexample: run.map(|run| describe(model, run)),
+            reason: Vec::new(),
+            address: run.map(|run| address_of_run(DEFAULT_ADDRESS, model, run)),
+        }
+    };
+    let names = properties.iter().map(|property| property.name);
+    let unchecked = names.filter(|name| exploration.verdict(name).is_none());
+    let progress = exploration.progress;
+    CheckReport {
+        model: name,
+        instance,
+        parameters,
+        engine,
+        exhausted: exploration.exhausted(),
+        stopped: exploration.end.stopped(),
+        panic,
+        states: States {
+            unique: progress.unique,
+            generated: progress.generated,
+            depth: progress.depth,
+            in_orbits: None,
+        },
+        collision_chance: exploration.collision_chance(),
+        fairness: (fairness.iter())
+            .map(|assumption| FairnessReport {
+                name: assumption.name,
+                strength: assumption.strength,
+            })
+            .collect(),
+        seconds: progress.elapsed.as_secs_f64(),
+        properties: exploration.verdicts.iter().map(property).collect(),
+        unchecked: unchecked.collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn report(exhausted: bool, expected: bool, holds: Option<bool>) -> CheckReport {
+        CheckReport {
+            model: "a model",
+            instance: "an instance".into(),
+            parameters: serde_json::Value::Null,
+            engine: Engine::Quorate,
+            exhausted,
+            stopped: None,
+            panic: None,
+            states: States {
+                unique: 1,
+                generated: 1,
+                depth: 1,
+                in_orbits: None,
+            },
+            collision_chance: 0.0,
+            fairness: Vec::new(),
+            seconds: 0.0,
+            unchecked: Vec::new(),
+            properties: vec![PropertyReport {
+                name: "a property",
+                kind: "always",
+                expected,
+                holds,
+                vacuous: false,
+                counterexample: None,
+                reason: Vec::new(),
+                address: None,
+            }],
+        }
+    }
+
+    #[test]
+    fn a_claim_that_comes_out_otherwise_is_exit_code_1_and_an_undecided_one_3() {
+        let exit_code = |report: CheckReport| report.outcome().exit_code();
+        assert_eq!(exit_code(report(true, true, Some(true))), 0);
+        assert_eq!(exit_code(report(true, true, Some(false))), 1);
+        // A theorem of impossibility that suddenly holds.
+        assert_eq!(exit_code(report(true, false, Some(true))), 1);
+        // A counterexample counts, however far the search has come.
+        assert_eq!(exit_code(report(false, true, Some(false))), 1);
+        // A bound of the model was met, or the search was stopped.
+        assert_eq!(exit_code(report(true, true, None)), 3);
+        assert_eq!(exit_code(report(false, true, None)), 3);
+        // What asks for nothing proves nothing.
+        let mut vacuous = report(true, true, Some(true));
+        vacuous.properties[0].vacuous = true;
+        assert_eq!(exit_code(vacuous), 1);
+        // The model's code panicked, whatever it did before.
+        let mut panicked = report(false, true, Some(true));
+        panicked.panic = Some(panic_report());
+        assert_eq!(exit_code(panicked), 1);
+        // All that was asked for was found, but not every state was visited.
+        assert_eq!(exit_code(report(false, true, Some(true))), 3);
+    }
+
+    #[test]
+    fn a_mutant_that_survives_or_panics_is_exit_code_1_and_an_unfinished_search_3() {
+        let exit_code = |found, complete, panic| {
+            let report = MutantReport {
+                model: "a model",
+                mutant: "a mutant",
+                breaks: "a property",
+                instance: "an instance",
+                found,
+                panic,
+                steps: None,
+                seconds: 0.0,
+                summary: "",
+                complete,
+                counterexample: None,
+                reason: Vec::new(),
+                address: None,
+            };
+            report.outcome().exit_code()
+        };
+        assert_eq!(exit_code(true, true, None), 0);
+        assert_eq!(exit_code(false, true, None), 1);
+        assert_eq!(exit_code(false, false, None), 3);
+        assert_eq!(exit_code(true, false, Some(panic_report())), 0);
+        assert_eq!(exit_code(false, false, Some(panic_report())), 1);
+    }
+
+    fn panic_report() -> PanicReport {
+        PanicReport {
+            message: "a bug".to_owned(),
+            run: None,
+            action: None,
+        }
+    }
+}

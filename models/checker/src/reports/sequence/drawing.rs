@@ -1,0 +1,520 @@
+//! A [`Sequence`] on a plane.
+//!
+//! Lanes share the width, and each beat has lines of its own: so texts never meet, however many lanes there are. Text stands on that
+//! side of its lane where there is more room, and goes on in the next line where that is not enough. Arrows pass behind it.
+
+use crate::reports::shown::Colours;
+use crate::reports::svg::Svg;
+
+use super::style::style;
+use super::{Beat, End, Flight, Line, LineKind, Mark, Sequence, TurningPoint};
+
+type Point = (i32, i32);
+
+/// Between lines of text.
+const LINE: i32 = 15;
+/// Above a beat's first line and below its last.
+const MARGIN: i32 = 10;
+/// Between beats: the room in which arrows go down.
+const GAP: i32 = 14;
+/// The application's lane.
+const APPLICATION: i32 = 66;
+/// The first lane is at least so far from the application's.
+const FIRST: i32 = 50;
+/// At both sides of the diagram.
+const SIDE: i32 = 12;
+/// Between a lane and its text.
+const INDENT: i32 = 14;
+/// Between a lane and its text where a small shape comes first.
+const INDENT_SHAPE: i32 = 28;
+/// The least width of a diagram.
+const WIDTH_MIN: i32 = 320;
+/// The least room for a line of text, in characters.
+const CHARACTERS_MIN: usize = 12;
+
+/// The width of a character, in tenths of a pixel: all are equally wide.
+const CHARACTER: i32 = 67;
+
+/// The width of a text, in pixels.
+fn width(text: &str) -> i32 {
+    i32::try_from(text.chars().count()).expect("a short text") * CHARACTER / 10
+}
+
+/// The text in lines of at most so many characters, at spaces if possible.
+fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    let mut length = 0;
+    for word in text.split_inclusive(' ') {
+        let word: Vec<char> = word.chars().collect();
+        let needed = word
+            .iter()
+            .rposition(|c| *c != ' ')
+            .map_or(0, |last| last + 1);
+        if length > 0 && length + needed > characters_max {
+            lines.push(String::new());
+            length = 0;
+        }
+        for character in word {
+            if length >= characters_max && character != ' ' {
+                lines.push(String::new());
+                length = 0;
+            }
+            lines.last_mut().expect("there is one").push(character);
+            length += 1;
+        }
+    }
+    lines
+        .iter()
+        .map(|line| line.trim_end().to_owned())
+        .collect()
+}
+
+/// The place of a beat.
+#[derive(Clone, Copy)]
+struct Band {
+    /// Where arrows arrive.
+    top: i32,
+    /// Where the first line of text is.
+    first: i32,
+    /// Where arrows leave.
+    bottom: i32,
+}
+
+/// A line of text with its place. A long one has several.
+struct Placed<'a> {
+    line: &'a Line,
+    texts: Vec<String>,
+    /// Where the first begins, or ends if it is on the left.
+    at: Point,
+}
+
+/// The places of lanes and beats.
+struct Layout<'a> {
+    lanes: Vec<i32>,
+    bands: Vec<Band>,
+    /// The lines of each beat.
+    placed: Vec<Vec<Placed<'a>>>,
+    width: i32,
+    /// The beginning of the lanes, below their names.
+    top: i32,
+    /// The end of the lanes.
+    bottom: i32,
+}
+
+impl<'a> Layout<'a> {
+    fn new(sequence: &'a Sequence, width: u16) -> Self {
+        let width = i32::from(width).max(WIDTH_MIN);
+        let count = i32::try_from(sequence.lanes.len()).expect("few processes");
+        let left = APPLICATION + FIRST;
+        let apart = (width - SIDE - left) / count.max(1);
+        let lanes = (0..count).map(|lane| left + apart / 4 + lane * apart);
+        let mut layout = Self {
+            lanes: lanes.collect(),
+            bands: Vec::new(),
+            placed: Vec::new(),
+            width,
+            top: 0,
+            bottom: 0,
+        };
+        // Names that would meet stand below each other.
+        let widest = sequence
+            .lanes
+            .iter()
+            .map(|name| self::width(name) + 8)
+            .max();
+        let levels = (widest.unwrap_or(0) + apart - 1) / apart.max(1);
+        layout.top = 26 + levels.max(1) * LINE;
+        let mut top = layout.top + MARGIN;
+        for beat in &sequence.beats {
+            let first = top + MARGIN;
+            let mut next = first;
+            let mut placed = Vec::new();
+            for line in &beat.lines {
+                let lane = beat.lane.expect("text stands beside a lane");
+                let (x, room) = layout.room(lane, indent(line.kind));
+                let texts = wrapped(&line.text, room);
+                let lines = i32::try_from(texts.len()).expect("few lines");
+                placed.push(Placed {
+                    line,
+                    texts,
+                    at: (x, next),
+                });
+                next += lines * LINE;
+            }
+            let bottom = next.max(first + LINE) - LINE + MARGIN;
+            layout.placed.push(placed);
+            layout.bands.push(Band { top, first, bottom });
+            top = bottom + GAP;
+        }
+        layout.bottom = top;
+        layout
+    }
+
+    /// Whether the text of a lane is on its left.
+    fn is_left(&self, lane: usize) -> bool {
+        self.lanes[lane] > (self.width + APPLICATION) / 2
+    }
+
+    /// Where the text of a lane begins, or ends if it is on the left, and how many characters it has room for.
+    fn room(&self, lane: usize, indent: i32) -> (i32, usize) {
+        let (x, room) = match self.is_left(lane) {
+            true => (
+                self.lanes[lane] - indent,
+                self.lanes[lane] - indent - APPLICATION,
+            ),
+            false => {
+                let x = self.lanes[lane] + indent;
+                (x, self.width - SIDE - x)
+            }
+        };
+        let characters = usize::try_from(room * 10 / CHARACTER).unwrap_or(0);
+        (x, characters.max(CHARACTERS_MIN))
+    }
+
+    /// In the gap beside `to`, on the side of `from`.
+    fn beside(&self, from: usize, to: usize) -> i32 {
+        let neighbour = match from.cmp(&to) {
+            std::cmp::Ordering::Less => self.lanes[to - 1],
+            std::cmp::Ordering::Greater => self.lanes[to + 1],
+            std::cmp::Ordering::Equal => self.lanes[to] - FIRST,
+        };
+        i32::midpoint(neighbour, self.lanes[to])
+    }
+}
+
+/// Between a lane and its text.
+fn indent(kind: LineKind) -> i32 {
+    match kind {
+        LineKind::Heading(_) => INDENT,
+        _ => INDENT_SHAPE,
+    }
+}
+
+impl Sequence {
+    /// The diagram as an SVG element, about so wide.
+    pub fn draw(&self, width: u16, colours: Colours) -> String {
+        let layout = Layout::new(self, width);
+        let (legend, height) = legend(&layout, self.has_application);
+        let mut svg = Svg::default();
+        svg.open(
+            "svg",
+            &[
+                ("xmlns", &"http://www.w3.org/2000/svg"),
+                ("class", &"quorate-diagram"),
+                ("width", &layout.width),
+                ("height", &height),
+                ("viewBox", &format!("0 0 {} {height}", layout.width)),
+            ],
+        );
+        svg.text("style", &[], &style(colours));
+        svg.open("g", &[("class", &"quorate-steps")]);
+        for (beat, band) in self.beats.iter().zip(&layout.bands) {
+            draw_ground(&mut svg, &layout, beat, *band);
+        }
+        self.draw_lanes(&mut svg, &layout);
+        for flight in &self.flights {
+            draw_flight(&mut svg, &layout, flight);
+        }
+        for (number, beat) in self.beats.iter().enumerate() {
+            draw_beat(&mut svg, &layout, beat, number);
+        }
+        svg.close("g");
+        draw_legend(&mut svg, &legend);
+        svg.close("svg");
+        svg.finish()
+    }
+
+    fn draw_lanes(&self, svg: &mut Svg, layout: &Layout<'_>) {
+        let (top, foot) = (layout.top, layout.bottom);
+        if self.has_application {
+            let application = "quorate-name quorate-request-text";
+            svg.words(application, (APPLICATION - 14, 12), "application");
+            svg.line(
+                "quorate-application",
+                (APPLICATION, top),
+                (APPLICATION, foot),
+            );
+        }
+        let levels = usize::try_from((top - 26) / LINE).expect("at least one");
+        for (number, (lane, &x)) in self.lanes.iter().zip(&layout.lanes).enumerate() {
+            let level = i32::try_from(number % levels).expect("few levels");
+            // The leftmost name leaves room for the application's.
+            svg.words("quorate-name", (x, 12 + (level + 1) * LINE), lane);
+            let mut y = top;
+            for outage in self.outages.iter().filter(|o| o.lane == number) {
+                let down = layout.bands[outage.from].first;
+                let up = outage.to.map_or(foot, |beat| layout.bands[beat].first);
+                svg.line("quorate-lane", (x, y), (x, down));
+                svg.line("quorate-down", (x, down), (x, up));
+                y = up;
+            }
+            svg.line("quorate-lane", (x, y), (x, foot));
+        }
+    }
+}
+
+/// The ground of a beat, which says of which step it is.
+fn draw_ground(svg: &mut Svg, layout: &Layout<'_>, beat: &Beat, band: Band) {
+    svg.leaf(
+        "rect",
+        &[
+            ("class", &"quorate-beat"),
+            ("data-step", &beat.step),
+            ("x", &0),
+            ("y", &(band.top - GAP / 2)),
+            ("width", &layout.width),
+            ("height", &(band.bottom - band.top + GAP)),
+        ],
+    );
+}
+
+fn draw_beat(svg: &mut Svg, layout: &Layout<'_>, beat: &Beat, number: usize) {
+    let band = layout.bands[number];
+    if beat.is_first {
+        let step = match beat.step {
+            0 => "start".to_owned(),
+            step => step.to_string(),
+        };
+        svg.words("quorate-step", (SIDE + 28, band.first), &step);
+    }
+    if let (Some(lane), Some(mark)) = (beat.lane, beat.mark) {
+        draw_mark(svg, (layout.lanes[lane], band.first), band, mark);
+    }
+    if let Some(turning_point) = &beat.turning_point {
+        draw_turning_point(svg, layout, band, turning_point);
+    }
+    for placed in &layout.placed[number] {
+        let lane = beat.lane.expect("text stands beside a lane");
+        draw_line(svg, layout.lanes[lane], layout.is_left(lane), placed);
+    }
+}
+
+/// The cause of a process's acting, on its lane.
+fn draw_mark(svg: &mut Svg, at: Point, band: Band, mark: Mark) {
+    let (x, _) = at;
+    if mark != Mark::Crash {
+        svg.leaf(
+            "rect",
+            &[
+                ("class", &"quorate-activity"),
+                ("x", &(x - 3)),
+                ("y", &band.top),
+                ("width", &6),
+                ("height", &(band.bottom - band.top)),
+                ("rx", &2),
+            ],
+        );
+    }
+    match mark {
+        Mark::Delivery => {}
+        Mark::Request => {
+            let (from, to) = ((APPLICATION, band.top), (x - 4, band.top));
+            svg.line("quorate-request", from, to);
+            svg.head("quorate-request-head", from, to);
+        }
+        Mark::Timeout => svg.clock("quorate-timeout", at),
+        Mark::Flush => svg.disk("quorate-flush", at, 7),
+        Mark::Crash => svg.cross("quorate-crash", at, 8),
+        Mark::Recovery => svg.ring("quorate-recovery", at, 7),
+    }
+}
+
+/// Draws a turning point as a line across all lanes.
+fn draw_turning_point(
+    svg: &mut Svg,
+    layout: &Layout<'_>,
+    band: Band,
+    turning_point: &TurningPoint,
+) {
+    let class = match turning_point {
+        TurningPoint::Partition(_) => "quorate-partition",
+        TurningPoint::Healing => "quorate-healing",
+        TurningPoint::Stabilisation => "quorate-stabilisation",
+        TurningPoint::Cycle => "quorate-cycle",
+        TurningPoint::DeadEnd => "quorate-dead-end",
+    };
+    let (left, right) = (APPLICATION - 20, layout.width - SIDE);
+    svg.line(class, (left, band.first), (right, band.first));
+    let text = format!("{class}-text");
+    svg.words(
+        &text,
+        (APPLICATION + INDENT, band.first),
+        &turning_point.text(),
+    );
+}
+
+/// A message's way. Into the own lane it goes in an arc.
+fn draw_flight(svg: &mut Svg, layout: &Layout<'_>, flight: &Flight) {
+    let start = (layout.lanes[flight.from], layout.bands[flight.sent].bottom);
+    let (class, end) = match flight.end {
+        End::Delivered(beat) => {
+            let side = if flight.from <= flight.to { -4 } else { 4 };
+            let x = layout.lanes[flight.to] + side;
+            ("quorate-message", (x, layout.bands[beat].top))
+        }
+        End::Lost(beat) => {
+            let x = layout.beside(flight.from, flight.to);
+            ("quorate-drop", (x, layout.bands[beat].top))
+        }
+        End::LostAtOnce | End::Spent => return,
+    };
+    svg.open("g", &[]);
+    svg.text("title", &[], &flight.text);
+    let comes_from = if flight.from == flight.to {
+        let bend = (start.0 - FIRST, i32::midpoint(start.1, end.1));
+        let way = format!(
+            "M{} {}Q{} {} {} {}",
+            start.0, start.1, bend.0, bend.1, end.0, end.1
+        );
+        svg.path(class, &way);
+        bend
+    } else {
+        svg.line(class, start, end);
+        start
+    };
+    match flight.end {
+        End::Delivered(_) => svg.head("quorate-head", comes_from, end),
+        End::Lost(_) | End::LostAtOnce | End::Spent => svg.cross("quorate-drop-end", end, 5),
+    }
+    svg.close("g");
+}
+
+/// A line of text beside a lane, behind the small shape that says what it is.
+fn draw_line(svg: &mut Svg, lane: i32, is_left: bool, placed: &Placed<'_>) {
+    let Placed { line, texts, at } = placed;
+    let side = if is_left { -1 } else { 1 };
+    let shape = (lane + side * (INDENT + 4), at.1);
+    let class = match line.kind {
+        LineKind::Heading(Mark::Delivery) => "quorate-message-text",
+        LineKind::Heading(Mark::Request) => "quorate-request-text",
+        LineKind::Heading(Mark::Timeout) => "quorate-timeout-text",
+        LineKind::Heading(Mark::Flush) => "quorate-durable-text",
+        LineKind::Heading(Mark::Crash) => "quorate-crash-text",
+        LineKind::Heading(Mark::Recovery) => "quorate-recovery-text",
+        LineKind::Durable => {
+            svg.disk("quorate-durable", shape, 4);
+            "quorate-durable-text"
+        }
+        LineKind::Written => {
+            svg.disk("quorate-written", shape, 4);
+            "quorate-written-text"
+        }
+        LineKind::Lost => {
+            svg.cross("quorate-lost", shape, 3);
+            "quorate-lost-text"
+        }
+        LineKind::Told => {
+            let (class, text) = told(&line.text);
+            svg.told(class, shape);
+            text
+        }
+        LineKind::InFlight => {
+            in_flight(svg, shape);
+            "quorate-in-flight-text"
+        }
+        LineKind::Spent => {
+            svg.ring("quorate-spent", shape, 3);
+            "quorate-spent-text"
+        }
+        LineKind::HeldBack => {
+            held_back(svg, shape);
+            "quorate-held-back-text"
+        }
+    };
+    let class = match is_left {
+        true => format!("{class} quorate-left"),
+        false => class.to_owned(),
+    };
+    for (y, text) in (at.1..).step_by(LINE as usize).zip(texts) {
+        svg.words(&class, (at.0, y), text);
+    }
+}
+
+/// A dashed arrow: a message that has not arrived.
+fn in_flight(svg: &mut Svg, (x, y): Point) {
+    svg.line("quorate-in-flight", (x - 7, y), (x + 2, y));
+    svg.head("quorate-in-flight-head", (x - 7, y), (x + 7, y));
+}
+
+/// Two bars: an effect that waits.
+fn held_back(svg: &mut Svg, (x, y): Point) {
+    svg.path(
+        "quorate-held-back",
+        &format!("M{} {}v8M{} {}v8", x - 2, y - 4, x + 3, y - 4),
+    );
+}
+
+/// The classes of an output: decisions have the colours that everyone expects.
+fn told(text: &str) -> (&'static str, &'static str) {
+    if text.contains("Commit") {
+        ("quorate-commit", "quorate-commit-text")
+    } else if text.contains("Abort") {
+        ("quorate-abort", "quorate-abort-text")
+    } else {
+        ("quorate-told", "quorate-told-text")
+    }
+}
+
+/// Draws something at a place.
+type Shape = fn(&mut Svg, Point);
+/// An entry of the legend: where, its text, its shape.
+type Entry = (Point, &'static str, Shape);
+
+/// Places the legend, as wide as the diagram. Returns the diagram's height with it, too.
+fn legend(layout: &Layout<'_>, has_application: bool) -> (Vec<Entry>, i32) {
+    let entries: [(&str, Shape); 11] = [
+        ("message", |svg, (x, y)| {
+            svg.line("quorate-message", (x - 9, y), (x + 7, y));
+            svg.head("quorate-head", (x - 9, y), (x + 9, y));
+        }),
+        ("in flight", in_flight),
+        ("lost", |svg, (x, y)| {
+            svg.line("quorate-drop", (x - 12, y), (x + 4, y));
+            svg.cross("quorate-drop-end", (x + 4, y), 5);
+        }),
+        ("in flight but obsolete (has no effect)", |svg, at| {
+            svg.ring("quorate-spent", at, 3);
+        }),
+        ("held back until a record is on disk", held_back),
+        ("crash", |svg, at| svg.cross("quorate-crash", at, 6)),
+        ("recovery", |svg, at| svg.ring("quorate-recovery", at, 6)),
+        ("timer", |svg, at| svg.clock("quorate-timeout", at)),
+        ("writing", |svg, at| svg.disk("quorate-written", at, 5)),
+        ("on disk", |svg, at| svg.disk("quorate-flush", at, 5)),
+        ("output to the application", |svg, at| {
+            svg.told("quorate-told", at)
+        }),
+    ];
+    let (mut x, mut y) = (SIDE + 12, layout.bottom + 22);
+    let mut placed = Vec::new();
+    let of_actors = [
+        "message",
+        "in flight",
+        "lost",
+        "crash",
+        "recovery",
+        "timer",
+        "on disk",
+    ];
+    for (text, shape) in entries {
+        if !has_application && !of_actors.contains(&text) {
+            continue;
+        }
+        let space = 16 + width(text);
+        if x + space > layout.width - SIDE && x > SIDE + 12 {
+            (x, y) = (SIDE + 12, y + 20);
+        }
+        placed.push(((x, y), text, shape));
+        x += space + 28;
+    }
+    (placed, y + 16)
+}
+
+fn draw_legend(svg: &mut Svg, legend: &[Entry]) {
+    svg.open("g", &[("class", &"quorate-legend")]);
+    for &((x, y), text, shape) in legend {
+        shape(svg, (x, y));
+        svg.words("quorate-number-text", (x + 16, y), text);
+    }
+    svg.close("g");
+}

@@ -1,0 +1,301 @@
+//! How the Explorer shows a model: processes side by side, actions by process and kind, runs as diagrams.
+//!
+//! A model says how by one trait, [`Shows`]. All its methods have defaults: [`AsTree`] shows any model, each state as a tree of
+//! its values.
+
+use std::fmt::{self, Debug, Display};
+
+use serde::Serialize;
+use stateright::Model;
+
+use super::words::{Part, Tree, clauses};
+use crate::properties::Run;
+
+mod scene;
+
+pub use scene::{InFlight, Intervention, Link, Scene};
+
+/// Shows states, actions and runs of a model.
+pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
+    /// The parts of a state, always in the same order: its processes, the network.
+    fn state(&self, _model: &M, state: &M::State) -> Vec<Panel> {
+        vec![Panel::new("state").with(Fact::new("", Value::of(state)))]
+    }
+
+    /// An action that is possible in a state.
+    fn action(&self, model: &M, _state: &M::State, action: &M::Action) -> ShownAction {
+        ShownAction {
+            words: Tree::read(&model.format_action(action)).to_string(),
+            process: None,
+            kind: ActionKind::Other,
+        }
+    }
+
+    /// The events on the way from a state to the next, in sentences, in their order.
+    fn events(&self, _model: &M, _state: &M::State, _action: &M::Action) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// The network and the timers in a state, for the picture of the cluster.
+    fn scene(&self, _model: &M, _state: &M::State) -> Option<Scene> {
+        None
+    }
+
+    /// The effect of an action on that picture.
+    fn intervention(&self, _model: &M, _action: &M::Action) -> Option<Intervention> {
+        None
+    }
+
+    /// A sequence diagram of a run, as SVG, about as wide as given, in pixels.
+    fn diagram(&self, _model: &M, _run: &Run<M>, _width: u16, _colours: Colours) -> Option<String> {
+        None
+    }
+}
+
+/// Shows any model: its states as trees, without a diagram.
+#[derive(Clone, Copy, Debug)]
+pub struct AsTree;
+
+impl<M: Model<State: Debug, Action: Debug>> Shows<M> for AsTree {}
+
+/// The ground on which a diagram is drawn.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub enum Colours {
+    /// Light text on a dark ground.
+    #[default]
+    Dark,
+    /// Dark text on a light ground.
+    Light,
+}
+
+/// An action, for people.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct ShownAction {
+    /// The action, as a sentence.
+    pub words: String,
+    /// The process that acts, as its place among the parts of the state.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub process: Option<usize>,
+    /// The kind of the action.
+    pub kind: ActionKind,
+}
+
+/// The kind of an action.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ActionKind {
+    /// A client asks for something.
+    Request,
+    /// A process receives a message.
+    Delivery,
+    /// A timer fires.
+    Timer,
+    /// A record becomes durable.
+    Flush,
+    /// A crash, a lost message, a cut of the network; or the end of one.
+    Fault,
+    /// Any other.
+    Other,
+}
+
+/// A part of a state: a process, the network, the application.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct Panel {
+    /// Its name.
+    pub name: String,
+    /// The process's state in words, for the line that says who believes what; empty for the surroundings.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub belief: String,
+    /// Whether the panel is of the surroundings of processes: of the network, say.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub around: bool,
+    /// Whether the panel is of a process that is down.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub down: bool,
+    /// The values in it.
+    pub facts: Vec<Fact>,
+}
+
+impl Panel {
+    /// A part of a state, without facts yet.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            belief: String::new(),
+            around: false,
+            down: false,
+            facts: Vec::new(),
+        }
+    }
+
+    /// A part of the surroundings of processes, without facts yet.
+    pub fn around(name: impl Into<String>) -> Self {
+        Self {
+            around: true,
+            ..Self::new(name)
+        }
+    }
+
+    /// The same with another fact.
+    #[must_use]
+    pub fn with(mut self, fact: Fact) -> Self {
+        self.facts.push(fact);
+        self
+    }
+}
+
+/// A named value of a part of a state.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct Fact {
+    /// The name that the paper gives it.
+    pub name: String,
+    /// The value.
+    pub value: Value,
+    /// The meaning of the name, shown on demand.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub meaning: &'static str,
+}
+
+impl Fact {
+    /// A named value.
+    pub fn new(name: impl Into<String>, value: impl Into<Value>) -> Self {
+        Self {
+            name: name.into(),
+            value: value.into(),
+            meaning: "",
+        }
+    }
+
+    /// The same with the meaning of its name.
+    #[must_use]
+    pub fn meaning(self, meaning: &'static str) -> Self {
+        Self { meaning, ..self }
+    }
+}
+
+/// In a line of text.
+impl Display for Fact {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { name, value, .. } = self;
+        write!(f, "{name}")?;
+        let separator = if name.is_empty() { "" } else { " " };
+        match value {
+            Value::Words(words) => write!(f, "{separator}{words}"),
+            Value::Lines(lines) => write!(f, "{separator}{}", lines.join("; ")),
+            Value::Tree(tree) => write!(f, "{separator}{tree}"),
+            Value::Log(log) => {
+                for entry in &log.entries {
+                    write!(f, " {}:{}", entry.term, entry.words)?;
+                }
+                match log.marks.first() {
+                    Some(Mark { index, name }) => write!(f, ", {name} {index}"),
+                    None => Ok(()),
+                }
+            }
+        }
+    }
+}
+
+/// A value, as it is shown.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Value {
+    /// Words.
+    Words(String),
+    /// Several, each in a line.
+    Lines(Vec<String>),
+    /// A value with its parts.
+    Tree(Tree),
+    /// A replicated log.
+    Log(Log),
+}
+
+impl Value {
+    /// Any value. Text that is written for people becomes lines, one for each clause.
+    pub fn of(value: &(impl Debug + ?Sized)) -> Self {
+        Self::of_tree(Tree::of(value))
+    }
+
+    fn of_tree(tree: Tree) -> Self {
+        match tree.unwrapped() {
+            Tree::Node { name, parts, .. } if name.is_empty() && parts.is_empty() => {
+                Self::Words("empty".to_owned())
+            }
+            Tree::Leaf(text) => Self::Lines(clauses(&text)),
+            Tree::Node { name, parts, .. }
+                if name.is_empty()
+                    && (parts.iter()).all(|part| part.label.is_none() && part.value.is_leaf()) =>
+            {
+                Self::Lines(parts.iter().map(|part| part.value.to_string()).collect())
+            }
+            Tree::Node {
+                name,
+                brackets,
+                parts,
+            } => Self::Tree(Tree::Node {
+                name,
+                brackets,
+                parts: parts.into_iter().map(Part::condensed).collect(),
+            }),
+        }
+    }
+}
+
+impl From<String> for Value {
+    fn from(words: String) -> Self {
+        Self::Words(words)
+    }
+}
+
+impl From<&str> for Value {
+    fn from(words: &str) -> Self {
+        Self::Words(words.to_owned())
+    }
+}
+
+impl From<Vec<String>> for Value {
+    fn from(lines: Vec<String>) -> Self {
+        match lines.is_empty() {
+            true => Self::Words("none".to_owned()),
+            false => Self::Lines(lines),
+        }
+    }
+}
+
+impl From<Log> for Value {
+    fn from(log: Log) -> Self {
+        Self::Log(log)
+    }
+}
+
+/// A replicated log. Logs of several processes are shown with equal indices in one column.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
+pub struct Log {
+    /// The index of the last entry that a snapshot covers; 0 without a snapshot.
+    pub snapshot: u64,
+    /// The entries behind it.
+    pub entries: Vec<LogEntry>,
+    /// Names for indices. The first is the most important one: the commit index, say.
+    pub marks: Vec<Mark>,
+}
+
+/// An entry of a log.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct LogEntry {
+    /// The term in which it was created. Entries of a term have one colour.
+    pub term: u64,
+    /// The contents.
+    pub words: String,
+    /// Whether the entry is on disk.
+    pub durable: bool,
+}
+
+/// A name for an index of a log.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct Mark {
+    /// The index.
+    pub index: u64,
+    /// The name. If it ends with a process in brackets, as in `nextIndex[server 2]`, the Explorer
+    /// shows the index beside that process's log.
+    pub name: String,
+}

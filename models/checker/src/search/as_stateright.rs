@@ -1,0 +1,174 @@
+//! A model with Quorate's claims about its states, as Stateright's checkers and its Explorer evaluate them.
+
+use std::fmt::{self, Debug};
+use std::sync::Arc;
+
+use stateright::{Model, Path, Property as TheirProperty};
+
+use super::limits::Limiter;
+use crate::properties::{Condition, Property};
+
+/// The most claims about states that Stateright can be given: each needs a function of its own.
+pub const PROPERTIES_MAX: usize = 32;
+
+/// The property that a search to the end carries beside the claims.
+const TO_THE_END: &str = "every state is visited";
+
+/// A model with Quorate's claims about its states. Stateright has no claims about steps, and its *eventually* does not mean what
+/// it says (it is evaluated only where a run ends): those claims are left out.
+pub struct AsStateright<M: Model> {
+    model: M,
+    /// The claims about states.
+    claims: Vec<Property<M>>,
+    purpose: Purpose,
+    limiter: Option<Arc<Limiter>>,
+}
+
+/// The part of Stateright that the model is given to.
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum Purpose {
+    /// A search visits every state. It would stop once every property has a discovery, so that one is added which has none.
+    Search,
+    /// The Explorer lists the actions of a state: those that change nothing are left out.
+    Explore,
+}
+
+macro_rules! holds {
+    ($($number:literal)*) => { [$(Self::holds::<$number>),*] };
+}
+
+impl<M: Model> AsStateright<M> {
+    /// The model for a search that is to visit every state.
+    ///
+    /// # Panics
+    ///
+    /// If there are more than [`PROPERTIES_MAX`] claims about states.
+    pub fn to_search(model: M, properties: &[Property<M>]) -> Self {
+        Self::new(model, properties, Purpose::Search)
+    }
+
+    /// The model for the Explorer.
+    ///
+    /// # Panics
+    ///
+    /// If there are more than [`PROPERTIES_MAX`] claims about states.
+    pub fn to_explore(model: M, properties: &[Property<M>]) -> Self {
+        Self::new(model, properties, Purpose::Explore)
+    }
+
+    fn new(model: M, properties: &[Property<M>], purpose: Purpose) -> Self {
+        let is_of_states = |claim: &&Property<M>| {
+            matches!(
+                claim.condition,
+                Condition::Always(_) | Condition::Sometimes(_)
+            )
+        };
+        let claims: Vec<_> = properties.iter().filter(is_of_states).cloned().collect();
+        assert!(
+            claims.len() <= PROPERTIES_MAX,
+            "the model has {} state properties, but Stateright's search takes at most {PROPERTIES_MAX}",
+            claims.len(),
+        );
+        Self {
+            model,
+            claims,
+            purpose,
+            limiter: None,
+        }
+    }
+
+    /// Puts new states outside the boundary once a limit is exceeded, which ends a search.
+    pub(crate) fn limited_by(mut self, limiter: Arc<Limiter>) -> Self {
+        self.limiter = Some(limiter);
+        self
+    }
+
+    /// Whether the claim of this number is true in a state.
+    fn holds<const NUMBER: usize>(&self, state: &M::State) -> bool {
+        match &self.claims[NUMBER].condition {
+            Condition::Always(is_true) | Condition::Sometimes(is_true) => {
+                is_true(&self.model, state)
+            }
+            _ => unreachable!("only claims about states are kept"),
+        }
+    }
+
+    /// [`holds`](Self::holds) of each number: Stateright takes functions only, and no closures.
+    const HOLDS: [fn(&Self, &M::State) -> bool; PROPERTIES_MAX] = holds![
+        0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31
+    ];
+}
+
+impl<M: Model> Debug for AsStateright<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AsStateright")
+            .field("claims", &self.claims)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The actions that lead to another state, in the model's order.
+pub(crate) fn offered<M: Model>(model: &M, state: &M::State, actions: &mut Vec<M::Action>)
+where
+    M::Action: Clone,
+{
+    model.actions(state, actions);
+    actions.retain(|action| model.next_state(state, action.clone()).is_some());
+}
+
+impl<M: Model> Model for AsStateright<M>
+where
+    M::Action: Clone,
+{
+    type State = M::State;
+    type Action = M::Action;
+
+    fn init_states(&self) -> Vec<M::State> {
+        self.model.init_states()
+    }
+
+    fn actions(&self, state: &M::State, actions: &mut Vec<M::Action>) {
+        match self.purpose {
+            Purpose::Search => self.model.actions(state, actions),
+            Purpose::Explore => offered(&self.model, state, actions),
+        }
+    }
+
+    fn next_state(&self, state: &M::State, action: M::Action) -> Option<M::State> {
+        self.model.next_state(state, action)
+    }
+
+    fn format_action(&self, action: &M::Action) -> String
+    where
+        M::Action: Debug,
+    {
+        self.model.format_action(action)
+    }
+
+    fn format_step(&self, state: &M::State, action: M::Action) -> Option<String>
+    where
+        M::State: Debug,
+    {
+        self.model.format_step(state, action)
+    }
+
+    fn as_svg(&self, path: Path<M::State, M::Action>) -> Option<String> {
+        self.model.as_svg(path)
+    }
+
+    fn properties(&self) -> Vec<TheirProperty<Self>> {
+        let claims = self.claims.iter().zip(Self::HOLDS);
+        let claims = claims.map(|(claim, holds)| match claim.condition {
+            Condition::Sometimes(_) => TheirProperty::sometimes(claim.name, holds),
+            _ => TheirProperty::always(claim.name, holds),
+        });
+        let to_the_end = (self.purpose == Purpose::Search)
+            .then(|| TheirProperty::always(TO_THE_END, |_: &Self, _: &M::State| true));
+        claims.chain(to_the_end).collect()
+    }
+
+    fn within_boundary(&self, state: &M::State) -> bool {
+        self.model.within_boundary(state)
+            && self.limiter.as_deref().is_none_or(Limiter::admits_state)
+    }
+}

@@ -1,0 +1,304 @@
+//! Models without their types. Stateright's searches and Explorer are generic over a model, and large: for a command line they are
+//! compiled once, and not for each of its models. So is our own Explorer.
+
+use std::any::Any;
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use stateright::{Model, Path};
+
+use super::Options;
+use super::stateright_engine::{StaterightSearch, check_with_stateright};
+use crate::properties::{
+    Checkable, Condition, Exploration, Fairness, OnCase, OnState, OnStep, Panic, Property, Run,
+    Verdict,
+};
+
+/// A model whose states and actions are of types that only it knows.
+#[derive(Clone)]
+pub(crate) struct ErasedModel(Arc<dyn Steps>);
+
+/// A state of an [`ErasedModel`].
+pub(crate) type ErasedState = Erased<dyn StateValue>;
+
+/// An action of an [`ErasedModel`].
+pub(crate) type ErasedAction = Erased<dyn Value>;
+
+/// A value of a type that is not known.
+pub(crate) struct Erased<V: ?Sized>(Arc<V>);
+
+/// All that is asked of an action.
+pub(crate) trait Value: Any + Debug + Send + Sync {
+    fn as_any(&self) -> &dyn Any;
+    fn equals(&self, other: &dyn Any) -> bool;
+}
+
+/// All that is asked of a state.
+pub(crate) trait StateValue: Value {
+    fn hash_into(&self, hasher: &mut dyn Hasher);
+}
+
+impl<T: Any + Debug + PartialEq + Send + Sync> Value for T {
+    fn as_any(&self) -> &dyn Any {
+        self
+    }
+
+    fn equals(&self, other: &dyn Any) -> bool {
+        other.downcast_ref::<T>() == Some(self)
+    }
+}
+
+impl<T: Any + Debug + Hash + PartialEq + Send + Sync> StateValue for T {
+    fn hash_into(&self, mut hasher: &mut dyn Hasher) {
+        self.hash(&mut hasher);
+    }
+}
+
+impl<V: Value + ?Sized> Erased<V> {
+    /// The value.
+    ///
+    /// # Panics
+    ///
+    /// If it is of another type: of another model.
+    pub(crate) fn revealed<T: 'static>(&self) -> &T {
+        let value = self.0.as_any().downcast_ref();
+        value.expect("states and actions come back to the model that they are of")
+    }
+}
+
+impl<V: ?Sized> Clone for Erased<V> {
+    fn clone(&self) -> Self {
+        Self(Arc::clone(&self.0))
+    }
+}
+
+impl<V: Debug + ?Sized> Debug for Erased<V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl<V: Value + ?Sized> PartialEq for Erased<V> {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.equals(other.0.as_any())
+    }
+}
+
+impl Hash for ErasedState {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.0.hash_into(hasher);
+    }
+}
+
+/// [`Model`] without types.
+trait Steps: Any + Send + Sync {
+    fn init_states(&self) -> Vec<ErasedState>;
+    fn actions(&self, state: &ErasedState) -> Vec<ErasedAction>;
+    fn next_state(&self, state: &ErasedState, action: &ErasedAction) -> Option<ErasedState>;
+    fn within_boundary(&self, state: &ErasedState) -> bool;
+    fn format_action(&self, action: &ErasedAction) -> String;
+    fn format_step(&self, state: &ErasedState, action: &ErasedAction) -> Option<String>;
+    fn as_svg(&self, initial: &ErasedState, actions: &[ErasedAction]) -> Option<String>;
+}
+
+impl<M: Checkable> Steps for M {
+    fn init_states(&self) -> Vec<ErasedState> {
+        let states = Model::init_states(self).into_iter();
+        states.map(|state| Erased(Arc::new(state) as _)).collect()
+    }
+
+    fn actions(&self, state: &ErasedState) -> Vec<ErasedAction> {
+        let mut actions = Vec::new();
+        Model::actions(self, state.revealed(), &mut actions);
+        let actions = actions.into_iter();
+        actions
+            .map(|action| Erased(Arc::new(action) as _))
+            .collect()
+    }
+
+    fn next_state(&self, state: &ErasedState, action: &ErasedAction) -> Option<ErasedState> {
+        let action = action.revealed::<M::Action>().clone();
+        let next = Model::next_state(self, state.revealed(), action);
+        next.map(|state| Erased(Arc::new(state) as _))
+    }
+
+    fn within_boundary(&self, state: &ErasedState) -> bool {
+        Model::within_boundary(self, state.revealed())
+    }
+
+    fn format_action(&self, action: &ErasedAction) -> String {
+        Model::format_action(self, action.revealed())
+    }
+
+    fn format_step(&self, state: &ErasedState, action: &ErasedAction) -> Option<String> {
+        let action = action.revealed::<M::Action>().clone();
+        Model::format_step(self, state.revealed(), action)
+    }
+
+    fn as_svg(&self, initial: &ErasedState, actions: &[ErasedAction]) -> Option<String> {
+        let initial = initial.revealed::<M::State>().clone();
+        let actions = actions.iter().map(|action| action.revealed());
+        Model::as_svg(self, Path::from_actions(self, initial, actions)?)
+    }
+}
+
+impl Model for ErasedModel {
+    type State = ErasedState;
+    type Action = ErasedAction;
+
+    fn init_states(&self) -> Vec<ErasedState> {
+        self.0.init_states()
+    }
+
+    fn actions(&self, state: &ErasedState, actions: &mut Vec<ErasedAction>) {
+        actions.extend(self.0.actions(state));
+    }
+
+    fn next_state(&self, state: &ErasedState, action: ErasedAction) -> Option<ErasedState> {
+        self.0.next_state(state, &action)
+    }
+
+    fn within_boundary(&self, state: &ErasedState) -> bool {
+        self.0.within_boundary(state)
+    }
+
+    fn format_action(&self, action: &ErasedAction) -> String {
+        self.0.format_action(action)
+    }
+
+    fn format_step(&self, state: &ErasedState, action: ErasedAction) -> Option<String> {
+        self.0.format_step(state, &action)
+    }
+
+    fn as_svg(&self, path: Path<ErasedState, ErasedAction>) -> Option<String> {
+        let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
+        let actions: Vec<ErasedAction> = actions.into_iter().flatten().collect();
+        self.0.as_svg(states.first()?, &actions)
+    }
+}
+
+impl ErasedModel {
+    /// A model without its types.
+    pub(crate) fn new<M: Checkable>(model: Arc<M>) -> Self {
+        Self(model)
+    }
+
+    /// The model.
+    fn revealed<M: Checkable>(&self) -> &M {
+        let model: &dyn Any = &*self.0;
+        model.downcast_ref().expect("claims stay with their model")
+    }
+}
+
+/// A claim about a model without its types.
+pub(crate) fn erased_claim<M: Checkable>(property: &Property<M>) -> Property<ErasedModel> {
+    let condition = match &property.condition {
+        Condition::Always(holds) => Condition::Always(on_state(holds)),
+        Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
+        Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
+        Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
+        Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
+        Condition::LeadsTo {
+            cases,
+            trigger,
+            goal,
+        } => Condition::LeadsTo {
+            cases: *cases,
+            trigger: on_case(trigger),
+            goal: on_case(goal),
+        },
+        Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
+        Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
+    };
+    Property {
+        name: property.name,
+        condition,
+        expected: property.expected,
+        bound: property.bound.as_ref().map(on_state),
+    }
+}
+
+/// A fairness assumption about a model without its types.
+pub(crate) fn erased_fairness<M: Checkable>(fairness: &Fairness<M>) -> Fairness<ErasedModel> {
+    let class = Arc::clone(&fairness.class);
+    Fairness {
+        name: fairness.name,
+        strength: fairness.strength,
+        class: Arc::new(move |model, action| class(model.revealed::<M>(), action.revealed())),
+    }
+}
+
+fn on_state<M: Checkable>(holds: &OnState<M>) -> OnState<ErasedModel> {
+    let holds = Arc::clone(holds);
+    Arc::new(move |model, state| holds(model.revealed::<M>(), state.revealed()))
+}
+
+fn on_step<M: Checkable>(holds: &OnStep<M>) -> OnStep<ErasedModel> {
+    let holds = Arc::clone(holds);
+    Arc::new(move |model, from, action, to| {
+        let model = model.revealed::<M>();
+        holds(model, from.revealed(), action.revealed(), to.revealed())
+    })
+}
+
+fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
+    let holds = Arc::clone(holds);
+    Arc::new(move |model, state, case| holds(model.revealed::<M>(), state.revealed(), case))
+}
+
+/// [`check_with_stateright`], on the model without its types: a little slower, and compiled once.
+pub(crate) fn check_erased<M: Checkable>(
+    model: Arc<M>,
+    properties: &[Property<M>],
+    search: StaterightSearch,
+    options: &Options<'_>,
+) -> Exploration<M> {
+    let model = ErasedModel::new(model);
+    // Stateright has no others.
+    let of_states = properties.iter().filter(|property| {
+        let condition = &property.condition;
+        matches!(condition, Condition::Always(_) | Condition::Sometimes(_))
+    });
+    let erased: Vec<_> = of_states.map(erased_claim).collect();
+    let found = check_with_stateright(model, &erased, search, options);
+    let verdicts = found.verdicts.into_iter().map(|verdict| {
+        let name = verdict.property.name;
+        let property = properties.iter().find(|property| property.name == name);
+        Verdict {
+            property: property.expect("it is one of them").clone(),
+            answer: verdict.answer,
+            is_vacuous: verdict.is_vacuous,
+            witness: verdict.witness.as_ref().map(revealed_run),
+        }
+    });
+    Exploration {
+        progress: found.progress,
+        end: found.end,
+        verdicts: verdicts.collect(),
+        steps: found.steps,
+        classes: found.classes,
+        memory: found.memory,
+        fingerprint_bits: found.fingerprint_bits,
+        panic: found.panic.map(|panic| Panic {
+            message: panic.message,
+            run: panic.run.as_ref().map(revealed_run),
+            action: panic
+                .action
+                .map(|action| action.revealed::<M::Action>().clone()),
+        }),
+    }
+}
+
+/// The run with the model's types.
+pub(crate) fn revealed_run<M: Checkable>(run: &Run<ErasedModel>) -> Run<M> {
+    let steps = run.steps.iter().map(|(action, state)| {
+        let action = action.revealed::<M::Action>().clone();
+        (action, state.revealed::<M::State>().clone())
+    });
+    Run {
+        initial: run.initial.revealed::<M::State>().clone(),
+        steps: steps.collect(),
+        cycle: run.cycle,
+    }
+}

@@ -1,0 +1,153 @@
+//! Claims about fair runs, decided on the graph that a search has kept.
+
+use std::collections::HashMap;
+use std::panic::resume_unwind;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+use itertools::Itertools;
+
+use super::{Explored, Search, Temporal};
+use crate::properties::{End, Memory};
+use crate::search::liveness::{Claim, Finding, Kind, Lasso, Space};
+use crate::search::segmented::BitSet;
+use crate::search::stepper::Plane;
+
+/// The results of a search, by the numbers of states.
+pub(super) struct Searched {
+    pub explored: Explored,
+    pub end: End,
+    /// One for each claim; `None` unless the claim is about fair runs.
+    pub decisions: Vec<Option<Decision>>,
+    pub memory: Memory,
+}
+
+/// The result on a claim, over all its cases.
+pub(super) struct Decision {
+    /// The shortest counterexample.
+    pub lasso: Option<Lasso>,
+    /// Whether what was not explored could refute it.
+    pub is_open: bool,
+    /// Whether nothing could.
+    pub is_vacuous: bool,
+}
+
+/// A claim about fair runs, and one of its cases, by their numbers.
+type Case = (usize, usize);
+
+impl Decision {
+    /// The result on a claim, from those on its cases, in order. A case that was not looked at could refute it.
+    fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
+        let mut decision = Self {
+            lasso: None,
+            is_open: false,
+            is_vacuous: true,
+        };
+        for finding in findings {
+            decision.take(finding.unwrap_or(Finding::Bound));
+        }
+        decision
+    }
+
+    fn take(&mut self, finding: Finding) {
+        self.is_vacuous &= matches!(finding, Finding::Vacuous);
+        match finding {
+            Finding::Holds | Finding::Vacuous => {}
+            Finding::Bound => self.is_open = true,
+            Finding::Fails(lasso) => {
+                let length = |lasso: &Lasso| lasso.stem.len() + lasso.cycle.len();
+                let shortest = self.lasso.as_ref().map(length);
+                if shortest.is_none_or(|shortest| length(&lasso) < shortest) {
+                    self.lasso = Some(lasso);
+                }
+            }
+        }
+    }
+}
+
+impl Search<'_> {
+    /// Ends a search: no state can be visited afterwards.
+    pub(super) fn decide(&self, explored: Explored, end: End) -> Searched {
+        let table = self.visited.bytes_peak();
+        let (places, steps) = explored.graph.bytes();
+        let planes: usize = explored.planes.iter().map(BitSet::bytes).sum();
+        let kept = explored.parents.bytes() + places + planes;
+        // Deciding claims about fair runs takes the memory that the table has free.
+        let packed = match self.planes.is_empty() {
+            true => table,
+            false => self.visited.pack(),
+        };
+        let (mut findings, analysis_peak) = self.decide_all(&explored, end);
+        let decisions = self.claims.iter().enumerate().map(|(index, claim)| {
+            let cases = (0..claim.cases).map(|case| findings.remove(&(index, case)));
+            claim.temporal.map(|_| Decision::of(cases))
+        });
+        Searched {
+            explored,
+            end,
+            decisions: decisions.collect(),
+            memory: Memory {
+                states: kept + table.max(packed + analysis_peak),
+                steps,
+            },
+        }
+    }
+
+    /// Decides all claims about fair runs, on all threads: each takes one case of one claim after another. Also returns how many bytes that
+    /// took at most.
+    fn decide_all(&self, explored: &Explored, end: End) -> (HashMap<Case, Finding>, usize) {
+        let classes = self.classes.settled(&self.strengths);
+        let space = Space {
+            graph: &explored.graph,
+            levels: &explored.levels,
+            parents: &explored.parents,
+            classes: &classes,
+            has_boundary: matches!(end, End::Boundary(_)),
+        };
+        let claims = self.claims.iter().enumerate();
+        let claims = claims.filter(|(_, claim)| claim.temporal.is_some());
+        let cases = claims.flat_map(|(index, claim)| (0..claim.cases).map(move |at| (index, at)));
+        let cases: Vec<Case> = cases.collect();
+        let next = AtomicUsize::new(0);
+        let work = || {
+            let mut found = Vec::new();
+            while let Some(&case) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
+                let decided = self.claim(case, explored).map(|claim| space.decide(&claim));
+                found.extend(decided.map(|decided| (case, decided)));
+            }
+            found
+        };
+        let threads = self.options.threads.max(1).min(cases.len());
+        let found: Vec<(Case, (Finding, usize))> = thread::scope(|scope| {
+            let workers = (0..threads).map(|_| scope.spawn(work)).collect_vec();
+            let workers = workers.into_iter();
+            let found = workers
+                .flat_map(|worker| worker.join().unwrap_or_else(|panic| resume_unwind(panic)));
+            found.collect()
+        });
+        let bytes = found.iter().map(|(_, (_, bytes))| *bytes);
+        let bytes = bytes.sorted_unstable().rev().take(threads).sum();
+        let found = found.into_iter();
+        (
+            found.map(|(case, (finding, _))| (case, finding)).collect(),
+            bytes,
+        )
+    }
+
+    /// A case of a claim about fair runs; `None` if the search was to stop at another property.
+    fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
+        let plane = |wanted: Plane| {
+            let at = self.planes.iter().position(|&plane| plane == wanted);
+            at.map(|at| &explored.planes[at])
+        };
+        let goal = plane(Plane::Goal(index, case))?;
+        let kind = match self.claims[index].temporal? {
+            Temporal::Eventually => Kind::Eventually,
+            Temporal::LeadsTo => Kind::LeadsTo(plane(Plane::Trigger(index, case))?),
+            Temporal::InfinitelyOften => Kind::InfinitelyOften,
+            Temporal::EventuallyAlways => Kind::EventuallyAlways,
+        };
+        let bound = plane(Plane::Bound(index));
+        Some(Claim { kind, goal, bound })
+    }
+}

@@ -1,0 +1,511 @@
+//! Breadth-first search, level by level, in parallel.
+//!
+//! [`Search`] knows states by their fingerprints and numbers only, so its threads, tables and
+//! decisions are compiled once. [`Expander`] and [`Replay`] are compiled for each type of model.
+
+use std::any::Any;
+use std::hash::Hash;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock};
+use std::time::{Duration, Instant};
+
+use stateright::Model;
+
+use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
+use super::memory_limit::MemoryLimit;
+use super::segmented::{BitSet, Segmented};
+use super::stepper::{Fingerprint, ModelStepper, Plane, Stepper};
+use super::visited::{Level, NUMBERS_MAX, Number, Visited};
+use super::{Options, Settings};
+use crate::properties::{Condition, End, Exploration, Fairness, Progress, Property, Strength};
+
+mod decisions;
+mod expander;
+mod verdicts;
+
+use decisions::Searched;
+use expander::Expander;
+use verdicts::Replay;
+
+/// How many states a worker takes from the frontier at a time.
+const CHUNK: usize = 512;
+/// How often progress is reported.
+pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
+
+/// Visits every reachable state of `model` and decides each of `properties`; those about fair runs under the
+/// assumptions of `fairness`.
+///
+/// Everything returned but time and memory is the same for any number of threads, unless the search was stopped
+/// by a limit, or the model panicked: then the run to the panic is as short for any number of threads, and may be another.
+///
+/// # Panics
+///
+/// If the model is not deterministic: equal states must have equal actions and steps. If the search is to stop at a
+/// property that is not among `properties`.
+pub fn explore<M>(
+    model: &M,
+    properties: &[Property<M>],
+    fairness: &[Fairness<M>],
+    options: &Options<'_>,
+) -> Exploration<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + Send,
+{
+    let stepper = || ModelStepper::new(model, properties, fairness);
+    explore_with(
+        model,
+        properties,
+        fairness,
+        &options.clone().into(),
+        &stepper,
+    )
+}
+
+/// [`explore`], with steppers that `stepper` makes. They must have the steps, the fingerprints and
+/// the witnesses of `model`, on which each witness is replayed.
+#[doc(hidden)]
+pub fn explore_with<M, S: Stepper<M>>(
+    model: &M,
+    properties: &[Property<M>],
+    fairness: &[Fairness<M>],
+    settings: &Settings<'_>,
+    stepper: &dyn Fn() -> S,
+) -> Exploration<M>
+where
+    M: Model<State: Clone + Hash + PartialEq, Action: Clone> + Sync,
+{
+    let outline = |property| ClaimOutline::of(property, settings);
+    let claims = properties.iter().map(outline).collect();
+    let strengths = fairness.iter().map(|assumed| assumed.strength).collect();
+    let search = Search::new(claims, strengths, settings);
+    let searched = search.run(&Expander::new(&search, model, stepper));
+    let replay = Replay {
+        search: &search,
+        model,
+        properties,
+        fairness,
+        decides_within_boundary: settings.decides_within_boundary,
+    };
+    replay.exploration(searched)
+}
+
+/// Ends the reporting of progress, also when the search panics.
+struct Over<'a>(&'a (Mutex<bool>, Condvar));
+
+impl Drop for Over<'_> {
+    fn drop(&mut self) {
+        if let Ok(mut ended) = self.0.0.lock() {
+            *ended = true;
+        }
+        self.0.1.notify_all();
+    }
+}
+
+/// Where a property's witness is: a state, or a step from one. Ordered: shorter first, then by numbers and
+/// fingerprints, so that the choice does not depend on threads.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+enum Witness {
+    State(Fingerprint),
+    Step(Number, Fingerprint),
+}
+
+/// A property without its predicates.
+struct ClaimOutline {
+    name: &'static str,
+    /// `None` for a claim about states or steps.
+    temporal: Option<Temporal>,
+    cases: usize,
+    has_bound: bool,
+    /// Whether the search stops when the property has a witness.
+    ends_search: bool,
+}
+
+/// The kinds of [`Condition`] that are about fair runs.
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum Temporal {
+    Eventually,
+    LeadsTo,
+    InfinitelyOften,
+    EventuallyAlways,
+}
+
+impl ClaimOutline {
+    fn of<M: Model>(property: &Property<M>, settings: &Settings<'_>) -> Self {
+        let is_unexpected = property.expected != property.condition.witness_is_example();
+        Self {
+            name: property.name,
+            temporal: match property.condition {
+                Condition::Always(_)
+                | Condition::Sometimes(_)
+                | Condition::EveryStep(_)
+                | Condition::SomeStep(_) => None,
+                Condition::Eventually(_) => Some(Temporal::Eventually),
+                Condition::LeadsTo { .. } => Some(Temporal::LeadsTo),
+                Condition::InfinitelyOften(_) => Some(Temporal::InfinitelyOften),
+                Condition::EventuallyAlways(_) => Some(Temporal::EventuallyAlways),
+            },
+            cases: property.condition.cases(),
+            has_bound: property.bound.is_some(),
+            ends_search: settings.options.stop_at == Some(property.name)
+                || settings.fails_fast && is_unexpected,
+        }
+    }
+}
+
+/// The sets of states that these properties need, each of a property, by its index, and a case. If the
+/// search is to stop at one property, no other needs any.
+fn planes(claims: &[ClaimOutline], stop_at: Option<&str>) -> Vec<Plane> {
+    let mut planes = Vec::new();
+    for (index, claim) in claims.iter().enumerate() {
+        if claim.temporal.is_none() || stop_at.is_some_and(|name| name != claim.name) {
+            continue;
+        }
+        for case in 0..claim.cases {
+            planes.push(Plane::Goal(index, case));
+            if claim.temporal == Some(Temporal::LeadsTo) {
+                planes.push(Plane::Trigger(index, case));
+            }
+        }
+        planes.extend(claim.has_bound.then_some(Plane::Bound(index)));
+    }
+    planes
+}
+
+/// A panic of the model's code: in its actions and steps, or in what is claimed of it.
+struct Caught {
+    place: Place,
+    message: String,
+}
+
+/// Where the model's code panicked.
+#[derive(Clone, Copy)]
+enum Place {
+    /// While it listed its initial states, or looked at the one with this index.
+    Initial(Option<usize>),
+    /// While this state was expanded, when so many of its actions had been begun.
+    Expanding(Number, usize),
+}
+
+/// The message of a panic that was caught.
+pub fn panic_message(panic: &(dyn Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
+    let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
+    text.unwrap_or_else(|| "a panic without a message".to_owned())
+}
+
+/// The part of a search that needs the model's types. It keeps the states of the frontier.
+trait Expands: Sync {
+    /// Generates the initial states.
+    fn begin(&self);
+
+    /// Makes the newly generated states the frontier, and returns their number.
+    fn advance(&self) -> usize;
+
+    /// Expands states of the frontier on one worker, until none is left.
+    fn expand(&self, worker: usize, level: &Level) -> Part;
+}
+
+/// The state of a search that all workers share.
+struct Search<'a> {
+    claims: Vec<ClaimOutline>,
+    /// The strength of each fairness assumption.
+    strengths: Vec<Strength>,
+    options: &'a Options<'a>,
+    states_max: usize,
+    planes: Vec<Plane>,
+    visited: Visited,
+    classes: Classes,
+    witnesses: Vec<Mutex<Option<Witness>>>,
+    /// Whether a witness was found on an earlier level: later ones are longer.
+    found: Vec<AtomicBool>,
+    unique: AtomicUsize,
+    generated: AtomicUsize,
+    cut: AtomicUsize,
+    depth: AtomicUsize,
+    frontier: AtomicUsize,
+    /// Why the search stopped before its end, if it did.
+    stopped: OnceLock<End>,
+    /// The first panic of the model's code: on its level, of the state with the lowest number.
+    caught: Mutex<Option<Caught>>,
+    /// That number.
+    caught_at: AtomicU32,
+    memory: MemoryLimit,
+    start: Instant,
+}
+
+/// A worker beside the first. It lives as long as the search, and so does what its allocator keeps for it.
+struct Other {
+    task: Sender<Arc<Level>>,
+    reports: Receiver<std::thread::Result<Part>>,
+}
+
+/// The results of a worker on its part of a level, for claims about fair runs.
+#[derive(Default)]
+struct Part {
+    /// The steps of the states that it has expanded.
+    expansion: Expansion,
+    /// In which planes these states are.
+    marks: Vec<(u32, Number)>,
+}
+
+/// The space as far as it has been explored.
+#[derive(Default)]
+struct Explored {
+    /// How many initial states were generated.
+    initial: usize,
+    /// The first number of each level.
+    levels: Vec<usize>,
+    parents: Segmented<Number>,
+    graph: Graph,
+    planes: Vec<BitSet>,
+}
+
+impl<'a> Search<'a> {
+    fn new(
+        claims: Vec<ClaimOutline>,
+        strengths: Vec<Strength>,
+        settings: &'a Settings<'a>,
+    ) -> Self {
+        let options = &settings.options;
+        if let Some(name) = options.stop_at {
+            let known = claims.iter().any(|claim| claim.name == name);
+            assert!(known, "there is no property {name:?} to stop at");
+        }
+        Self {
+            options,
+            states_max: settings.states_max.min(NUMBERS_MAX / 2),
+            planes: planes(&claims, options.stop_at),
+            visited: Visited::new(options.fingerprint_bits),
+            classes: Classes::default(),
+            witnesses: claims.iter().map(|_| Mutex::default()).collect(),
+            found: claims.iter().map(|_| AtomicBool::new(false)).collect(),
+            unique: AtomicUsize::new(0),
+            generated: AtomicUsize::new(0),
+            cut: AtomicUsize::new(0),
+            depth: AtomicUsize::new(0),
+            frontier: AtomicUsize::new(0),
+            stopped: OnceLock::new(),
+            caught: Mutex::default(),
+            caught_at: AtomicU32::new(Number::MAX),
+            memory: MemoryLimit::starting_now(options.memory_max),
+            start: Instant::now(),
+            claims,
+            strengths,
+        }
+    }
+
+    /// Visits the states and decides the claims about fair runs. Reports its progress meanwhile.
+    fn run(&self, model: &dyn Expands) -> Searched {
+        let over = (Mutex::new(false), Condvar::new());
+        std::thread::scope(|scope| {
+            if let Some(report) = self.options.progress {
+                let over = &over;
+                scope.spawn(move || {
+                    let mut ended = over.0.lock().expect("nobody panics holding it");
+                    while !*ended {
+                        let (guard, wait) = over
+                            .1
+                            .wait_timeout(ended, REPORT_EVERY)
+                            .expect("nobody panics holding it");
+                        ended = guard;
+                        if wait.timed_out() {
+                            report(&self.progress());
+                        }
+                    }
+                });
+            }
+            let _over = Over(&over);
+            let mut explored = Explored::default();
+            let end = self.explore(model, &mut explored);
+            self.decide(explored, end)
+        })
+    }
+
+    fn explore(&self, model: &dyn Expands, explored: &mut Explored) -> End {
+        let threads = self.options.threads.max(1);
+        std::thread::scope(|scope| {
+            let others = (1..threads).map(|own| {
+                let (task, tasks) = channel::<Arc<Level>>();
+                let (report, reports) = channel();
+                scope.spawn(move || {
+                    for level in tasks {
+                        let expand = AssertUnwindSafe(|| model.expand(own, &level));
+                        // If nobody listens, the search is over: the first worker has panicked.
+                        let _ = report.send(catch_unwind(expand));
+                    }
+                });
+                Other { task, reports }
+            });
+            self.explore_levels(explored, model, others.collect())
+        })
+    }
+
+    /// Explores with other workers, which wait.
+    fn explore_levels(
+        &self,
+        explored: &mut Explored,
+        model: &dyn Expands,
+        others: Vec<Other>,
+    ) -> End {
+        explored.planes = self.planes.iter().map(|_| BitSet::new(0)).collect();
+        model.begin();
+        explored.initial = self.generated.load(Ordering::Relaxed);
+        let mut level = self.settle(explored, Vec::new());
+        loop {
+            let states = model.advance();
+            self.frontier.store(states, Ordering::Relaxed);
+            if states > 0 {
+                self.depth.fetch_add(1, Ordering::Relaxed);
+            }
+            let is_over = self.settle_witnesses();
+            if self.caught().is_some() {
+                return End::Panicked;
+            }
+            if is_over {
+                return End::Found;
+            }
+            if let Some(&end) = self.stopped.get() {
+                return end;
+            }
+            if states == 0 {
+                return match self.cut.load(Ordering::Relaxed) {
+                    0 => End::Exhausted,
+                    cut => End::Boundary(cut),
+                };
+            }
+            // A small level is not worth waking anybody.
+            let others = if states <= CHUNK { &[] } else { &others[..] };
+            let parts = Self::expand_level(model, others, level);
+            level = self.settle(explored, parts);
+        }
+    }
+
+    /// Numbers the new states of a level, and keeps the steps that lead to them.
+    fn settle(&self, explored: &mut Explored, parts: Vec<Part>) -> Level {
+        let first = explored.parents.len();
+        explored.levels.push(first);
+        let level = self.visited.settle(first, self.options.threads);
+        for parents in &level.parents {
+            explored.parents.extend(parents.iter().copied());
+        }
+        if !self.planes.is_empty() {
+            let states = explored.parents.len();
+            explored.graph.resize(states);
+            explored
+                .planes
+                .iter_mut()
+                .for_each(|plane| plane.grow(states));
+            for part in parts {
+                explored.graph.extend(part.expansion, &level);
+                for (plane, state) in part.marks {
+                    explored.planes[plane as usize].insert(state);
+                }
+            }
+            if explored.graph.steps() > STEPS_MAX / 2 {
+                self.stop(End::Memory);
+            }
+        }
+        level
+    }
+
+    /// Looks no further for witnesses of properties that have one: those of later levels are longer.
+    /// Returns whether the property to stop at has one.
+    fn settle_witnesses(&self) -> bool {
+        let mut is_over = false;
+        for (index, claim) in self.claims.iter().enumerate() {
+            let witness = self.witnesses[index].lock();
+            if witness.expect("no worker panics holding it").is_some() {
+                self.found[index].store(true, Ordering::Relaxed);
+                is_over |= claim.ends_search;
+            }
+        }
+        is_over
+    }
+
+    /// The indexes of the properties of states and steps that have no witness on an earlier level.
+    fn open_properties(&self) -> Vec<usize> {
+        let is_open = |index: &usize| {
+            self.claims[*index].temporal.is_none() && !self.found[*index].load(Ordering::Relaxed)
+        };
+        (0..self.claims.len()).filter(is_open).collect()
+    }
+
+    fn caught(&self) -> MutexGuard<'_, Option<Caught>> {
+        self.caught.lock().expect("nobody panics holding it")
+    }
+
+    /// Notes a panic of the model's code, unless one of a lower state or an earlier action is known.
+    fn caught_in(&self, place: Place, message: String) {
+        let rank = |place| match place {
+            Place::Initial(_) => (0, 0),
+            Place::Expanding(number, begun) => (number, begun),
+        };
+        let mut caught = self.caught();
+        if (caught.as_ref()).is_none_or(|first| rank(place) < rank(first.place)) {
+            self.caught_at.store(rank(place).0, Ordering::Relaxed);
+            *caught = Some(Caught { place, message });
+        }
+    }
+
+    /// Expands one level into the next.
+    fn expand_level(model: &dyn Expands, others: &[Other], level: Level) -> Vec<Part> {
+        let level = Arc::new(level);
+        for other in others {
+            let sent = other.task.send(Arc::clone(&level));
+            sent.expect("a worker ends after its last task");
+        }
+        let mut parts = vec![model.expand(0, &level)];
+        for other in others {
+            let report = other.reports.recv();
+            let report = report.expect("a worker reports on each task");
+            parts.push(report.unwrap_or_else(|panic| resume_unwind(panic)));
+        }
+        parts
+    }
+
+    /// Whether the search has been stopped, or is to be.
+    fn is_stopped(&self) -> bool {
+        let options = self.options;
+        let is_interrupted = |flag: &AtomicBool| flag.load(Ordering::Relaxed);
+        if options.interrupt.is_some_and(is_interrupted) {
+            self.stop(End::Interrupted);
+        } else if options
+            .time_max
+            .is_some_and(|time| self.start.elapsed() >= time)
+        {
+            self.stop(End::Time);
+        } else if self.memory.is_exceeded(self.visited.bytes_peak())
+            || self.unique.load(Ordering::Relaxed) > self.states_max
+        {
+            self.stop(End::Memory);
+        }
+        self.stopped.get().is_some()
+    }
+
+    fn stop(&self, end: End) {
+        self.stopped.get_or_init(|| end);
+    }
+
+    fn witness(&self, index: usize, witness: Witness) {
+        let mut best = self.witnesses[index]
+            .lock()
+            .expect("no worker panics holding it");
+        if best.is_none_or(|best| witness < best) {
+            *best = Some(witness);
+        }
+    }
+
+    fn progress(&self) -> Progress {
+        Progress {
+            unique: self.unique.load(Ordering::Relaxed),
+            generated: self.generated.load(Ordering::Relaxed),
+            depth: self.depth.load(Ordering::Relaxed),
+            frontier: self.frontier.load(Ordering::Relaxed),
+            elapsed: self.start.elapsed(),
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! The results of a search as verdicts: each witness is stepped again on the model, and validated before it is reported.
+
+use std::hash::Hash;
+
+use stateright::Model;
+
+use super::{Caught, Explored, Place, Search, Searched, Witness};
+use crate::properties::validate::validate;
+use crate::properties::{
+    Condition, End, Exploration, Fairness, Panic, Property, Run, Verdict, class_of,
+};
+use crate::search::graph::KnownClasses;
+use crate::search::liveness::Lasso;
+use crate::search::visited::Number;
+
+const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the model is not deterministic, or equal states have different transitions";
+
+/// A finished search with its model.
+pub(super) struct Replay<'a, M: Model> {
+    pub search: &'a Search<'a>,
+    pub model: &'a M,
+    pub properties: &'a [Property<M>],
+    pub fairness: &'a [Fairness<M>],
+    /// See [`crate::Settings::decides_within_boundary`].
+    pub decides_within_boundary: bool,
+}
+
+impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
+    /// The results of the search, with the model's states and actions.
+    pub(super) fn exploration(&self, searched: Searched) -> Exploration<M> {
+        let Searched {
+            explored,
+            end,
+            decisions,
+            memory,
+        } = searched;
+        let is_exhausted = end == End::Exhausted
+            || self.decides_within_boundary && matches!(end, End::Boundary(_));
+        let caught = self.search.caught().take();
+        let verdicts = (0..self.properties.len()).map(|index| {
+            let property = self.properties[index].clone();
+            if let Some(decision) = &decisions[index] {
+                let lasso = decision.lasso.as_ref();
+                let witness = lasso.map(|lasso| self.replay_lasso(lasso));
+                self.validate(&property, witness.as_ref());
+                return Verdict {
+                    is_vacuous: decision.is_vacuous && is_exhausted,
+                    ..Verdict::new(property, witness, is_exhausted && !decision.is_open)
+                };
+            }
+            let witness = *self.search.witnesses[index]
+                .lock()
+                .expect("no worker panics holding it");
+            let witness = witness.map(|witness| self.replay(&explored, &property, witness));
+            self.validate(&property, witness.as_ref());
+            Verdict {
+                is_vacuous: is_exhausted && self.is_about_nothing(&property, &explored),
+                ..Verdict::new(property, witness, is_exhausted)
+            }
+        });
+        let verdicts = verdicts.collect();
+        Exploration {
+            progress: self.search.progress(),
+            end,
+            verdicts,
+            steps: explored.graph.steps(),
+            classes: self.search.classes.settled(&self.search.strengths).len(),
+            memory,
+            fingerprint_bits: self.search.options.fingerprint_bits.number(),
+            panic: caught.map(|caught| self.panic(caught, &explored)),
+        }
+    }
+
+    /// Whether a claim about all states, or all steps, is about none, for there are none.
+    fn is_about_nothing(&self, property: &Property<M>, explored: &Explored) -> bool {
+        match property.condition {
+            Condition::Always(_) => explored.parents.len() == 0,
+            Condition::EveryStep(_) => self.search.progress().generated == explored.initial,
+            _ => false,
+        }
+    }
+
+    /// Tells where the model panicked, without asking it again for what it panicked at.
+    fn panic(&self, Caught { place, message }: Caught, explored: &Explored) -> Panic<M> {
+        let (run, action) = match place {
+            Place::Initial(index) => {
+                let state = index.map(|index| self.model.init_states().swap_remove(index));
+                (state.map(Run::of), None)
+            }
+            Place::Expanding(state, begun) => {
+                let run = self.follow_way(&way_to(state, explored));
+                let mut actions = Vec::new();
+                if begun > 0 {
+                    self.model.actions(run.last(), &mut actions);
+                }
+                let action = actions.into_iter().take(begun).last();
+                (Some(run), action)
+            }
+        };
+        Panic {
+            message,
+            run,
+            action,
+        }
+    }
+
+    /// Nothing is reported that does not replay.
+    fn validate(&self, property: &Property<M>, witness: Option<&Run<M>>) {
+        if let Some(run) = witness
+            && let Err(error) = validate(self.model, property, self.fairness, run)
+        {
+            panic!(
+                "the run found for {:?} cannot be replayed: {error}. Either the model is not deterministic, \
+                 or two fingerprints collided (use --fingerprint 128), or a reduction merges states that differ",
+                property.name
+            );
+        }
+    }
+
+    /// Turns numbers back into a run by stepping the model along them.
+    fn replay(&self, explored: &Explored, property: &Property<M>, witness: Witness) -> Run<M> {
+        let (state, step_to) = match witness {
+            Witness::State(fingerprint) => (
+                self.search
+                    .visited
+                    .number(fingerprint)
+                    .expect(NOT_DETERMINISTIC),
+                None,
+            ),
+            Witness::Step(from, to) => (from, Some(to)),
+        };
+        let mut run = self.follow_way(&way_to(state, explored));
+        // Of several actions that take a step that a property is about, it is one that it is about.
+        if let Some(to) = step_to {
+            let at = run.last();
+            let is_wanted = |(action, next): &(M::Action, M::State)| {
+                self.search.visited.fingerprint(next) == to
+                    && (property.condition).is_shown_by_step(self.model, at, action, next)
+            };
+            let step = self.steps_from(at).find(is_wanted);
+            run.steps.push(step.expect(NOT_DETERMINISTIC));
+        }
+        run
+    }
+
+    /// The steps from a state, each when it is asked for: the model may panic at a later one.
+    fn steps_from(&self, state: &M::State) -> impl Iterator<Item = (M::Action, M::State)> {
+        let mut actions = Vec::new();
+        self.model.actions(state, &mut actions);
+        let step = |action: M::Action| {
+            let next = self.model.next_state(state, action.clone())?;
+            Some((action, next))
+        };
+        actions.into_iter().filter_map(step)
+    }
+
+    fn replay_lasso(&self, lasso: &Lasso) -> Run<M> {
+        let mut run = self.follow_way(&lasso.stem);
+        run.cycle = Some(run.steps.len());
+        for step in &lasso.cycle {
+            // Of several actions that take the step, one of the class that the cycle is to keep.
+            let is_of_class = |action: &M::Action| {
+                let class = class_of(self.fairness, self.model, action);
+                self.search
+                    .classes
+                    .number(class, &mut KnownClasses::default())
+                    == step.class
+            };
+            self.follow(&mut run, step.target, is_of_class);
+        }
+        run
+    }
+
+    /// The run along the states with these numbers.
+    fn follow_way(&self, way: &[Number]) -> Run<M> {
+        let (&first, rest) = way.split_first().expect("a way has a state");
+        let initial = self.model.init_states().into_iter();
+        let mut initial = initial.filter(|state| {
+            self.search
+                .visited
+                .number(self.search.visited.fingerprint(state))
+                == Some(first)
+        });
+        let mut run = Run::of(initial.next().expect(NOT_DETERMINISTIC));
+        for &to in rest {
+            self.follow(&mut run, to, |_| true);
+        }
+        run
+    }
+
+    /// Extends a run by a step to the state with this number.
+    fn follow(&self, run: &mut Run<M>, to: Number, is_wanted: impl Fn(&M::Action) -> bool) {
+        let leads = |(action, next): &(M::Action, M::State)| {
+            self.search
+                .visited
+                .number(self.search.visited.fingerprint(next))
+                == Some(to)
+                && is_wanted(action)
+        };
+        let step = self.steps_from(run.last()).find(leads);
+        run.steps.push(step.expect(NOT_DETERMINISTIC));
+    }
+}
+
+/// The numbers of the states on a shortest run to one.
+fn way_to(state: Number, explored: &Explored) -> Vec<Number> {
+    let mut way = vec![state];
+    let mut at = state;
+    let initial_states = explored.levels.get(1).copied().unwrap_or(usize::MAX);
+    while at as usize >= initial_states {
+        at = explored.parents.get(at as usize);
+        way.push(at);
+    }
+    way.reverse();
+    way
+}

@@ -1,0 +1,22 @@
+//! Fingerprints of states.
+
+use std::hash::{BuildHasher, Hash};
+
+use foldhash::quality::FixedState;
+
+use super::FingerprintBits;
+
+/// The hash by which a search knows a state. With 64 bits, the lower half is zero.
+pub type Fingerprint = u128;
+
+/// The fingerprint of a state. It is the same in every run.
+#[inline]
+pub fn fingerprint(state: &impl Hash, bits: FingerprintBits) -> Fingerprint {
+    const SEED: u64 = 0x5155_4f52_4154_4521;
+    let hash = |seed| Fingerprint::from(FixedState::with_seed(seed).hash_one(state));
+    let upper = hash(SEED) << 64;
+    match bits {
+        FingerprintBits::Bits64 => upper,
+        FingerprintBits::Bits128 => upper | hash(!SEED),
+    }
+}

@@ -1,0 +1,31 @@
+//! The searches, which turn a model and its properties into an [`Exploration`](crate::Exploration).
+//!
+//! | job | modules |
+//! | --- | --- |
+//! | safety | `explore`, on `stepper`, `visited` and `fingerprint` |
+//! | liveness | `liveness`, on `components` and `graph` |
+//! | reductions | `quotient` |
+//! | random walks | `simulate`, `together` |
+//! | Stateright's searches | `stateright_engine`, on `as_stateright` and `erased` |
+
+pub(crate) mod as_stateright;
+mod components;
+pub(crate) mod erased;
+pub(crate) mod explore;
+pub(crate) mod fingerprint;
+mod graph;
+pub(crate) mod limits;
+mod liveness;
+pub(crate) mod memory_limit;
+mod options;
+pub mod quotient;
+mod segmented;
+mod settings;
+pub(crate) mod simulate;
+pub(crate) mod stateright_engine;
+pub mod stepper;
+pub(crate) mod together;
+mod visited;
+
+pub use options::{FingerprintBits, Options, Walks};
+pub use settings::Settings;

@@ -1,0 +1,322 @@
+//! States that are equal but for names: a model of the classes of another's states.
+//!
+//! Ballots and terms only grow, so no state of an election ever comes again, and a claim about what happens some time
+//! could not be decided. But protocols only compare them, and take the next one. A [`Quotient`] takes states for one
+//! whose canonical forms are equal, and steps one of them: the first that was found. That is right if canonical form
+//! *commutes* with steps: states of one class have steps to the same classes, by actions of the same classes of
+//! fairness. [`Quotient::commutes`] looks whether they do, and [`Quotient::same_steps`] claims it of classes that a search finds.
+//!
+//! A run through classes is a run of the model. One that goes round comes back to the class of a state, not to the
+//! state itself: [`Quotient::unroll`] goes on from there, as many turns as wanted.
+
+use std::collections::HashSet;
+use std::fmt::{self, Debug};
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::ops::Deref;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use foldhash::quality::FixedState;
+use stateright::{Model, Path};
+
+pub use crate::properties::SAME_STEPS;
+use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
+
+/// Of so many classes one is asked: that takes several times as long as finding it.
+const ASKED: u64 = 8;
+
+/// Whether [`Quotient::has_same_steps`] compares the steps of the class with this canonical form.
+#[doc(hidden)]
+pub fn is_sampled(canonical: &impl Hash) -> bool {
+    FixedState::default().hash_one(canonical) % ASKED == 0
+}
+
+/// A state that stands for all those of the same canonical form. It reads like the state.
+#[derive(Clone)]
+pub struct Representative<S> {
+    state: S,
+    canonical: S,
+}
+
+impl<S> Representative<S> {
+    /// A state with its canonical form.
+    #[doc(hidden)]
+    pub fn new(state: S, canonical: S) -> Self {
+        Self { state, canonical }
+    }
+
+    /// The canonical form of the state. It is the same for all states of the class, and itself one of them.
+    pub fn canonical(&self) -> &S {
+        &self.canonical
+    }
+}
+
+impl<S> Deref for Representative<S> {
+    type Target = S;
+
+    fn deref(&self) -> &S {
+        &self.state
+    }
+}
+
+impl<S: PartialEq> PartialEq for Representative<S> {
+    fn eq(&self, other: &Self) -> bool {
+        self.canonical == other.canonical
+    }
+}
+
+impl<S: Eq> Eq for Representative<S> {}
+
+impl<S: Hash> Hash for Representative<S> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.canonical.hash(state);
+    }
+}
+
+impl<S: Debug> Debug for Representative<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.state.fmt(f)
+    }
+}
+
+/// A model whose states and actions can be compared.
+pub trait Comparable:
+    Model<State: Clone + Debug + Eq + Hash, Action: Clone + Debug + PartialEq>
+{
+}
+impl<M: Model<State: Clone + Debug + Eq + Hash, Action: Clone + Debug + PartialEq>> Comparable
+    for M
+{
+}
+
+/// The classes of a model's states.
+pub struct Quotient<M: Comparable> {
+    /// The model.
+    pub model: M,
+    canonical: fn(&M, &M::State) -> M::State,
+}
+
+impl<M: Comparable> Quotient<M> {
+    /// The classes of the states that have the same canonical form.
+    pub fn new(model: M, canonical: fn(&M, &M::State) -> M::State) -> Self {
+        Self { model, canonical }
+    }
+
+    /// The function that gives the canonical form of a state.
+    #[doc(hidden)]
+    pub fn canonical_form(&self) -> fn(&M, &M::State) -> M::State {
+        self.canonical
+    }
+
+    /// The classes of another model's states, by the same canonical form.
+    pub fn map(self, other: impl FnOnce(M) -> M) -> Self {
+        let model = other(self.model);
+        Self { model, ..self }
+    }
+
+    /// The representative that this state is.
+    pub fn representative(&self, state: M::State) -> Representative<M::State> {
+        let canonical = (self.canonical)(&self.model, &state);
+        Representative { state, canonical }
+    }
+}
+
+impl<M: Comparable> Quotient<M> {
+    /// Compares a state with its canonical form: both have steps to the same classes, by actions of the same classes of fairness, and each of these
+    /// claims says the same of the steps of both.
+    pub fn commutes(
+        &self,
+        state: &M::State,
+        fairness: &[Fairness<Self>],
+        claims: &[Property<Self>],
+    ) -> bool {
+        let conditions = || claims.iter().map(|claim| &claim.condition);
+        let steps = |state: &M::State| -> HashSet<_> {
+            let from = self.representative(state.clone());
+            let steps = self.model.next_steps(state).into_iter();
+            let steps = steps.map(|(action, next)| {
+                let mut assumptions = fairness.iter();
+                let class = assumptions
+                    .find_map(|assumed| Some((assumed.name, (assumed.class)(self, &action)?)));
+                let next = self.representative(next);
+                let shown = conditions()
+                    .map(|condition| condition.is_shown_by_step(self, &from, &action, &next));
+                (class, shown.collect::<Vec<bool>>(), next)
+            });
+            steps.collect()
+        };
+        // The search comes to these steps later, and reports a panic then.
+        let steps = |state| catch_unwind(AssertUnwindSafe(|| steps(state))).ok();
+        steps(state) == steps(&(self.canonical)(&self.model, state))
+    }
+
+    /// The claims about states that these show to hold, or not to hold.
+    fn shown_by(&self, state: &M::State, claims: &[Property<Self>]) -> Vec<bool> {
+        let class = Representative {
+            state: state.clone(),
+            canonical: state.clone(),
+        };
+        let conditions = claims.iter().map(|claim| &claim.condition);
+        conditions
+            .map(|condition| condition.is_shown_by(self, &class))
+            .collect()
+    }
+
+    /// The claim that states of a class have the same steps: see [`Quotient::has_same_steps`].
+    pub fn same_steps(
+        fairness: &[Fairness<Self>],
+        other: fn(&M, &M::State) -> M::State,
+    ) -> Property<Self>
+    where
+        M: 'static,
+    {
+        let fairness = fairness.to_vec();
+        Property::holds(
+            SAME_STEPS,
+            Condition::always(move |classes: &Self, state: &Representative<M::State>| {
+                classes.has_same_steps(state, &fairness, &[], other)
+            }),
+        )
+    }
+
+    /// Compares two states of a class: its canonical form, and what `other` makes of that. These claims must say the same of both; and for one class in
+    /// eight, chosen by its content, the [steps](Quotient::commutes) are compared, too. So are then those of the state that the search has found, which it steps in place of
+    /// all others.
+    pub fn has_same_steps(
+        &self,
+        class: &Representative<M::State>,
+        fairness: &[Fairness<Self>],
+        claims: &[Property<Self>],
+        other: fn(&M, &M::State) -> M::State,
+    ) -> bool {
+        let canonical = class.canonical();
+        let is_asked = is_sampled(canonical);
+        if !is_asked && claims.is_empty() {
+            return true;
+        }
+        let other = other(&self.model, canonical);
+        let commutes = |state| state == canonical || self.commutes(state, fairness, claims);
+        self.shown_by(&other, claims) == self.shown_by(canonical, claims)
+            && (!is_asked || commutes(&other) && commutes(&class.state))
+    }
+
+    /// A claim about states as one about their classes. It is decided on the canonical form, so that it does not depend on the state that was found first.
+    /// A claim about steps is decided on a step of the model.
+    pub fn claim(claim: Property<M>) -> Property<Self>
+    where
+        M: 'static,
+    {
+        type Class<M> = Representative<<M as Model>::State>;
+        let on_state = |holds: OnState<M>| -> OnState<Self> {
+            Arc::new(move |classes: &Self, state: &Class<M>| {
+                holds(&classes.model, state.canonical())
+            })
+        };
+        let on_step = |holds: OnStep<M>| -> OnStep<Self> {
+            Arc::new(
+                move |classes: &Self, from: &Class<M>, action: &M::Action, to: &Class<M>| {
+                    holds(&classes.model, from, action, to)
+                },
+            )
+        };
+        let on_case = |holds: OnCase<M>| -> OnCase<Self> {
+            Arc::new(move |classes: &Self, state: &Class<M>, case| {
+                holds(&classes.model, state.canonical(), case)
+            })
+        };
+        Property {
+            name: claim.name,
+            expected: claim.expected,
+            bound: claim.bound.map(on_state),
+            condition: match claim.condition {
+                Condition::Always(holds) => Condition::Always(on_state(holds)),
+                Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
+                Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
+                Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
+                Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
+                Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
+                Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
+                Condition::LeadsTo {
+                    cases,
+                    trigger,
+                    goal,
+                } => Condition::LeadsTo {
+                    cases,
+                    trigger: on_case(trigger),
+                    goal: on_case(goal),
+                },
+            },
+        }
+    }
+
+    /// The run of the model itself; of one that goes round, so many turns.
+    pub fn unroll(&self, run: &Run<Self>, turns: usize) -> Run<M> {
+        // Up to the end of the first turn, the states that stand for their classes are those of a run.
+        let begins = run.cycle.unwrap_or(run.steps.len());
+        let (stem, cycle) = run.steps.split_at(begins);
+        let first = stem.iter().chain(cycle.iter().filter(|_| turns > 0));
+        let mut unrolled = Run {
+            initial: run.initial.state.clone(),
+            steps: first
+                .map(|(action, class)| (action.clone(), class.state.clone()))
+                .collect(),
+            cycle: run.cycle,
+        };
+        for (_, class) in (1..turns).flat_map(|_| cycle) {
+            let steps = self.model.next_steps(unrolled.last()).into_iter();
+            let mut steps = steps.map(|(action, next)| (action, self.representative(next)));
+            let step = steps.find(|(_, next)| next == class);
+            let (action, next) = step.expect("canonical form commutes with steps");
+            unrolled.steps.push((action, next.state));
+        }
+        unrolled
+    }
+}
+
+impl<M: Comparable> Model for Quotient<M> {
+    type State = Representative<M::State>;
+    type Action = M::Action;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        let states = self.model.init_states().into_iter();
+        states.map(|state| self.representative(state)).collect()
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<M::Action>) {
+        self.model.actions(state, actions);
+    }
+
+    fn next_state(&self, state: &Self::State, action: M::Action) -> Option<Self::State> {
+        let next = self.model.next_state(state, action)?;
+        Some(self.representative(next))
+    }
+
+    fn format_action(&self, action: &M::Action) -> String {
+        self.model.format_action(action)
+    }
+
+    fn format_step(&self, state: &Self::State, action: M::Action) -> Option<String> {
+        self.model.format_step(state, action)
+    }
+
+    fn as_svg(&self, path: Path<Self::State, M::Action>) -> Option<String> {
+        let mut steps = path.into_vec().into_iter();
+        let (first, mut action) = steps.next()?;
+        let mut actions = Vec::new();
+        for (_, next) in steps {
+            actions.extend(std::mem::replace(&mut action, next));
+        }
+        let path = Path::from_actions(&self.model, first.state, &actions)?;
+        self.model.as_svg(path)
+    }
+
+    fn within_boundary(&self, state: &Self::State) -> bool {
+        self.model.within_boundary(state)
+    }
+}
+
+impl<M: Comparable + Debug> Debug for Quotient<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Quotient").field(&self.model).finish()
+    }
+}

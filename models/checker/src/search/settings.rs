@@ -1,0 +1,82 @@
+//! The extensible settings of a search.
+
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+
+use stateright::Model;
+
+use super::Options;
+use crate::properties::Exploration;
+
+/// All settings of a search: the [`Options`], and those added since.
+///
+/// `Options` cannot gain fields, because programs construct it with struct literals. A new search
+/// option is a field of this struct, with a default.
+///
+/// ```
+/// use quorate_checker::{Options, Settings};
+///
+/// let mut settings = Settings::from(Options { threads: 1, ..Options::default() });
+/// settings.caches_properties = false;
+/// ```
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Settings<'a> {
+    /// Threads, limits and progress reports.
+    pub options: Options<'a>,
+    /// If true (the default), a property that declares which parts of a state it reads is evaluated
+    /// once for each distinct argument. If false, it is evaluated on every state.
+    pub caches_properties: bool,
+    /// The names of the properties to check; `None` (the default) for all. The checks of reductions
+    /// always run, because every verdict depends on them.
+    pub properties: Option<&'a [&'static str]>,
+    /// If true, Quorate's search stops at the end of the first level on which a safety property is
+    /// violated unexpectedly. The default is false.
+    pub fails_fast: bool,
+    /// The seed of the first random walk. Each further walk takes the next number. The default is 0.
+    pub first_seed: u64,
+    /// Receives the number of random walks that were taken. If a walk ends the simulation by finding
+    /// a violation, it is the last of these.
+    pub walks_taken: Option<&'a AtomicU64>,
+    /// Receives the number of distinct states that the search for a mutant visited.
+    pub mutant_states: Option<&'a AtomicUsize>,
+    /// If true, properties are decided on the states within the model's boundary, as Stateright
+    /// does. A liveness property stays undecided if a run can leave the boundary before it reaches
+    /// the goal. If false (the default), no property holds once the boundary excludes a state.
+    pub decides_within_boundary: bool,
+    /// A search with more states than this stops as it does at the memory limit.
+    pub(crate) states_max: usize,
+}
+
+impl Settings<'_> {
+    /// Reports a search for a mutant to [`mutant_states`](Self::mutant_states).
+    #[doc(hidden)]
+    pub fn counted<M: Model>(&self, exploration: Exploration<M>) -> Exploration<M> {
+        if let Some(states) = self.mutant_states {
+            states.store(exploration.progress.unique, Ordering::Relaxed);
+        }
+        exploration
+    }
+}
+
+impl<'a> From<Options<'a>> for Settings<'a> {
+    /// Every other setting has its default.
+    fn from(options: Options<'a>) -> Self {
+        Self {
+            options,
+            caches_properties: true,
+            properties: None,
+            fails_fast: false,
+            first_seed: 0,
+            walks_taken: None,
+            mutant_states: None,
+            decides_within_boundary: false,
+            states_max: usize::MAX,
+        }
+    }
+}
+
+impl Default for Settings<'_> {
+    fn default() -> Self {
+        Options::default().into()
+    }
+}

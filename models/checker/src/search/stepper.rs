@@ -1,0 +1,311 @@
+//! The interface between the search and the code that steps a model.
+//!
+//! [`explore`](crate::explore()) steps any model through [`stateright::Model`]. The package
+//! `quorate-system` has a faster [`Stepper`] for its own models. This module exists for that
+//! package, and may change in any release.
+
+use std::hash::Hash;
+
+use stateright::Model;
+
+use super::FingerprintBits;
+pub use super::fingerprint::{Fingerprint, fingerprint};
+use super::graph::{Class, Classes, KnownClasses, UNFAIR};
+use crate::properties::{Fairness, Property};
+
+/// The fairness class of an action: the index of its assumption, and its number there.
+pub type ClassName = (usize, u64);
+
+/// Steps a model on one thread of a search.
+///
+/// A state in the frontier is a slice of [`Stepper::width`] words. A *candidate* is a state that
+/// the stepper holds until the search knows whether it is new.
+pub trait Stepper<M: Model>: Send {
+    /// The unit in which states are stored.
+    type Word: Send;
+
+    /// The number of words in a state.
+    fn width(&self) -> usize;
+
+    /// Sets the properties, by index, that have no witness yet. The set only shrinks.
+    fn look_for(&mut self, properties: &[usize]);
+
+    /// Makes a state a candidate, and returns the candidate's number.
+    fn propose(&mut self, state: M::State) -> usize;
+
+    /// Adds the indexes of the planes that contain a state. The planes are the same in each call.
+    fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
+
+    /// Reports the steps from a state, in the order of the model's actions.
+    fn expand(&mut self, state: &[Self::Word], successors: &mut Successors<'_>);
+
+    /// Appends a new state to `frontier`, and adds the properties of which it is a witness.
+    fn keep(
+        &mut self,
+        candidate: usize,
+        parent: Option<&[Self::Word]>,
+        frontier: &mut Vec<Self::Word>,
+        witnessed: &mut Vec<usize>,
+    );
+
+    /// Drops all candidates.
+    fn clear(&mut self);
+}
+
+/// A set of states by which a liveness property is decided. The numbers are the index of the
+/// property and its case.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Plane {
+    /// The states that meet the goal.
+    Goal(usize, usize),
+    /// The states that meet the trigger of a *leads to*.
+    Trigger(usize, usize),
+    /// The states in which a bound of the model withholds a step.
+    Bound(usize),
+}
+
+impl Plane {
+    /// Whether the plane contains a state.
+    pub fn contains<M: Model>(
+        self,
+        properties: &[Property<M>],
+        model: &M,
+        state: &M::State,
+    ) -> bool {
+        match self {
+            Self::Goal(index, case) => properties[index].condition.is_goal(model, state, case),
+            Self::Trigger(index, case) => {
+                properties[index].condition.is_trigger(model, state, case)
+            }
+            Self::Bound(index) => {
+                let bound = properties[index].bound.as_ref();
+                bound.is_some_and(|bound| bound(model, state))
+            }
+        }
+    }
+}
+
+/// Whether a state violates an *always* property, or satisfies a *sometimes* property.
+pub fn is_witness<M: Model>(property: &Property<M>, model: &M, state: &M::State) -> bool {
+    property.condition.is_shown_by(model, state)
+}
+
+/// Whether a step violates an *every step* property, or satisfies a *some step* property.
+pub fn is_witness_step<M: Model>(
+    property: &Property<M>,
+    model: &M,
+    (from, action, to): (&M::State, &M::Action, &M::State),
+) -> bool {
+    property.condition.is_shown_by_step(model, from, action, to)
+}
+
+/// The fairness class of an action, if it has one.
+pub fn class_of<M: Model>(
+    fairness: &[Fairness<M>],
+    model: &M,
+    action: &M::Action,
+) -> Option<ClassName> {
+    crate::properties::class_of(fairness, model, action)
+}
+
+/// A step to another state.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Successor {
+    pub fingerprint: Fingerprint,
+    /// `None` if the state is outside the model's boundary.
+    pub candidate: Option<u32>,
+    pub class: Class,
+    /// How many actions of the parent were begun, this one included.
+    pub begun: u32,
+}
+
+/// Collects the steps from a batch of states.
+#[derive(Debug)]
+pub struct Successors<'a> {
+    bits: FingerprintBits,
+    /// `None` if the search keeps no steps.
+    classes: Option<&'a Classes>,
+    known_classes: KnownClasses,
+    pub(crate) list: Vec<Successor>,
+    /// The properties of which a step from the current state is a witness, with its target.
+    pub(crate) witnessed: Vec<(usize, Fingerprint)>,
+    /// How many actions of the current state were begun.
+    pub(crate) begun: u32,
+    pub(crate) generated: usize,
+}
+
+impl<'a> Successors<'a> {
+    pub(crate) fn new(bits: FingerprintBits, classes: Option<&'a Classes>) -> Self {
+        Self {
+            bits,
+            classes,
+            known_classes: KnownClasses::default(),
+            list: Vec::new(),
+            witnessed: Vec::new(),
+            begun: 0,
+            generated: 0,
+        }
+    }
+
+    /// The fingerprint of a state in this search.
+    #[inline]
+    pub fn fingerprint(&self, state: &impl Hash) -> Fingerprint {
+        fingerprint(state, self.bits)
+    }
+
+    /// Notes that the next action begins, so that a panic can name it.
+    #[inline]
+    pub fn begin_action(&mut self) {
+        self.begun += 1;
+    }
+
+    /// Notes that the step to `target` is a witness of a property.
+    pub fn witness(&mut self, property: usize, target: Fingerprint) {
+        self.witnessed.push((property, target));
+    }
+
+    /// Notes a step that leads to the same state.
+    #[inline]
+    pub fn stutter(&mut self) {
+        self.generated += 1;
+    }
+
+    /// Notes a step to a candidate. `class` is called only if the search keeps steps.
+    #[inline]
+    pub fn step(
+        &mut self,
+        candidate: usize,
+        fingerprint: Fingerprint,
+        class: impl FnOnce() -> Option<ClassName>,
+    ) {
+        self.generated += 1;
+        self.push(Some(candidate as u32), fingerprint, class);
+    }
+
+    /// Notes a step that leaves the model's boundary.
+    pub fn outside(&mut self, class: impl FnOnce() -> Option<ClassName>) {
+        self.push(None, 0, class);
+    }
+
+    #[inline]
+    fn push(
+        &mut self,
+        candidate: Option<u32>,
+        fingerprint: Fingerprint,
+        class: impl FnOnce() -> Option<ClassName>,
+    ) {
+        let class = match self.classes {
+            Some(classes) => classes.number(class(), &mut self.known_classes),
+            None => UNFAIR,
+        };
+        self.list.push(Successor {
+            fingerprint,
+            candidate,
+            class,
+            begun: self.begun,
+        });
+    }
+}
+
+/// Steps any model through its `stateright::Model` methods.
+pub(crate) struct ModelStepper<'a, M: Model> {
+    model: &'a M,
+    properties: &'a [Property<M>],
+    fairness: &'a [Fairness<M>],
+    open: Vec<usize>,
+    actions: Vec<M::Action>,
+    candidates: Vec<Option<M::State>>,
+}
+
+impl<'a, M: Model> ModelStepper<'a, M> {
+    pub fn new(model: &'a M, properties: &'a [Property<M>], fairness: &'a [Fairness<M>]) -> Self {
+        Self {
+            model,
+            properties,
+            fairness,
+            open: Vec::new(),
+            actions: Vec::new(),
+            candidates: Vec::new(),
+        }
+    }
+}
+
+impl<M> Stepper<M> for ModelStepper<'_, M>
+where
+    M: Model + Sync,
+    M::State: Hash + PartialEq + Send,
+    M::Action: Clone + Send,
+{
+    type Word = M::State;
+
+    fn width(&self) -> usize {
+        1
+    }
+
+    fn look_for(&mut self, properties: &[usize]) {
+        self.open = properties.to_vec();
+    }
+
+    fn propose(&mut self, state: M::State) -> usize {
+        self.candidates.push(Some(state));
+        self.candidates.len() - 1
+    }
+
+    fn mark(&mut self, state: &[M::State], planes: &[Plane], containing: &mut Vec<usize>) {
+        for (index, plane) in planes.iter().enumerate() {
+            if plane.contains(self.properties, self.model, &state[0]) {
+                containing.push(index);
+            }
+        }
+    }
+
+    fn expand(&mut self, state: &[M::State], successors: &mut Successors<'_>) {
+        let (model, fairness, state) = (self.model, self.fairness, &state[0]);
+        let mut actions = std::mem::take(&mut self.actions);
+        model.actions(state, &mut actions);
+        for action in actions.drain(..) {
+            successors.begin_action();
+            let Some(next) = model.next_state(state, action.clone()) else {
+                continue;
+            };
+            let class = || class_of(fairness, model, &action);
+            if !model.within_boundary(&next) {
+                successors.outside(class);
+                continue;
+            }
+            for &index in &self.open {
+                if is_witness_step(&self.properties[index], model, (state, &action, &next)) {
+                    successors.witness(index, successors.fingerprint(&next));
+                }
+            }
+            if next == *state {
+                successors.stutter();
+            } else {
+                let fingerprint = successors.fingerprint(&next);
+                successors.step(self.propose(next), fingerprint, class);
+            }
+        }
+        self.actions = actions;
+    }
+
+    fn keep(
+        &mut self,
+        candidate: usize,
+        _: Option<&[M::State]>,
+        frontier: &mut Vec<M::State>,
+        witnessed: &mut Vec<usize>,
+    ) {
+        let state = self.candidates[candidate].take();
+        let state = state.expect("a candidate is kept at most once");
+        for &index in &self.open {
+            if is_witness(&self.properties[index], self.model, &state) {
+                witnessed.push(index);
+            }
+        }
+        frontier.push(state);
+    }
+
+    fn clear(&mut self) {
+        self.candidates.clear();
+    }
+}

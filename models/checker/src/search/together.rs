@@ -1,0 +1,102 @@
+//! The search for one run in which several features all occur.
+//!
+//! A state does not record which features a run has used, and the exhaustive search would grow if
+//! it did. This search therefore pairs each state with the signs seen on the way to it. It follows
+//! seeded random paths, and begins most of them at the states with the most signs. Each path puts
+//! off a random set of signs, because an early fault can leave no bounds for the features.
+
+use std::collections::{BTreeMap, HashSet};
+use std::hash::Hash;
+
+use fastrand::Rng;
+use stateright::Model;
+
+use super::FingerprintBits;
+use super::fingerprint::fingerprint;
+
+/// The evidence that a step uses a feature, or is a fault.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub enum Sign {
+    /// The description of the step contains this text.
+    Text(&'static str),
+    /// The model recognises the feature or fault with this name.
+    Named(&'static str),
+}
+
+impl Sign {
+    /// A bit for each of the signs that `is_shown` accepts.
+    pub fn bits(signs: &[Self], mut is_shown: impl FnMut(Self) -> bool) -> u64 {
+        let signs = signs.iter().rev();
+        signs.fold(0, |bits, sign| bits << 1 | u64::from(is_shown(*sign)))
+    }
+}
+
+/// A bit for each sign of a step, or `None` to skip the step.
+type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
+
+/// Whether some run shows all of `count` signs, or `None` if `states_max` states do not decide it.
+pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
+    model: &M,
+    count: usize,
+    states_max: usize,
+    shown: &mut Shown<'_, M::State, M::Action>,
+) -> Option<bool> {
+    assert!(count <= 64, "a combination has at most 64 signs");
+    let mut random = Rng::with_seed(0);
+    let (mut sets, mut put_off) = (random.fork(), 0);
+    // A range of `usize` would draw different numbers on 32-bit machines.
+    let mut below = move |count: usize| random.u32(..count as u32) as usize;
+    // The unexpanded states, by the number and the set of their signs.
+    let mut open = BTreeMap::from([((0, 0), model.init_states())]);
+    let (mut visited, mut actions) = (HashSet::new(), Vec::new());
+    let mut path: Option<(u64, M::State)> = None;
+    while visited.len() < states_max {
+        let (seen, state) = match path.take() {
+            Some(last) => last,
+            None => {
+                put_off = sets.u64(..);
+                open.retain(|_, states| !states.is_empty());
+                let skipped = match open.len() {
+                    0 => return Some(false),
+                    all => below(all).min(below(all)).min(below(all)),
+                };
+                let (&(_, seen), states) = open.iter_mut().nth_back(skipped)?;
+                (seen, states.swap_remove(below(states.len())))
+            }
+        };
+        if seen.count_ones() as usize == count {
+            return Some(true);
+        }
+        model.actions(&state, &mut actions);
+        let mut successors = Vec::new();
+        for action in actions.drain(..) {
+            if let Some(next) = model.next_state(&state, action.clone())
+                && let Some(signs) = shown(&state, &action, &next)
+            {
+                let seen = seen | signs;
+                if visited.insert(fingerprint(&(seen, &next), FingerprintBits::Bits64)) {
+                    successors.push((seen, next));
+                }
+            }
+        }
+        let is_late = |(next, _): &(u64, _)| next & !seen & put_off != 0;
+        successors.sort_by_key(is_late);
+        let choices = match successors.partition_point(|successor| !is_late(successor)) {
+            0 => successors.len(),
+            early => early,
+        };
+        if choices > 0 {
+            path = Some(successors.swap_remove(below(choices)));
+        }
+        for (seen, next) in successors {
+            if seen.count_ones() as usize == count {
+                return Some(true);
+            }
+            open.entry((seen.count_ones(), seen))
+                .or_default()
+                .push(next);
+        }
+    }
+    None
+}

@@ -1,0 +1,72 @@
+//! The flag `--refinement`, which checks that the code follows its abstract protocol.
+//!
+//! [`quorate_proofs`] has the abstract protocols. Each model's `abstraction.rs` maps the steps of
+//! the code to their actions.
+
+use clap::{ArgAction, Args};
+use itertools::Itertools;
+use quorate_checker::instances::Extended;
+use quorate_proofs::{Element, Evaluator, Specification};
+use serde::Serialize;
+
+use crate::framework::Framework;
+
+mod family;
+
+pub(crate) use family::{HasAbstraction, Refined};
+
+/// The evaluator enumerates quorums, and pairs of them for the axioms.
+const VOTERS_MAX: u16 = 11;
+
+/// The parameters of a model that has an abstract protocol.
+pub(crate) type Refinable<P> = Extended<P, Refinement>;
+
+/// The parameters of the refinement check.
+#[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]
+pub(crate) struct Refinement {
+    /// Check that every step follows the abstract protocol that `prove` proves
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub refinement: bool,
+}
+
+impl Refinement {
+    pub(crate) fn validate(&self, framework: Framework, symmetry: bool) -> Result<(), String> {
+        if self.refinement && framework == Framework::ActorModel {
+            return Err("--refinement needs --framework system".into());
+        }
+        if self.refinement && symmetry {
+            return Err("--refinement needs --symmetry false".into());
+        }
+        Ok(())
+    }
+
+    pub(crate) fn validate_quorums(&self, voters: u16, is_unbounded: bool) -> Result<(), String> {
+        if self.refinement && is_unbounded {
+            return Err("--refinement needs a bound on terms or ballots: give 1 or more".into());
+        }
+        if self.refinement && voters > VOTERS_MAX {
+            return Err(format!(
+                "--refinement enumerates quorums: give at most {VOTERS_MAX} servers or acceptors"
+            ));
+        }
+        Ok(())
+    }
+}
+
+pub(crate) fn evaluator(text: &str, fixed: &[(&str, Vec<Element>)]) -> Evaluator {
+    let specification = Specification::parse(text).expect("the abstract protocols are valid");
+    Evaluator::new(specification, fixed)
+}
+
+/// All sets of `size` members. They do not come from the code's own `is_quorum`, so a wrong quorum
+/// in the code violates a guard.
+pub(crate) fn quorums(members: &[Element], size: usize) -> Vec<Element> {
+    let sets = members.iter().combinations(size);
+    sets.map(|set| set.into_iter().map(|member| 1 << member).sum())
+        .collect()
+}
+
+/// A term, an index or a ballot of a model.
+pub(crate) fn number(number: u64) -> Element {
+    Element::try_from(number).expect("the numbers of a model are small")
+}

@@ -1,0 +1,4 @@
+//! Protocols in Stateright's `ActorModel`.
+
+pub mod actor;
+pub(crate) mod actor_system;

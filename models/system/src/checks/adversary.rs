@@ -1,0 +1,401 @@
+//! The CAP theorem over what is here: an adversary cuts the network, has something written on one side of the cut, and then reads on
+//! the other.
+//!
+//! Whoever reads there cannot tell whether anything was written. So either somebody waits for ever, or the read does not return what
+//! was written before (S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of Consistent, Available, Partition-tolerant Web
+//! Services*, SIGACT News 33(2), 2002, Theorem 1). That is no claim about all protocols: it is decided here, for each protocol, each
+//! cut and each two processes, which of the two it gives up. And it is shown that the reader cannot tell: what its side does in the run
+//! against the protocol, it can do although nothing was written.
+
+use itertools::Itertools;
+use quorate::protocol::{ProcessId, ProcessSet, Protocol};
+use quorate_checker::quotient::{Quotient, Representative};
+use quorate_checker::report::RunReport;
+use quorate_checker::{Claimed, Condition, End, Options, Property, Run, Verdict, explore};
+use stateright::Model;
+
+use super::subject::Typed;
+use crate::environment::cuts::cuts;
+use crate::environment::{Environment, NetworkKind, Timers};
+use crate::ids::model::{IdModel, IdState, Subject, claimed, describe_turns};
+use crate::ids::state::{VIEW, parts};
+use crate::ids::{self, Id, Scratch};
+use crate::model::{Application, System, SystemState};
+use crate::processes::Action;
+
+/// What a client may want.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Access {
+    /// To write.
+    Write,
+    /// To read.
+    Read,
+}
+
+/// The response to a client.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Answer {
+    /// The write has taken effect.
+    Written,
+    /// The value that a read returns is that before all writes.
+    Initial,
+    /// The value that a read returns is another one.
+    Other,
+    /// An error, a refusal, a redirection, an unknown outcome. The client has no answer, and gets none.
+    Refused,
+}
+
+/// What the adversary needs to know of a protocol.
+pub trait Served<P: Protocol>: Clone + Send + Sync + 'static {
+    /// Whether a process takes such requests.
+    fn takes(&self, protocol: &P, process: ProcessId, access: Access) -> bool;
+
+    /// A request for one object, which is always the same.
+    fn request(&self, access: Access) -> P::Request;
+
+    /// The answer that an output gives to such a request; `None` if it gives none.
+    fn answer(&self, access: Access, output: &P::Output) -> Option<Answer>;
+
+    /// Whether the processes have come so far that they would answer: then the network is cut.
+    fn are_ready(&self, processes: &[&P::State]) -> bool;
+
+    /// The same state in other words, if states are to be taken for one that differ in numbers only: see [`Quotient`].
+    fn canonical(
+        &self,
+        _system: &System<P, Adversary<Self>>,
+        state: &SystemState<P, Adversary<Self>>,
+    ) -> SystemState<P, Adversary<Self>>
+    where
+        P: 'static,
+    {
+        state.clone()
+    }
+}
+
+/// The clients: one writes, and then another one reads.
+#[derive(Clone, Debug)]
+pub struct Adversary<S> {
+    served: S,
+    writer: ProcessId,
+    reader: ProcessId,
+}
+
+/// What has become of a request.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Progress {
+    /// It was not made.
+    Due,
+    /// It is never made.
+    Omitted,
+    /// It has no answer.
+    Waits,
+    /// It has this answer.
+    Answered(Answer),
+}
+
+/// What has become of the write, and of the read.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub struct Asked {
+    /// The write.
+    pub write: Progress,
+    /// The read.
+    pub read: Progress,
+}
+
+impl<P: Protocol + 'static, S: Served<P>> Application<P> for Adversary<S> {
+    type View = Asked;
+
+    fn initial(&self) -> Asked {
+        Asked {
+            write: Progress::Due,
+            read: Progress::Due,
+        }
+    }
+
+    /// With a write, and without.
+    fn initials(&self) -> Vec<Asked> {
+        let without = Asked {
+            write: Progress::Omitted,
+            read: Progress::Due,
+        };
+        vec![Application::<P>::initial(self), without]
+    }
+
+    fn requests(&self, asked: &Asked, requests: &mut Vec<(ProcessId, P::Request)>) {
+        match (asked.write, asked.read) {
+            (Progress::Due, _) => requests.push((self.writer, self.served.request(Access::Write))),
+            (Progress::Omitted | Progress::Answered(Answer::Written), Progress::Due) => {
+                requests.push((self.reader, self.served.request(Access::Read)));
+            }
+            _ => {}
+        }
+    }
+
+    fn may_withhold(&self, _: ProcessId, _: &P::State, _: &P::Timer) -> bool {
+        false
+    }
+
+    fn submitted(&self, asked: &Asked, process: ProcessId, _: &P::Request) -> Option<Asked> {
+        Some(self.noted(*asked, process, Progress::Waits))
+    }
+
+    fn told(&self, asked: &Asked, process: ProcessId, output: &P::Output) -> Option<Asked> {
+        let (access, progress) = match process == self.writer {
+            true => (Access::Write, asked.write),
+            false => (Access::Read, asked.read),
+        };
+        let answer = self.served.answer(access, output)?;
+        let waits = progress == Progress::Waits;
+        waits.then(|| self.noted(*asked, process, Progress::Answered(answer)))
+    }
+}
+
+impl<S> Adversary<S> {
+    fn noted(&self, asked: Asked, process: ProcessId, progress: Progress) -> Asked {
+        match process == self.writer {
+            true => Asked {
+                write: progress,
+                ..asked
+            },
+            false => Asked {
+                read: progress,
+                ..asked
+            },
+        }
+    }
+}
+
+/// What a protocol gives up.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub enum GivenUp {
+    /// Somebody who writes, or reads, waits for ever.
+    Availability,
+    /// A read does not return what was written before it.
+    Linearizability,
+}
+
+/// One attack.
+#[derive(Clone, Debug)]
+pub struct Attack {
+    /// The process at which something is written.
+    pub writer: ProcessId,
+    /// The process at which it is read.
+    pub reader: ProcessId,
+    /// The processes that the cut separates from process 0.
+    pub cut: ProcessSet,
+    /// What the protocol gives up, with a run that shows it; none of both if it escapes.
+    pub given_up: Option<(GivenUp, RunReport)>,
+    /// Whether the search came to its end.
+    pub is_decided: bool,
+}
+
+/// Attacks a protocol in every way: each two processes, and each cut between them.
+pub fn attack<P, S>(served: &S, protocol: impl Fn() -> P) -> Vec<Attack>
+where
+    P: Protocol + 'static,
+    S: Served<P>,
+    System<P, Adversary<S>>:
+        Model<State = SystemState<P, Adversary<S>>, Action = Action<P>> + Send + Sync,
+    SystemState<P, Adversary<S>>: Send + Sync,
+    Action<P>: Send + Sync,
+{
+    let processes = protocol().processes();
+    let ids = (0..).map(ProcessId).take(processes);
+    let pairs = ids.clone().cartesian_product(ids);
+    let attacks = pairs.flat_map(|(writer, reader)| {
+        let apart = cuts(processes).filter(move |cut| cut.contains(writer) != cut.contains(reader));
+        apart.map(move |cut| (writer, reader, cut))
+    });
+    let attacks = attacks.filter_map(|(writer, reader, cut)| {
+        let protocol = protocol();
+        let are_served = served.takes(&protocol, writer, Access::Write)
+            && served.takes(&protocol, reader, Access::Read);
+        are_served.then(|| {
+            let adversary = Adversary {
+                served: served.clone(),
+                writer,
+                reader,
+            };
+            attack_once(protocol, adversary, cut)
+        })
+    });
+    attacks.collect()
+}
+
+const SAME: &str = "the quotient preserves transitions";
+const LINEARIZABLE: &str = "a read returns what was written before it";
+
+fn attack_once<P, S>(protocol: P, adversary: Adversary<S>, cut: ProcessSet) -> Attack
+where
+    P: Protocol + 'static,
+    S: Served<P>,
+    System<P, Adversary<S>>:
+        Model<State = SystemState<P, Adversary<S>>, Action = Action<P>> + Send + Sync,
+    SystemState<P, Adversary<S>>: Send + Sync,
+    Action<P>: Send + Sync,
+{
+    type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
+    type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
+    let (writer, reader) = (adversary.writer, adversary.reader);
+    // Accurate timers notice the cut. Messages across it would pile up without end, so a link holds a few only: more than processes on
+    // one side ever have in flight, for their timers wait until all messages have arrived.
+    let environment = Environment {
+        network: NetworkKind::Fifo,
+        link_max: 8,
+        timers: Timers::Accurate,
+        partitions: 1,
+        heals: false,
+        ..Environment::default()
+    };
+    let fairness = System::fairness_of_classes(&environment, false);
+    let mut system = System::new(protocol, adversary, environment);
+    let starts = system.init_states().into_iter();
+    let starts = starts.map(|start| cut_when_ready(&system, start, cut));
+    let (with_write, without) = starts
+        .collect_tuple()
+        .expect("an adversary begins in two ways");
+    system.begin_at(with_write);
+    let classes = Quotient::new(system, |system: &System<P, Adversary<S>>, state| {
+        system.application().served.canonical(system, state)
+    });
+
+    let waits = |progress: fn(&Asked) -> Progress| {
+        Condition::leads_to(
+            1,
+            move |_: &Classes<P, S>, state: &State<P, S>, _| progress(&state.view) != Progress::Due,
+            move |_, state, _| {
+                let progress = progress(&state.view);
+                matches!(progress, Progress::Answered(answer) if answer != Answer::Refused)
+            },
+        )
+    };
+    let is_linearizable = |_: &Classes<P, S>, state: &State<P, S>| {
+        let is_written = state.view.write == Progress::Answered(Answer::Written);
+        !is_written || state.view.read != Progress::Answered(Answer::Initial)
+    };
+    let properties = [
+        Property::holds(LINEARIZABLE, Condition::always(is_linearizable)),
+        Property::holds("who writes is answered", waits(|asked| asked.write)),
+        Property::holds("who reads is answered", waits(|asked| asked.read)),
+    ];
+    let system = &classes.model;
+    let siege = Siege {
+        subject: &Typed::new(&classes, &properties, &fairness),
+        without: system.ids_of(&without),
+        read: &|view| system.views.get(view).read,
+        reader,
+        cut,
+    };
+    let (given_up, is_decided) = siege.run();
+    Attack {
+        writer,
+        reader,
+        cut,
+        given_up,
+        is_decided,
+    }
+}
+
+/// Whether a state has the steps of its canonical form.
+fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool {
+    model.commutes(state, &claimed(model.model.0).fairness, &[])
+}
+
+/// One attack on ids.
+struct Siege<'a> {
+    /// Its properties are linearizability, and then availability.
+    subject: &'a dyn Subject,
+    /// The first state of the runs in which nothing is written.
+    without: ids::state::State,
+    /// The progress of the read in a view.
+    read: &'a dyn Fn(Id) -> Progress,
+    reader: ProcessId,
+    cut: ProcessSet,
+}
+
+impl Siege<'_> {
+    /// What the protocol gives up, and whether the search came to its end.
+    fn run(&self) -> (Option<(GivenUp, RunReport)>, bool) {
+        let Claimed {
+            model,
+            mut properties,
+            fairness,
+        } = claimed(self.subject);
+        let is_decided = |end| matches!(end, End::Exhausted | End::Found);
+        let options = Options {
+            threads: 1,
+            ..Options::default()
+        };
+        let to_first = Options {
+            stop_at: Some(LINEARIZABLE),
+            ..options.clone()
+        };
+        let exploration = explore(&model, &[properties.remove(0)], &[], &to_first);
+        let stale = exploration.verdicts[0].counterexample();
+        if let Some(run) = stale.filter(|run| self.reader_cannot_tell(run)) {
+            let given_up = (GivenUp::Linearizability, describe_turns(&model, run, 0));
+            return (Some(given_up), is_decided(exploration.end));
+        }
+
+        properties.push(Property::holds(SAME, Condition::always(preserves_steps)));
+        let exploration = explore(&model, &properties, &fairness, &options);
+        let is_sound = exploration.verdict(SAME).is_some_and(Verdict::holds);
+        assert!(is_sound, "the quotient does not preserve transitions");
+        let mut endless = exploration
+            .verdicts
+            .iter()
+            .filter_map(Verdict::counterexample);
+        let given_up = endless
+            .next()
+            .map(|run| (GivenUp::Availability, describe_turns(&model, run, 1)));
+        (given_up, is_decided(exploration.end))
+    }
+
+    /// Whether the reader cannot tell a run from one in which nothing was written: its side of the
+    /// partition takes the same steps there, and gives the same answer.
+    fn reader_cannot_tell(&self, run: &Run<IdModel<'_>>) -> bool {
+        let system = self.subject.system();
+        let is_beside = |process| self.cut.contains(process) == self.cut.contains(self.reader);
+        let mut state = self.without.clone();
+        for (action, _) in &run.steps {
+            let process = match *action {
+                ids::Action::Deliver(message) => message.to,
+                ids::Action::Timeout(id, _)
+                | ids::Action::Submit(id, _)
+                | ids::Action::Flush(id) => id,
+                _ => return false,
+            };
+            if !is_beside(process) {
+                continue;
+            }
+            let is_enabled = system.enabled(&state).contains(action);
+            let next = is_enabled.then(|| system.after(&state, *action, &mut Scratch::default()));
+            let Some(next) = next.flatten() else {
+                return false;
+            };
+            state = next;
+        }
+        let last = &run.last().ids;
+        let mut beside = system.tables.process_ids().filter(|id| is_beside(*id));
+        beside.all(|id| parts(last).0[id.index()] == parts(&state).0[id.index()])
+            && (self.read)(last[VIEW]) == (self.read)(state[VIEW])
+    }
+}
+
+/// The state after a cut. The network parts as soon as the processes are ready, before the first request; or in the first state, if
+/// [`System::when`] finds no such moment.
+fn cut_when_ready<P, S>(
+    system: &System<P, Adversary<S>>,
+    start: SystemState<P, Adversary<S>>,
+    cut: ProcessSet,
+) -> SystemState<P, Adversary<S>>
+where
+    P: Protocol + 'static,
+    S: Served<P>,
+{
+    let served = &system.application().served;
+    let ready = system.when(&start, |processes| served.are_ready(processes));
+    let ready = ready.unwrap_or(start);
+    let cut = system.next_state(&ready, Action::Partition(cut));
+    cut.expect("the network is whole, and may part")
+}

@@ -1,0 +1,88 @@
+//! Systems as models of a command line: see [`quorate_checker::entry::Family`].
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::rc::Rc;
+
+use quorate::protocol::{Permute, ProcessSet, Protocol};
+use quorate_checker::Claimed;
+use quorate_checker::check::{AnyModel, any_model};
+use quorate_checker::quotient::{Comparable, Quotient};
+use stateright::Model;
+
+use super::system_model::SystemModel;
+use crate::actors::actor_system::{ActorChecks, ActorSystem};
+use crate::model::{Application, System, SystemState};
+use crate::processes::Action;
+use crate::reductions::symmetry::{Permutable, orbits};
+
+/// Processes in Quorate's environment. `build` makes the model with its claims, each time the same.
+pub fn in_system<P: Protocol, A: Application<P>>(
+    build: impl Fn() -> Claimed<System<P, A>> + 'static,
+) -> Box<dyn AnyModel>
+where
+    System<P, A>: Model<State = SystemState<P, A>, Action = Action<P>> + Send + Sync + 'static,
+    SystemState<P, A>: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+    Action<P>: Clone + Debug + PartialEq + Send + Sync,
+{
+    Box::new(SystemModel(Box::new(move || Box::new(build()))))
+}
+
+/// The same, of which states that differ in numbers only are one.
+pub fn in_quotient<P: Protocol, A: Application<P>>(
+    build: impl Fn() -> Claimed<Quotient<System<P, A>>> + 'static,
+) -> Box<dyn AnyModel>
+where
+    System<P, A>: Comparable<State = SystemState<P, A>, Action = Action<P>> + Send + Sync + 'static,
+    SystemState<P, A>: Clone + Debug + Eq + Hash + Send + Sync + 'static,
+    Action<P>: Clone + Debug + PartialEq + Send + Sync,
+{
+    Box::new(SystemModel(Box::new(move || Box::new(build()))))
+}
+
+/// Processes in Quorate's environment. If some of them are interchangeable, states that differ only in which of them is which are one.
+pub fn in_system_or_orbits<P, A>(
+    interchangeable: Option<Vec<ProcessSet>>,
+    build: impl Fn() -> Claimed<System<P, A>> + 'static,
+) -> Box<dyn AnyModel>
+where
+    P: Permutable,
+    A: Application<P, View: Permute>,
+    System<P, A>: Comparable<State = SystemState<P, A>, Action = Action<P>> + Send + Sync + 'static,
+    SystemState<P, A>: Clone + Debug + Eq + Hash + Send + Sync + 'static,
+    Action<P>: Clone + Debug + PartialEq + Send + Sync,
+{
+    match interchangeable {
+        None => in_system(build),
+        Some(interchangeable) => in_quotient(move || orbits(build(), interchangeable.clone())),
+    }
+}
+
+/// The same processes and properties as [`in_system`], in an [`ActorSystem`].
+pub fn in_actor_system<P, A>(
+    build: impl Fn() -> Claimed<System<P, A>> + 'static,
+) -> Box<dyn AnyModel>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
+    A: Application<P, View: Send + Sync> + Send + Sync + 'static,
+{
+    let (build, forgets) = (Rc::new(build), |system: System<P, A>| {
+        system.application().spent_rules() > 0
+    });
+    let forgetting = forgets(build().model).then(|| {
+        let build = Rc::clone(&build);
+        in_system(move || build())
+    });
+    let build = Box::new(move || ActorSystem::with_properties(build()));
+    Box::new(ActorChecks { build, forgetting })
+}
+
+/// A model in Stateright's `ActorModel`.
+pub fn in_actor_model<M>(build: impl Fn() -> Claimed<M> + 'static) -> Box<dyn AnyModel>
+where
+    M: Model + Send + Sync + 'static,
+    M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+    M::Action: Clone + Debug + PartialEq + Send + Sync,
+{
+    any_model(build)
+}

@@ -1,0 +1,12 @@
+//! Searches of a system, and their connection to the command line.
+
+pub mod adversary;
+pub mod cost;
+pub mod entry;
+pub(crate) mod protocol_check;
+pub(crate) mod subject;
+mod system_model;
+
+/// Titles of the properties and fairness assumptions that this crate defines, in the format of
+/// [`Presentation::titles`](quorate_checker::presentation::Presentation::titles).
+pub const TITLES: &str = include_str!("titles.txt");

@@ -1,0 +1,292 @@
+//! Checks a protocol with a list of requests and some properties.
+
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use quorate::protocol::{ProcessId, Protocol};
+use quorate_checker::presentation::Presentation;
+use quorate_checker::program::Program;
+use quorate_checker::report::CheckReport;
+use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
+
+use super::TITLES;
+use super::entry::in_system;
+use crate::environment::{Disk, Environment, FullLinks, Timers};
+use crate::model::script::Script;
+use crate::model::{Application, System, SystemState, scoped};
+use crate::processes::Action;
+
+const READS_BACK: &str = "The records on disk match Protocol::durable";
+
+/// A state of a [`ProtocolCheck`]. Its `view` is an [`Observed`](crate::Observed).
+pub type ProtocolState<P> = SystemState<P, Script<P>>;
+
+type Model<P> = System<P, Script<P>>;
+
+/// A protocol with the requests to submit and the properties to check. `docs/tutorial.md` has a
+/// complete example.
+///
+/// One invariant is built in: the records that a process has written add up to
+/// [`Protocol::durable`] of its state.
+///
+/// # Default fairness
+///
+/// Liveness properties assume that requests are submitted and messages in flight are delivered. As
+/// far as the environment allows it, they also assume that timers fire, writes complete, processes
+/// recover, partitions heal and the system stabilises. Faults never have to happen.
+///
+/// All of these assumptions are weak, except that of timers that wait until the system is idle.
+#[derive(Clone, Debug)]
+#[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
+pub struct ProtocolCheck<P: Protocol + 'static> {
+    protocol: P,
+    script: Script<P>,
+    environment: Environment,
+    properties: Vec<Property<Model<P>>>,
+    /// The assumptions that were added.
+    fairness: Vec<Fairness<Model<P>>>,
+}
+
+impl<P> ProtocolCheck<P>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Clone + Send + Sync + 'static,
+{
+    /// The protocol in the default [`Environment`], without requests.
+    pub fn new(protocol: P) -> Self {
+        Self {
+            protocol,
+            script: Script::default(),
+            environment: Environment::default(),
+            properties: vec![Property::holds(READS_BACK, scoped::recovery_reads_back())],
+            fairness: Vec::new(),
+        }
+    }
+
+    /// Adds a request, which is submitted once, at any time when the process is up.
+    ///
+    /// # Panics
+    ///
+    /// If the protocol has no such process.
+    #[track_caller]
+    pub fn request(mut self, process: ProcessId, request: P::Request) -> Self {
+        let count = self.protocol.processes();
+        assert!(
+            process.index() < count,
+            "there is no process {process:?}: the protocol has {count}, numbered from 0"
+        );
+        self.script.requests.push((process, request));
+        self
+    }
+
+    /// Sets the environment. Flags on the command line override its fields.
+    pub fn environment(mut self, environment: Environment) -> Self {
+        self.environment = environment;
+        self
+    }
+
+    /// Lets a timer fire only if `permits` is true. This bounds a protocol whose timers increase a
+    /// term or a ballot. A liveness property that fails only at this bound is undecided.
+    pub fn bound_timers(
+        mut self,
+        permits: impl Fn(ProcessId, &P::State, &P::Timer) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.script.timer_guard = Some(Arc::new(permits));
+        self
+    }
+
+    /// Adds a property of any kind.
+    ///
+    /// # Panics
+    ///
+    /// If another property has the same name. So do the other methods that add a property.
+    #[track_caller]
+    pub fn property(mut self, property: Property<Model<P>>) -> Self {
+        let is_new = self.properties.iter().all(|p| p.name != property.name);
+        assert!(is_new, "two properties are named {:?}", property.name);
+        self.properties.push(property);
+        self
+    }
+
+    /// Adds an invariant.
+    #[track_caller]
+    pub fn always(
+        self,
+        name: &'static str,
+        holds: impl Fn(&ProtocolState<P>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let condition = Condition::always(move |_, state| holds(state));
+        self.property(Property::holds(name, condition))
+    }
+
+    /// Adds the property that some reachable state satisfies `holds`.
+    #[track_caller]
+    pub fn sometimes(
+        self,
+        name: &'static str,
+        holds: impl Fn(&ProtocolState<P>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let condition = Condition::sometimes(move |_, state| holds(state));
+        self.property(Property::holds(name, condition))
+    }
+
+    /// Adds the property that in every fair run, each `trigger` state is a `goal` state or is
+    /// followed by one.
+    #[track_caller]
+    pub fn leads_to(
+        self,
+        name: &'static str,
+        trigger: impl Fn(&ProtocolState<P>) -> bool + Send + Sync + 'static,
+        goal: impl Fn(&ProtocolState<P>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let condition = Condition::leads_to(
+            1,
+            move |_, state, _| trigger(state),
+            move |_, state, _| goal(state),
+        );
+        self.property(Property::holds(name, condition))
+    }
+
+    /// Adds a fairness assumption. The defaults still apply to the actions that it does not cover.
+    pub fn fairness(mut self, fairness: Fairness<Model<P>>) -> Self {
+        self.fairness.push(fairness);
+        self
+    }
+
+    /// Runs the command line with the arguments of this process: `check` (the default),
+    /// `simulate`, `explore` or `draw`. Each field of the [`Environment`] is a flag.
+    pub fn main(self) -> ExitCode {
+        self.program().main()
+    }
+
+    /// Checks every property without printing anything.
+    ///
+    /// # Panics
+    ///
+    /// If the environment is [invalid](Environment::validate).
+    #[track_caller]
+    pub fn check(self) -> CheckReport {
+        self.program().check()
+    }
+
+    /// Checks every property, and returns the report.
+    ///
+    /// # Panics
+    ///
+    /// If the environment is invalid, or a property is violated or undecided. The message has the
+    /// counterexample.
+    #[track_caller]
+    pub fn assert_properties(self) -> CheckReport {
+        self.program().assert_properties()
+    }
+
+    fn program(self) -> Program<Environment> {
+        Program {
+            name: None,
+            parameters: self.environment.clone(),
+            presentation: presentation(),
+            build: Box::new(move |environment| {
+                environment.validate(self.protocol.processes())?;
+                let check = self.clone().environment(environment.clone());
+                Ok(in_system(move || check.clone().build()))
+            }),
+        }
+    }
+
+    fn build(mut self) -> Claimed<Model<P>> {
+        let is_bounded =
+            self.script.timer_guard.is_some() || self.environment.full_links == FullLinks::HoldUp;
+        let mut fairness = Vec::new();
+        for property in &mut self.properties {
+            if is_bounded && property.condition.is_liveness() {
+                let own = property.bound.take();
+                property.bound = Some(Arc::new(move |system, state| {
+                    is_at_bound(system, state) || own.as_ref().is_some_and(|own| own(system, state))
+                }));
+            }
+        }
+        if self.properties.iter().any(|p| p.condition.is_liveness()) {
+            fairness = self.fairness;
+            fairness.extend(default_fairness(&self.environment));
+        }
+        Claimed {
+            model: System::new(self.protocol, self.script, self.environment),
+            properties: self.properties,
+            fairness,
+        }
+    }
+}
+
+/// Whether a bound of the model disables an action that a real system could take.
+fn is_at_bound<P: Protocol>(system: &Model<P>, state: &ProtocolState<P>) -> bool {
+    let forbids_timer = |(id, process)| {
+        let timers = system.protocol().timers(process);
+        (timers.iter()).any(|timer| !system.application().permits(id, process, timer))
+    };
+    system.is_held_up(state) || state.live().any(forbids_timer)
+}
+
+fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Model<P>>> {
+    let mut fairness = vec![System::requests(), System::deliveries()];
+    match environment.timers {
+        Timers::Never => {}
+        Timers::Asynchronous if !environment.stabilises => fairness.push(System::timers()),
+        // One process's retransmissions would disable the timers of the others infinitely often.
+        _ => fairness.push(Fairness {
+            strength: Strength::Strong,
+            ..System::timers()
+        }),
+    }
+    if environment.disk == Disk::Buffered {
+        fairness.push(System::flushes());
+    }
+    if environment.crashes > 0 && environment.recovery {
+        fairness.push(System::recoveries());
+    }
+    if environment.partitions > 0 && environment.heals {
+        fairness.push(System::heals());
+    }
+    if environment.stabilises {
+        fairness.push(Fairness::weak("stabilisation", |_, action| {
+            matches!(action, Action::Stabilise).then_some(0)
+        }));
+    }
+    fairness
+}
+
+fn presentation() -> Presentation {
+    let mut presentation = Presentation::default();
+    presentation.titles = TITLES;
+    presentation.bounds = |environment| {
+        let kind = |field: &str| environment[field].as_str().unwrap_or_default();
+        let mut parts = vec![
+            format!("{} network", kind("network")),
+            format!("{} disk", kind("disk")),
+            match kind("timers") {
+                "never" => "no timeouts".to_owned(),
+                timers => format!("{timers} timers"),
+            },
+        ];
+        for (field, one) in [
+            ("drops", "drop"),
+            ("crashes", "crash"),
+            ("partitions", "partition"),
+        ] {
+            match environment[field].as_u64().unwrap_or_default() {
+                0 => {}
+                1 => parts.push(format!("1 {one}")),
+                count => parts.push(format!("{count} {field}")),
+            }
+        }
+        for (field, unusual, text) in [
+            ("recovery", false, "no recovery"),
+            ("heals", false, "no healing"),
+            ("stabilises", true, "partial synchrony"),
+        ] {
+            if environment[field] == unusual {
+                parts.push(text.to_owned());
+            }
+        }
+        parts.join(", ")
+    };
+    presentation
+}

@@ -1,0 +1,86 @@
+//! The two environments that a protocol's processes can be placed in, and in what order the application above
+//! them asks.
+
+use clap::ValueEnum;
+use quorate::protocol::ProcessSet;
+use serde::Serialize;
+
+use super::{Disk, Environment, Timers};
+
+/// The most permutations of interchangeable processes: those of 7. Each part of a state is kept under each of them.
+const PERMUTATIONS_MAX: usize = 5040;
+
+/// The framework that provides the environment of the processes.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum Framework {
+    /// Quorate's own environment, which is faster and has buffered disks.
+    System,
+    /// Stateright's `ActorModel`, within the same bounds.
+    ActorModel,
+}
+
+/// In what order the application makes its requests.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum RequestOrder {
+    /// Requests in the intended order, with retries.
+    Orderly,
+    /// Any request at any time.
+    Any,
+}
+
+impl Framework {
+    /// Why these assumptions cannot be expressed in it, if they cannot.
+    ///
+    /// # Errors
+    ///
+    /// A sentence that says what can be, and what to do.
+    pub fn validate(&self, environment: &Environment, _: RequestOrder) -> Result<(), String> {
+        match (self, environment.disk) {
+            (Self::ActorModel, Disk::Buffered) => Err(
+                "Stateright's ActorModel has no buffered disk, because an actor saves and sends in \
+                 one step: use --disk atomic, or --framework system"
+                    .into(),
+            ),
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses symmetry reduction where it is not right, or where there are too many ways to exchange these sets of processes.
+    ///
+    /// # Errors
+    ///
+    /// A sentence that says what to do.
+    pub fn validate_symmetry(
+        &self,
+        environment: &Environment,
+        interchangeable: &[ProcessSet],
+    ) -> Result<(), String> {
+        let ways = (interchangeable.iter())
+            .flat_map(|alike| 1..=alike.len())
+            .fold(1_usize, usize::saturating_mul);
+        if ways > PERMUTATIONS_MAX {
+            return Err(format!(
+                "--symmetry supports at most {PERMUTATIONS_MAX} permutations of processes, but this \
+                 instance has {ways}: use fewer processes, or omit --symmetry"
+            ));
+        }
+        if *self == Self::ActorModel {
+            return Err(
+                "--symmetry does not work with Stateright's ActorModel: use --framework system, or \
+                 omit --symmetry"
+                    .into(),
+            );
+        }
+        if environment.stabilises || environment.timers == Timers::Accurate {
+            return Err(
+                "--symmetry does not work with accurate timers, because they make processes \
+                 campaign in id order: use --timers asynchronous without --stabilises, or omit \
+                 --symmetry"
+                    .into(),
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,252 @@
+//! The typed protocol and application behind the tables: the only code that a table miss runs.
+
+use std::cmp::Ordering;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use quorate::protocol::{self, Effect, EffectList, Permutation, ProcessId, Protocol, TimerKind};
+use quorate_checker::panic_message;
+
+use super::store::{Reported, Stores};
+use super::{Application, System};
+use crate::ids::inquiry::{Fault, Probed};
+use crate::ids::interned::content_hash;
+use crate::ids::state::cut_set;
+use crate::ids::tables::Tables;
+use crate::ids::{Code, Id, Input, News, Note, Outcome, Part, Party};
+use crate::processes::{Envelope, Event, Process};
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
+    fn blank(&self, id: ProcessId) -> Id {
+        self.process_id(Process::blank(id, self.application.disk(id)))
+    }
+
+    fn step(&self, process: Id, input: Input) -> Outcome {
+        let (after, events) = (self.stores).step((&self.protocol, &self.tables), process, input);
+        let message_id = |envelope| self.message_id(envelope);
+        let observed = self.refinement.as_ref().map(|it| it.observed(&events));
+        let step = (events, observed.unwrap_or_default());
+        let (sent, outputs) = (self.stores).releases(&self.tables, after.id, step, &message_id);
+        Outcome {
+            process: self.process_id(after),
+            sent,
+            outputs,
+        }
+    }
+
+    fn view_after(&self, view: Id, news: News) -> Id {
+        let (before, stores) = (self.views.get(view), &self.stores);
+        let refined = self.refinement.as_ref().zip(before.memo().2.as_ref());
+        let (mut after, history);
+        match news {
+            News::Submitted(id) => {
+                let (process, request) = (stores.requests.owner(id), stores.requests.get(id));
+                after = self.application.submitted(&before, process, &request);
+                history = refined.map(|(it, history)| it.after(history, Some(&request), &[]));
+            }
+            News::Outputs(id) => {
+                let Reported { outputs, observed } = &*stores.outputs.get(id);
+                history = refined.map(|(it, history)| it.after(history, None, observed));
+                after = None;
+                for output in outputs {
+                    let view = after.as_ref().unwrap_or(&*before);
+                    let next = (self.application).told(view, stores.outputs.owner(id), output);
+                    after = next.or(after);
+                }
+            }
+        }
+        if after.is_none() && history == before.memo().2 {
+            return view;
+        }
+        self.view_id_with(after.unwrap_or_else(|| A::View::clone(&before)), history)
+    }
+
+    fn exercises(&self, feature: &str, before: Id, after: Id) -> bool {
+        let [before, after] = [before, after].map(|id| self.stores.processes.get(id));
+        let states = before.state().zip(after.state());
+        states.is_some_and(|(before, after)| self.application.exercises(feature, before, after))
+    }
+
+    fn compare(&self, one: Id, other: Id) -> Ordering {
+        let envelopes = &self.stores.network.envelopes;
+        Envelope::cmp(&envelopes.get(one), &envelopes.get(other))
+    }
+
+    fn timer_kind(&self, process: Id, timer: Id) -> TimerKind {
+        let process = self.stores.processes.get(process);
+        let state = process.state().expect("a process with a timer is up");
+        self.protocol
+            .timer_kind(state, &self.stores.timers.get(timer))
+    }
+
+    fn withholds(&self, state: &[Id], timers: &[(ProcessId, Id)], withheld: &mut [bool]) {
+        let (state, environment) = (self.typed(state), &self.tables.environment);
+        for (at, &(process, timer)) in timers.iter().enumerate() {
+            let timer = self.stores.timers.get(timer);
+            withheld[at] = (self.application).withholds(environment, &state, process, &timer);
+        }
+    }
+
+    fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]) {
+        let (application, envelope) = (
+            &self.application,
+            self.stores.network.envelopes.get(message),
+        );
+        let process = |part| self.stores.processes.get(part);
+        for (at, &part) in parts.iter().enumerate() {
+            for rule in 0..self.tables.forgetting.rules {
+                let is_past = match party {
+                    Party::Sender => {
+                        application.is_past_for_sender(rule, &envelope, process(part).knowledge())
+                    }
+                    Party::Receiver => {
+                        application.is_past_for_receiver(rule, &envelope, process(part).knowledge())
+                    }
+                    Party::View => {
+                        application.is_past_for_view(rule, &envelope, &self.views.get(part))
+                    }
+                };
+                rules[at] |= u64::from(is_past) << rule;
+            }
+        }
+    }
+
+    fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id> {
+        let (mut typed, mut others) = (Vec::new(), Vec::new());
+        for &id in sent {
+            typed.push(self.stores.network.envelopes.get(id));
+        }
+        for envelope in self.application.with_other_numbers(&typed) {
+            others.push(self.message_id(envelope));
+        }
+        others
+    }
+
+    fn state_hash(&self, process: Id) -> u128 {
+        content_hash(&self.stores.processes.get(process).state())
+    }
+
+    fn probe(&self, process: Id, messages: &[Id]) -> Probed {
+        let answer_id =
+            |answer| (!self.application.is_lost(&answer)).then(|| self.message_id(answer));
+        (self.stores).probe(&self.protocol, process, messages, &answer_id)
+    }
+
+    fn permuted(&self, part: Part, permutation: &Permutation) -> Id {
+        let permuting = self.permuting.as_ref();
+        (permuting.expect("the system was made for orbits").part)(self, part, permutation)
+    }
+}
+
+/// These are generic over the protocol alone, so all applications of a protocol share them.
+impl<P: Protocol + 'static> Stores<P> {
+    fn step(
+        &self,
+        (protocol, tables): (&P, &Tables),
+        process: Id,
+        input: Input,
+    ) -> (Process<P>, Vec<Event<P>>) {
+        let process = self.processes.get(process);
+        process.after(self.happening(input), protocol, &tables.environment)
+    }
+
+    /// The list of the messages among a process's events, and its outputs.
+    fn releases(
+        &self,
+        tables: &Tables,
+        process: ProcessId,
+        (events, observed): (Vec<Event<P>>, Vec<Event<P>>),
+        message_id: &dyn Fn(Envelope<P::Message>) -> Id,
+    ) -> (Option<Id>, Option<Id>) {
+        let (mut sent, mut outputs) = (Vec::new(), Vec::new());
+        for event in events {
+            match event {
+                Event::Sent(envelope, _) => sent.push(message_id(envelope)),
+                Event::Told(_, output) => outputs.push(output),
+                _ => {}
+            }
+        }
+        let is_silent = outputs.is_empty() && observed.is_empty();
+        (
+            (!sent.is_empty()).then(|| tables.intern_list(&sent)),
+            (!is_silent).then(|| self.outputs.intern(process, Reported { outputs, observed })),
+        )
+    }
+
+    /// The events of a recorded step. The tables keep only results, so processes are stepped again.
+    pub(crate) fn events(&self, system: (&P, &Tables), notes: Vec<Note>) -> Vec<Event<P>> {
+        let mut events = Vec::new();
+        for note in notes {
+            match note {
+                Note::Step(process, input, accepted) => {
+                    let mut accepted = accepted.into_iter();
+                    for mut event in self.step(system, process, input).1 {
+                        if let Event::Sent(_, went_out) = &mut event {
+                            *went_out = accepted.next().expect("steps are deterministic");
+                        }
+                        events.push(event);
+                    }
+                }
+                Note::PushedOut(message) => {
+                    let envelope = self.network.envelopes.get(message);
+                    events.push(Event::PushedOut(Envelope::clone(&envelope)));
+                }
+                Note::Partitioned(cut) => events.push(Event::Partitioned(cut_set(cut))),
+                Note::Healed => events.push(Event::Healed),
+                Note::Stabilised => events.push(Event::Stabilised),
+            }
+        }
+        events
+    }
+
+    fn probe(
+        &self,
+        protocol: &P,
+        receiver: Id,
+        messages: &[Id],
+        answer_id: &dyn Fn(Envelope<P::Message>) -> Option<Id>,
+    ) -> Probed {
+        let process = self.processes.get(receiver);
+        let before = process.state().expect("it takes input");
+        let (mut state, mut effects, mut probed) =
+            (before.clone(), EffectList::new(), Probed::default());
+        for (index, &message) in messages.iter().enumerate() {
+            let Envelope { from, message, .. } =
+                Envelope::clone(&self.network.envelopes.get(message));
+            let input = protocol::Input::Receive { from, message };
+            let step = || protocol.step(process.id, &mut state, input, &mut effects);
+            if let Err(panic) = catch_unwind(AssertUnwindSafe(step)) {
+                probed.fault = Some((index, Fault::Panics(receiver, panic_message(&*panic))));
+                break;
+            }
+            let (known, mut consequences) = (probed.answers.len(), Vec::new());
+            for effect in effects.drain() {
+                match effect {
+                    Effect::Send { to, message } => {
+                        let from = process.id;
+                        if let Some(answer) = answer_id(Envelope { from, to, message }) {
+                            probed.answers.push((index, answer));
+                        }
+                    }
+                    Effect::Persist(record) | Effect::Append(record) => {
+                        consequences.push(format!("write {record:?}"));
+                    }
+                    Effect::Emit(output) => consequences.push(format!("emit {output:?}")),
+                    Effect::ReportDurable(position) => {
+                        consequences.push(format!("request a durability report for {position}"));
+                    }
+                    // Timers are a function of the state.
+                    Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
+                }
+            }
+            if state != *before {
+                consequences.push(format!("change its state to {state:?}"));
+            }
+            if !consequences.is_empty() {
+                probed.answers.truncate(known);
+                probed.fault = Some((index, Fault::Changes(receiver, consequences)));
+                break;
+            }
+        }
+        probed
+    }
+}

@@ -1,0 +1,502 @@
+//! Sequence diagrams: the events of a run, before they are [drawn](quorate_checker::sequence).
+//!
+//! Time goes down. Everything that one process does at one moment is a *beat*, and beats follow each other, also within a step: a
+//! message arrives in a later beat than the one in which it was sent. An arrow leaves where the network got the message, which for
+//! effects that were held back is the flush that released them, and ends where it arrived or was lost.
+
+use derive_where::derive_where;
+use itertools::Itertools;
+use quorate::protocol::{ProcessId, Protocol};
+use quorate_checker::Run;
+use quorate_checker::sequence::{
+    Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
+};
+use quorate_checker::shown::Colours;
+use stateright::Path;
+
+use super::{Application, System, SystemState};
+use crate::environment::{Environment, NetworkKind};
+use crate::ids::model::IdRun;
+use crate::ids::state::{VIEW, parts};
+use crate::ids::{self, Id, IdSystem, Note, Scratch};
+use crate::processes::text::{ActionText, EventText, Narrator, PendingText, Text, sides};
+use crate::processes::{Action, Envelope, Event};
+
+/// The width of a diagram for which none is asked, in pixels.
+const WIDTH: u16 = 900;
+
+/// The events of a run.
+#[derive_where(Clone, Debug)]
+pub struct Recording<P: Protocol + 'static> {
+    /// The events when processes start.
+    pub start: Vec<Event<P>>,
+    /// The steps.
+    pub steps: Vec<RecordedStep<P>>,
+    /// The effects that wait for a disk at the end, in words, each with its process.
+    pub held_back: Vec<(ProcessId, String)>,
+    /// Of a run that goes on for ever: how many steps come before its cycle.
+    pub cycle: Option<usize>,
+}
+
+/// A step of a run.
+#[derive_where(Clone, Debug)]
+pub struct RecordedStep<P: Protocol + 'static> {
+    /// The action.
+    pub action: Action<P>,
+    /// Its events.
+    pub events: Vec<Event<P>>,
+    /// The messages in flight afterwards.
+    pub in_flight: Vec<Envelope<P::Message>>,
+    /// The messages that were lost at once, by a bound of the model.
+    pub lost: Vec<Envelope<P::Message>>,
+}
+
+/// The sequence diagram of a run, as SVG, about as wide as given, in pixels.
+pub fn sequence_diagram<P: Protocol + 'static>(
+    names: Vec<String>,
+    environment: &Environment,
+    recording: Recording<P>,
+    width: u16,
+    colours: Colours,
+) -> String {
+    let steps = recording.steps.iter().map(|step| StepText {
+        action: step.action.text(),
+        events: texts(&step.events),
+        in_flight: step.in_flight.iter().map(Envelope::text).collect(),
+        lost: step.lost.iter().map(Envelope::text).collect(),
+    });
+    let script = Script {
+        start: texts(&recording.start),
+        steps: steps.collect(),
+        held_back: recording.held_back,
+        cycle: recording.cycle,
+    };
+    script.draw(Narrator { names, environment }, width, colours)
+}
+
+fn texts<P: Protocol>(events: &[Event<P>]) -> Vec<EventText> {
+    events.iter().map(Event::text).collect()
+}
+
+/// A [`Recording`] in words.
+struct Script {
+    start: Vec<EventText>,
+    steps: Vec<StepText>,
+    held_back: Vec<(ProcessId, String)>,
+    cycle: Option<usize>,
+}
+
+/// A [`RecordedStep`] in words.
+struct StepText {
+    action: ActionText,
+    events: Vec<EventText>,
+    in_flight: Vec<Envelope<Text>>,
+    lost: Vec<Envelope<Text>>,
+}
+
+/// The values of a system in words.
+trait Wording {
+    fn action(&self, action: ids::Action) -> ActionText;
+    fn message(&self, message: Id) -> Envelope<Text>;
+    fn events(&self, notes: Vec<Note>) -> Vec<EventText>;
+    fn pending(&self, process: Id, names: &[String]) -> Vec<PendingText>;
+}
+
+impl Script {
+    /// The script of a run. `begins_late` says that processes started before its first state.
+    fn of(
+        (system, wording): (IdSystem<'_>, &dyn Wording),
+        run: &IdRun,
+        begins_late: bool,
+        names: &[String],
+    ) -> Self {
+        let tables = system.tables;
+        let in_flight = |state: &[Id]| {
+            let outboxes = parts(state).1.iter().map(|id| tables.outbox(*id));
+            let messages = outboxes.flat_map(|outbox| &outbox.in_flight);
+            messages.map(|sent| wording.message(sent.id)).collect_vec()
+        };
+        let start = if begins_late {
+            let sent = in_flight(&run.initial).into_iter();
+            sent.map(|sent| EventText::Sent(sent, true)).collect()
+        } else {
+            let mut scratch = Scratch::recording();
+            system.initial(run.initial[VIEW], &mut scratch);
+            wording.events(scratch.notes.unwrap_or_default())
+        };
+        let mut at = &run.initial[..];
+        let steps = run.steps.iter().map(|(action, next)| {
+            let step = system.explain(std::mem::replace(&mut at, next), *action);
+            let (_, notes) = step.unwrap_or_default();
+            let sent = notes.iter().filter_map(|note| match note {
+                Note::Step(process, input, _) => system.outcome(*process, *input).sent,
+                _ => None,
+            });
+            let sent = sent.flat_map(|list| tables.list(list).iter().copied());
+            let lost = sent.filter(|message| tables.message(*message).is_lost);
+            StepText {
+                action: wording.action(*action),
+                lost: lost.map(|message| wording.message(message)).collect(),
+                in_flight: in_flight(next),
+                events: wording.events(notes),
+            }
+        });
+        let (steps, names, mut held_back) = (steps.collect(), short(names), Vec::new());
+        for &process in parts(at).0 {
+            for PendingText {
+                record, releases, ..
+            } in wording.pending(process, &names)
+            {
+                let waits = releases
+                    .iter()
+                    .map(|held| format!("{held}, waits for {record}"));
+                held_back.extend(waits.map(|text| (tables.process(process).id, text)));
+            }
+        }
+        Self {
+            start,
+            steps,
+            held_back,
+            cycle: run.cycle,
+        }
+    }
+
+    fn draw(self, narrator: Narrator<'_>, width: u16, colours: Colours) -> String {
+        let mut story = Story::new(narrator.environment, &narrator.names);
+        story.begin(0);
+        story.happened(self.start);
+        let steps = self.steps.len();
+        for (number, step) in (1..).zip(self.steps) {
+            if self.cycle == Some(number - 1) {
+                story.turning_point(TurningPoint::Cycle);
+            }
+            story.step(number, step);
+        }
+        if self.cycle == Some(steps) {
+            story.turning_point(TurningPoint::DeadEnd);
+        }
+        for (process, effect) in self.held_back {
+            story.line(process, LineKind::HeldBack, effect);
+        }
+        story.into_sequence(narrator.names).draw(width, colours)
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> Wording for System<P, A> {
+    fn action(&self, action: ids::Action) -> ActionText {
+        System::action(self, action).text()
+    }
+
+    fn message(&self, message: Id) -> Envelope<Text> {
+        self.envelope(message).text()
+    }
+
+    fn events(&self, notes: Vec<Note>) -> Vec<EventText> {
+        texts(&self.stores.events((&self.protocol, &self.tables), notes))
+    }
+
+    fn pending(&self, process: Id, names: &[String]) -> Vec<PendingText> {
+        self.stores.processes.get(process).pending_text(names)
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    pub(crate) fn diagram_of(&self, path: Path<SystemState<P, A>, Action<P>>) -> String {
+        let (mut states, mut actions) = (Vec::new(), Vec::new());
+        for (state, action) in path.into_vec() {
+            states.push(self.ids_of(&state));
+            if let Some(action) = action {
+                actions.push(self.id_of_action(action));
+            }
+        }
+        self.draw(&IdRun::of(states, actions), WIDTH, Colours::Dark)
+    }
+
+    /// The sequence diagram of a run, as SVG, about as wide as given, in pixels.
+    pub fn diagram(&self, run: &Run<Self>, width: u16, colours: Colours) -> String {
+        self.draw(&self.ids_of_run(run, |state| state), width, colours)
+    }
+
+    pub(crate) fn draw(&self, run: &IdRun, width: u16, colours: Colours) -> String {
+        let (narrator, begins_late) = (self.narrator(), self.beginning.is_some());
+        let script = Script::of((self.on_ids(), self), run, begins_late, &narrator.names);
+        script.draw(narrator, width, colours)
+    }
+}
+
+/// A message sent, and what became of it so far.
+struct Sending {
+    envelope: Envelope<Text>,
+    beat: usize,
+    end: Option<End>,
+}
+
+/// A path, told step by step.
+struct Story<'a> {
+    environment: &'a Environment,
+    /// The processes, as texts call them.
+    short: Vec<String>,
+    beats: Vec<Beat>,
+    sendings: Vec<Sending>,
+    outages: Vec<Outage>,
+}
+
+impl<'a> Story<'a> {
+    fn new(environment: &'a Environment, names: &[String]) -> Self {
+        Self {
+            environment,
+            short: short(names),
+            beats: Vec::new(),
+            sendings: Vec::new(),
+            outages: Vec::new(),
+        }
+    }
+
+    /// Begins a step.
+    fn begin(&mut self, step: usize) {
+        self.beats.push(Beat {
+            step,
+            is_first: true,
+            ..Beat::default()
+        });
+    }
+
+    /// The number of the beat that is being told.
+    fn now(&self) -> usize {
+        self.beats.len() - 1
+    }
+
+    /// The number of the beat for what this process does now: the same as long as no other one acts.
+    fn beat_of(&mut self, id: ProcessId) -> usize {
+        let beat = self.beats.last_mut().expect("a step has begun");
+        if beat.turning_point.is_some() || beat.lane.is_some_and(|lane| lane != id.index()) {
+            self.next_beat();
+        }
+        let now = self.now();
+        self.beats[now].lane = Some(id.index());
+        now
+    }
+
+    /// Begins a beat of the same step.
+    fn next_beat(&mut self) {
+        let step = self.beats.last().map_or(0, |beat| beat.step);
+        self.beats.push(Beat {
+            step,
+            ..Beat::default()
+        });
+    }
+
+    fn step(&mut self, number: usize, step: StepText) {
+        self.begin(number);
+        match &step.action {
+            ActionText::Deliver(envelope) => self.deliver(envelope),
+            ActionText::Drop(envelope) => self.lose(envelope.to, envelope, ""),
+            ActionText::Timeout(id, timer) => self.act(*id, Mark::Timeout, timer.clone()),
+            ActionText::Submit(id, request) => self.act(*id, Mark::Request, request.clone()),
+            ActionText::Flush(id) => self.act(*id, Mark::Flush, flushed(&step.events)),
+            ActionText::Crash(id, lost) => {
+                self.act(*id, Mark::Crash, "crashes".to_owned());
+                self.outages.push(Outage {
+                    lane: id.index(),
+                    from: self.now(),
+                    to: None,
+                });
+                lost.iter()
+                    .for_each(|envelope| self.lose(*id, envelope, ""));
+            }
+            ActionText::Recover(id) => {
+                self.act(*id, Mark::Recovery, "recovers".to_owned());
+                let now = self.now();
+                let outage = self.outages.iter_mut().rfind(|o| o.lane == id.index());
+                outage.expect("what recovers was down").to = Some(now);
+            }
+            ActionText::Partition(cut) => {
+                let is_one_way = self.environment.one_way;
+                let sides = sides(*cut, is_one_way, &self.short);
+                self.turning_point(TurningPoint::Partition(sides));
+            }
+            ActionText::Heal => self.turning_point(TurningPoint::Healing),
+            ActionText::Stabilise => self.turning_point(TurningPoint::Stabilisation),
+        }
+        self.happened(step.events);
+        for sending in &mut self.sendings {
+            if sending.end.is_none() && !step.in_flight.contains(&sending.envelope) {
+                sending.end = Some(match step.lost.contains(&sending.envelope) {
+                    true => End::LostAtOnce,
+                    false => End::Spent,
+                });
+            }
+        }
+    }
+
+    /// Tells what a step, or the start, has brought about.
+    fn happened(&mut self, events: Vec<EventText>) {
+        let is_flush = self.beats[self.now()].mark == Some(Mark::Flush);
+        let mut durable = Vec::new();
+        for event in &events {
+            if let EventText::Durable(id, record) = event {
+                durable.push((*id, record.clone()));
+            }
+        }
+        for event in events {
+            match event {
+                EventText::Wrote(id, record, _) => {
+                    if !durable.contains(&(id, record.clone())) {
+                        self.line(id, LineKind::Written, record.to_string());
+                    }
+                }
+                // A flush has it in its heading.
+                EventText::Durable(..) if is_flush => {}
+                EventText::Durable(id, record) => {
+                    self.line(id, LineKind::Durable, record.to_string())
+                }
+                EventText::Lost(id, record) => self.line(id, LineKind::Lost, record.to_string()),
+                // A set holds one copy of all equal messages: sending it again is what to show.
+                EventText::Sent(envelope, sent)
+                    if sent || self.environment.network == NetworkKind::Set =>
+                {
+                    let beat = self.beat_of(envelope.from);
+                    self.sendings.push(Sending {
+                        envelope,
+                        beat,
+                        end: None,
+                    });
+                }
+                EventText::Sent(envelope, _) => {
+                    let text = self.on_the_way(&envelope) + " (already in flight)";
+                    self.line(envelope.from, LineKind::Lost, text);
+                }
+                EventText::PushedOut(envelope) => {
+                    self.lose(envelope.from, &envelope, " (link full)");
+                }
+                EventText::Told(id, output) => self.line(id, LineKind::Told, output),
+                // A line across all lanes tells it.
+                EventText::Partitioned(_) | EventText::Healed | EventText::Stabilised => {}
+            }
+        }
+    }
+
+    fn turning_point(&mut self, turning_point: TurningPoint) {
+        let beat = self.beats.last().expect("a step has begun");
+        if beat.lane.is_some() || beat.turning_point.is_some() {
+            self.next_beat();
+        }
+        let now = self.now();
+        self.beats[now].turning_point = Some(turning_point);
+    }
+
+    fn act(&mut self, id: ProcessId, mark: Mark, heading: String) {
+        let beat = self.beat_of(id);
+        self.beats[beat].mark = Some(mark);
+        self.line(id, LineKind::Heading(mark), heading);
+    }
+
+    fn line(&mut self, id: ProcessId, kind: LineKind, text: String) {
+        let beat = self.beat_of(id);
+        self.beats[beat].lines.push(Line { kind, text });
+    }
+
+    fn deliver(&mut self, envelope: &Envelope<Text>) {
+        self.act(envelope.to, Mark::Delivery, envelope.message.to_string());
+        self.end(envelope, End::Delivered(self.now()));
+    }
+
+    /// A process, as texts call it.
+    fn name(&self, id: ProcessId) -> &str {
+        &self.short[id.index()]
+    }
+
+    /// A message and where it goes.
+    fn on_the_way(&self, envelope: &Envelope<Text>) -> String {
+        format!("{} ⇢ {}", envelope.message, self.name(envelope.to))
+    }
+
+    /// A message is lost, which stands beside the lane of `at`.
+    fn lose(&mut self, at: ProcessId, envelope: &Envelope<Text>, cause: &str) {
+        let text = self.on_the_way(envelope) + cause;
+        self.line(at, LineKind::Lost, text);
+        self.end(envelope, End::Lost(self.now()));
+    }
+
+    /// A message's way has ended: that of the copy which the network would take.
+    fn end(&mut self, envelope: &Envelope<Text>, end: End) {
+        let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
+        let same = |s: &Sending| s.envelope == *envelope;
+        let is_set = self.environment.network == NetworkKind::Set;
+        let by_crash = self.beats[self.now()].mark == Some(Mark::Crash);
+        let found = match is_set {
+            true => self.sendings.iter().rposition(same),
+            false if by_crash => self.sendings.iter().rposition(open),
+            false => self.sendings.iter().position(open),
+        };
+        let sending = &mut self.sendings[found.expect("what ends was sent")];
+        if sending.end.is_none() {
+            sending.end = Some(end);
+        } else {
+            let again = Sending {
+                envelope: envelope.clone(),
+                beat: sending.beat,
+                end: Some(end),
+            };
+            self.sendings.push(again);
+        }
+        if is_set && matches!(end, End::Lost(_)) {
+            // One copy was all that there was, however often it was sent.
+            self.sendings.retain(|sending| !open(sending));
+        }
+    }
+
+    fn into_sequence(mut self, lanes: Vec<String>) -> Sequence {
+        let mut flights = Vec::new();
+        for Sending {
+            envelope,
+            beat,
+            end,
+        } in std::mem::take(&mut self.sendings)
+        {
+            let text = envelope.message.to_string();
+            let to = &self.short[envelope.to.index()];
+            match end {
+                Some(end @ (End::Delivered(_) | End::Lost(_))) => flights.push(Flight {
+                    from: envelope.from.index(),
+                    to: envelope.to.index(),
+                    sent: beat,
+                    end,
+                    text,
+                }),
+                Some(End::LostAtOnce) => {
+                    let text = format!("{text} (never delivered in this model)");
+                    self.beats[beat].not_received(LineKind::Lost, &text, to);
+                }
+                Some(End::Spent) => self.beats[beat].not_received(LineKind::Spent, &text, to),
+                None => self.beats[beat].not_received(LineKind::InFlight, &text, to),
+            }
+        }
+        Sequence {
+            has_application: true,
+            lanes,
+            beats: self.beats,
+            flights,
+            outages: self.outages,
+        }
+    }
+}
+
+/// The names of processes in texts: only the number, if each has another one.
+fn short(names: &[String]) -> Vec<String> {
+    let number = |name: &String| name.rsplit(' ').next().expect("a word").to_owned();
+    let numbers: Vec<String> = names.iter().map(number).collect();
+    match numbers.iter().all_unique() {
+        true => numbers,
+        false => names.to_vec(),
+    }
+}
+
+/// The records that a flush has made durable, as text.
+fn flushed(events: &[EventText]) -> String {
+    let records = events.iter().filter_map(|event| match event {
+        EventText::Durable(_, record) => Some(record.to_string()),
+        _ => None,
+    });
+    records.collect::<Vec<_>>().join(", ")
+}

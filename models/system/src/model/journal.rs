@@ -1,0 +1,166 @@
+//! What happened in a step, in words: for counterexamples and the Explorer.
+
+use quorate::protocol::{ProcessId, Protocol, Release};
+use quorate_checker::Run;
+use quorate_checker::report::{RunReport, StepReport};
+use quorate_checker::words::words;
+use stateright::Model;
+
+use super::{Application, System, SystemState};
+use crate::ids::model::IdRun;
+use crate::ids::{self, Id};
+use crate::processes::text::{Narrator, PendingText, ProcessText, StateText};
+use crate::processes::{Action, Event, Process};
+
+/// A release that is held back, in words.
+pub(crate) fn release<P: Protocol>(
+    release: &Release<P>,
+    name: &dyn Fn(ProcessId) -> String,
+) -> String {
+    match release {
+        Release::Send { to, message } => format!("{} to {}", words(message), name(*to)),
+        Release::Emit(output) => format!("the output {}", words(output)),
+        Release::Durable(position) => format!("the report that {position} is durable"),
+    }
+}
+
+impl<P: Protocol> Process<P> {
+    /// The records that are not durable yet, in words. Processes have these names.
+    pub(crate) fn pending_text(&self, names: &[String]) -> Vec<PendingText> {
+        let mut texts = Vec::new();
+        for pending in self.pending() {
+            let mut releases = Vec::new();
+            for held in &pending.releases {
+                releases.push(release(held, &|id| names[id.index()].clone()));
+            }
+            texts.push(PendingText {
+                forced: pending.forced,
+                record: words(&pending.record),
+                releases,
+            });
+        }
+        texts
+    }
+
+    fn text(&self, names: &[String]) -> ProcessText {
+        ProcessText {
+            id: self.id,
+            contents: self.state().map(words).ok_or_else(|| words(&self.durable)),
+            pending: self.pending_text(names),
+        }
+    }
+}
+
+/// The events of a step in sentences.
+pub(crate) fn sentences<P: Protocol>(narrator: &Narrator<'_>, events: &[Event<P>]) -> Vec<String> {
+    let sentence = |event: &Event<P>| narrator.event(&event.text());
+    events.iter().map(sentence).collect()
+}
+
+/// The sentence of an action, and the sentences of its events.
+type StepText = (String, Vec<String>);
+
+/// A run for people.
+fn report(
+    run: &IdRun,
+    step: &dyn Fn(&[Id], ids::Action) -> StepText,
+    beliefs: &dyn Fn(&[Id]) -> String,
+) -> RunReport {
+    let lines = |state| beliefs(state).lines().map(str::to_owned).collect();
+    let mut at = &run.initial[..];
+    let steps = run.steps.iter().map(|(action, next)| {
+        let (action, events) = step(std::mem::replace(&mut at, next), *action);
+        StepReport {
+            action,
+            events,
+            state: lines(next),
+        }
+    });
+    RunReport {
+        steps: steps.collect(),
+        initial: lines(&run.initial),
+        cycle: run.cycle,
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    pub(crate) fn narrator(&self) -> Narrator<'_> {
+        Narrator {
+            names: self.names(),
+            environment: self.environment(),
+        }
+    }
+
+    /// An action as a sentence.
+    pub fn sentence(&self, action: &Action<P>) -> String {
+        self.narrator().sentence(&action.text())
+    }
+
+    /// A run for people: who did what, what came of it, what was lost, and what each process believes then.
+    pub fn describe_run(&self, run: &Run<Self>) -> RunReport {
+        self.describe_ids(&self.ids_of_run(run, |state| state))
+    }
+
+    /// A run on ids. `of_system` finds the system's state in a state of the run.
+    pub(crate) fn ids_of_run<M: Model<Action = Action<P>>>(
+        &self,
+        run: &Run<M>,
+        of_system: fn(&M::State) -> &SystemState<P, A>,
+    ) -> IdRun {
+        let mut steps = Vec::new();
+        for (action, next) in &run.steps {
+            steps.push((self.id_of_action(*action), self.ids_of(of_system(next))));
+        }
+        IdRun {
+            initial: self.ids_of(of_system(&run.initial)),
+            steps,
+            cycle: run.cycle,
+        }
+    }
+
+    pub(crate) fn describe_ids(&self, run: &IdRun) -> RunReport {
+        let narrator = self.narrator();
+        let step = |state: &[Id], action| self.step_sentences(&narrator, state, action);
+        report(run, &step, &|state| self.beliefs(&self.typed(state)))
+    }
+
+    /// The action of a step, and its events.
+    pub(crate) fn step_sentences(
+        &self,
+        narrator: &Narrator,
+        state: &[Id],
+        action: crate::ids::Action,
+    ) -> (String, Vec<String>) {
+        let (_, events) = self.explain_ids(state, action).unwrap_or_default();
+        let (action, mut sentences) = (self.action(action), sentences(narrator, &events));
+        sentences.extend(self.abstract_sentences(&self.typed(state), &action));
+        (narrator.sentence(&action.text()), sentences)
+    }
+
+    /// The events of a step, and the state after it, as text.
+    pub fn describe(&self, events: &[Event<P>], next: &SystemState<P, A>) -> String {
+        match events.is_empty() {
+            true => self.beliefs(next),
+            false => sentences(&self.narrator(), events).join("\n") + "\n\n" + &self.beliefs(next),
+        }
+    }
+
+    /// An event as a sentence.
+    pub fn event(&self, event: &Event<P>) -> String {
+        self.narrator().event(&event.text())
+    }
+
+    /// A state for people: what each process believes, what is in flight, what the application knows.
+    pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
+        let (narrator, mut processes) = (self.narrator(), Vec::new());
+        for process in &state.processes {
+            processes.push(process.text(&narrator.names));
+        }
+        narrator.beliefs(&StateText {
+            processes,
+            links: state.network.links_in_words(),
+            view: words(&state.view),
+            counters: state.counters(),
+        })
+    }
+}

@@ -1,0 +1,305 @@
+//! [`System`]: the typed model of processes, their environment and an application.
+
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+
+use quorate::protocol::{Permutation, ProcessId, Protocol};
+use stateright::{Model, Path};
+
+use crate::environment::Environment;
+use crate::ids::state::State;
+use crate::ids::tables::{Forgetting, Tables};
+use crate::ids::{self, Id, IdSystem, Part, Scratch};
+use crate::processes::{Action, Event};
+
+mod application;
+mod code;
+pub(crate) mod diagram;
+mod fairness;
+mod journal;
+pub(crate) mod numbering;
+pub mod refinement;
+pub mod scoped;
+pub(crate) mod script;
+pub(crate) mod shown;
+pub(crate) mod state;
+pub(crate) mod store;
+
+pub use application::Application;
+use numbering::{Numbering, Renumbered};
+use refinement::Refinement;
+use state::ViewMemo;
+pub use state::{InternedView, SystemState};
+use store::{Store, Stores};
+
+/// A protocol's processes in an environment, with an application above them.
+///
+/// Paxos, of which the application wants one thing: that 7 is chosen. Messages are lost, repeated and late, and one process may
+/// crash:
+///
+/// ```
+/// use quorate::paxos::{Output, Paxos, Quorums, Request, State, Timer};
+/// use quorate::protocol::ProcessId;
+/// use quorate_checker::{Condition, Options, Property};
+/// use quorate_system::{Application, Environment, System, SystemState, explore};
+///
+/// struct Seven;
+///
+/// impl Application<Paxos<u8>> for Seven {
+///     /// Whether it has asked, and what it was told.
+///     type View = (bool, Option<u8>);
+///
+///     fn initial(&self) -> Self::View {
+///         (false, None)
+///     }
+///     fn requests(&self, view: &Self::View, requests: &mut Vec<(ProcessId, Request<u8>)>) {
+///         if !view.0 {
+///             requests.push((ProcessId(0), Request::Propose(7)));
+///         }
+///     }
+///     fn submitted(&self, view: &Self::View, _: ProcessId, _: &Request<u8>) -> Option<Self::View> {
+///         Some((true, view.1))
+///     }
+///     fn told(&self, view: &Self::View, _: ProcessId, output: &Output<u8>) -> Option<Self::View> {
+///         let Output::Chosen(value) = output else { return None };
+///         Some((view.0, Some(*value)))
+///     }
+///     /// A crash makes a proposer begin a higher ballot: here it may not go on for ever.
+///     fn permits(&self, _: ProcessId, _: &State<u8>, timer: &Timer) -> bool {
+///         *timer != Timer::Campaign
+///     }
+/// }
+///
+/// let paxos = Paxos::new(1, 1, Quorums::majorities(3)?)?;
+/// let environment = Environment { crashes: 1, ..Environment::default() };
+/// let system = System::new(paxos, Seven, environment);
+/// type Whole = SystemState<Paxos<u8>, Seven>;
+/// let claims = [
+///     Property::holds("7 is chosen", Condition::sometimes(|_, whole: &Whole| whole.view.1 == Some(7))),
+///     Property::holds("nothing else is", Condition::always(|_, whole: &Whole| whole.view.1.is_none_or(|told| told == 7))),
+/// ];
+/// let exploration = explore(&system, &claims, &[], &Options::default());
+/// assert!(exploration.exhausted() && exploration.verdicts.iter().all(|verdict| verdict.holds()));
+/// # Ok::<(), quorate::paxos::ConfigurationError>(())
+/// ```
+pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
+    pub(crate) protocol: P,
+    pub(crate) application: A,
+    pub(crate) tables: Tables,
+    pub(crate) stores: Stores<P>,
+    pub(crate) views: Store<A::View, ViewMemo<P, A>>,
+    pub(crate) renumbered: Renumbered,
+    /// The state in which runs begin, if it is another one than the first.
+    pub(crate) beginning: Option<State>,
+    /// Set by [`crate::orbits`].
+    pub(crate) permuting: Option<Permuting<P, A>>,
+    /// Set by [`crate::renumbering::quotient`].
+    pub(crate) numbering: Option<QuotientBy<P, A>>,
+    /// Set by [`refinement::refine`].
+    pub(crate) refinement: Option<Refinement<P>>,
+}
+
+/// The function by which a quotient finds canonical forms.
+pub(crate) type CanonicalForm<P, A> = fn(&System<P, A>, &SystemState<P, A>) -> SystemState<P, A>;
+
+/// The code of a system that needs `Permute`.
+pub(crate) struct Permuting<P: Protocol + 'static, A: Application<P> + 'static> {
+    pub part: fn(&System<P, A>, Part, &Permutation) -> Id,
+    pub canonical: CanonicalForm<P, A>,
+    pub differences: fn(&System<P, A>) -> Vec<String>,
+}
+
+/// A numbering, and the canonical form that it defines.
+type QuotientBy<P, A> = (&'static dyn Numbering<P, A>, CanonicalForm<P, A>);
+
+/// The state that a step leads to, and what happened on the way.
+pub type Step<P, A> = (SystemState<P, A>, Vec<Event<P>>);
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    /// The processes of a protocol in an environment, with an application above them.
+    ///
+    /// # Panics
+    ///
+    /// If the environment makes no sense for so many processes: see [`Environment::validate`].
+    pub fn new(protocol: P, application: A, environment: Environment) -> Self {
+        if let Err(why) = environment.validate(protocol.processes()) {
+            panic!("{why}");
+        }
+        let forgetting = Forgetting {
+            is_on: application.forgets(),
+            rules: application.spent_rules(),
+            by_view: A::SPENDS_BY_VIEW,
+            keeps_spent: false,
+        };
+        Self {
+            tables: Tables::new(environment, protocol.processes(), forgetting),
+            protocol,
+            application,
+            stores: Stores::default(),
+            views: Store::default(),
+            renumbered: Renumbered::default(),
+            beginning: None,
+            permuting: None,
+            numbering: None,
+            refinement: None,
+        }
+    }
+
+    pub(crate) fn on_ids(&self) -> IdSystem<'_> {
+        IdSystem {
+            tables: &self.tables,
+            code: self,
+            directory: &ids::directory::EMPTY,
+        }
+    }
+
+    /// Lets all runs begin in a state of this system.
+    pub fn begin_at(&mut self, state: SystemState<P, A>) {
+        self.beginning = Some(self.ids_of(&state));
+    }
+
+    /// A nearest state after `start` in which this is true of the processes that are up, while the application asks for nothing and the
+    /// network is whole; `None` if there is none among the nearest thousand.
+    pub fn when(
+        &self,
+        start: &SystemState<P, A>,
+        is_true: impl Fn(&[&P::State]) -> bool,
+    ) -> Option<SystemState<P, A>> {
+        let found = self.on_ids().when(self.ids_of(start), &|state| {
+            let (state, mut live) = (self.typed(state), Vec::new());
+            for process in &state.processes {
+                live.extend(process.state());
+            }
+            is_true(&live)
+        });
+        Some(self.typed(&found?))
+    }
+
+    /// The protocol.
+    pub fn protocol(&self) -> &P {
+        &self.protocol
+    }
+
+    /// The application.
+    pub fn application(&self) -> &A {
+        &self.application
+    }
+
+    /// The assumptions.
+    pub fn environment(&self) -> &Environment {
+        &self.tables.environment
+    }
+
+    /// The processes' names, by id.
+    pub fn names(&self) -> Vec<String> {
+        self.tables.names(&|id| self.protocol.name(id))
+    }
+
+    /// Whether a cut keeps the messages of one process from another.
+    pub fn is_cut(&self, state: &SystemState<P, A>, from: ProcessId, to: ProcessId) -> bool {
+        state
+            .counters()
+            .is_cut(self.environment().one_way, from, to)
+    }
+
+    /// Whether each process that crashed now would find, when it recovers, what it believes durable; but for
+    /// what is still being written.
+    pub fn recovery_reads_back(&self, state: &SystemState<P, A>) -> bool {
+        let mut processes = state.processes.iter();
+        processes.all(|process| self.tables.process(self.id_of_process(*process)).reads_back)
+    }
+
+    /// Whether something that may happen in a state is held up, because a link that it needs is full.
+    pub fn is_held_up(&self, state: &SystemState<P, A>) -> bool {
+        self.on_ids().is_held_up(&self.ids_of(state))
+    }
+
+    /// Whether timers are accurate now.
+    pub fn has_accurate_timers(&self, state: &SystemState<P, A>) -> bool {
+        self.on_ids().has_accurate_timers(state.stable)
+    }
+
+    /// Whether a process could campaign, if a bound of the model ([`Application::permits`]) did not forbid it.
+    pub fn withholds_campaign(&self, state: &SystemState<P, A>) -> bool {
+        self.on_ids().withholds_campaign(&self.ids_of(state))
+    }
+
+    /// The next state and what happened on the way, or nothing if the action changes nothing.
+    pub fn explain(&self, state: &SystemState<P, A>, action: &Action<P>) -> Option<Step<P, A>> {
+        let (next, events) = self.explain_ids(&self.ids_of(state), self.id_of_action(*action))?;
+        Some((self.typed(&next), events))
+    }
+
+    pub(crate) fn explain_ids(
+        &self,
+        state: &[Id],
+        action: ids::Action,
+    ) -> Option<(State, Vec<Event<P>>)> {
+        let (next, notes) = self.on_ids().explain(state, action)?;
+        Some((
+            next,
+            self.stores.events((&self.protocol, &self.tables), notes),
+        ))
+    }
+
+    pub(crate) fn initial_ids(&self) -> Vec<State> {
+        if let Some(beginning) = &self.beginning {
+            return vec![beginning.clone()];
+        }
+        let mut states = Vec::new();
+        for view in self.application.initials() {
+            let view = self.view_id_with(view, self.refinement.as_ref().map(Refinement::initial));
+            states.push((self.on_ids()).initial(view, &mut Scratch::default()));
+        }
+        states
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> Model for System<P, A> {
+    type State = SystemState<P, A>;
+    type Action = Action<P>;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        let mut states = Vec::new();
+        for state in self.initial_ids() {
+            states.push(self.typed(&state));
+        }
+        states
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        for action in self.on_ids().enabled(&self.ids_of(state)) {
+            actions.push(self.action(action));
+        }
+    }
+
+    fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
+        let (state, action) = (self.ids_of(state), self.id_of_action(action));
+        let next = self
+            .on_ids()
+            .after(&state, action, &mut Scratch::default())?;
+        Some(self.typed(&next))
+    }
+
+    fn format_action(&self, action: &Self::Action) -> String {
+        self.sentence(action)
+    }
+
+    fn format_step(&self, state: &Self::State, action: Self::Action) -> Option<String> {
+        let (next, events) = self.explain(state, &action)?;
+        Some(self.describe(&events, &next))
+    }
+
+    fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
+        Some(self.diagram_of(path))
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> Debug for System<P, A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("System")
+            .field("processes", &self.names())
+            .field("environment", self.environment())
+            .finish_non_exhaustive()
+    }
+}

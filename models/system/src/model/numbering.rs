@@ -1,0 +1,56 @@
+//! The ballots or terms of a protocol, as a [`System`] knows them.
+
+use std::collections::BTreeSet;
+
+use quorate::protocol::Protocol;
+
+use super::{Application, System};
+use crate::ids::Id;
+use crate::ids::interned::{Interned, Memo};
+use crate::ids::renumbering::{Number, Renaming};
+use crate::processes::Process;
+
+/// The ballots or terms of a protocol, and their canonical values. A system has one numbering.
+///
+/// The renaming of a state depends only on the set of its numbers and on [`Faults`], so the search
+/// computes it once for each set. A fact about a process that the renaming needs can be a number
+/// of a kind of its own.
+pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
+    /// The numbers in a process.
+    fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;
+
+    /// The numbers in a message.
+    fn in_message(&self, message: &P::Message) -> BTreeSet<Number>;
+
+    /// A process with other numbers.
+    fn renamed_process(&self, process: &Process<P>, renaming: &Renaming) -> Process<P>;
+
+    /// A message with other numbers.
+    fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message;
+
+    /// The renaming that gives the canonical form of a state with these sorted numbers.
+    fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming;
+
+    /// A renaming that gives another state of the same class, for [`same_steps`](crate::renumbering::same_steps).
+    fn raised(&self, numbers: &[Number]) -> Renaming;
+}
+
+/// The faults that may still happen in a state.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Faults {
+    /// The number of crashes.
+    pub crashes: u8,
+}
+
+/// The numbers in a part of a state, each once, in order.
+pub type Numbers = Interned<Vec<Number>>;
+
+/// The results of [`System::renumbered`] and its helpers.
+#[derive(Default)]
+pub(crate) struct Renumbered {
+    pub numbers_in_processes: Memo<Id, Numbers>,
+    pub numbers_in_messages: Memo<Id, Numbers>,
+    pub processes: Memo<(Id, u128), Id>,
+    pub outboxes: Memo<(Id, u128), Id>,
+}

@@ -1,0 +1,225 @@
+//! Checks that each step of a [`System`] is a sequence of actions of an abstract protocol.
+//!
+//! An [`Abstraction`] maps the events of a step to abstract actions, and the evaluator performs
+//! them. The abstract state is a part of the system's state, so every path to a state is checked.
+//! It is stored beside the application's view, which keeps the system's type unchanged.
+
+use quorate::protocol::Protocol;
+use quorate_checker::{Claimed, Property};
+use quorate_proofs::{Element, Evaluator, State, Tuple};
+
+use super::scoped::{All, of_states};
+use super::{Application, System, SystemState};
+use crate::ids::scope::Reads;
+use crate::processes::{Action, Event, Process};
+
+/// Every abstract action is enabled, and every process agrees with the resulting abstract state.
+pub const REFINES: &str = "refinement";
+
+/// The correspondence between a protocol and its abstract protocol.
+pub trait Abstraction<P: Protocol>: Send + Sync {
+    /// The abstract protocol, with this instance's processes and quorums.
+    fn evaluator(&self) -> &Evaluator;
+
+    /// An element of the named sort, in the words of the model's reports.
+    fn element(&self, sort: &str, element: Element) -> String;
+
+    /// Whether an event may cause abstract actions.
+    fn observes(&self, event: &Event<P>) -> bool;
+
+    /// Performs the actions for a request of the application. By default there are none.
+    fn submitted(&self, _state: &mut AbstractState<'_>, _request: &P::Request) {}
+
+    /// Performs the actions for an observed event. `later` has the step's remaining ones.
+    fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, later: &[Event<P>]);
+
+    /// The sentence of a rule of the correspondence that a process violates in an abstract state.
+    fn mismatch(&self, state: &AbstractState<'_>, process: &Process<P>) -> Option<&'static str>;
+}
+
+/// An action whose guard was false.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+struct Violation {
+    action: Performed,
+    guard: String,
+}
+
+type Performed = (&'static str, Vec<Element>);
+
+/// The abstract part of a system's state. It stays unchanged after a violation.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(crate) struct History {
+    state: State,
+    violation: Option<Violation>,
+}
+
+/// A state of the abstract protocol, which an [`Abstraction`] reads and advances.
+#[derive(Clone, Debug)]
+pub struct AbstractState<'a> {
+    evaluator: &'a Evaluator,
+    history: History,
+    /// The actions that changed the state.
+    performed: Vec<Performed>,
+}
+
+impl AbstractState<'_> {
+    /// The tuples of a relation that begin with `prefix`, in ascending order.
+    pub fn tuples(&self, relation: &str, prefix: &[Element]) -> &[Tuple] {
+        self.evaluator.tuples(&self.history.state, relation, prefix)
+    }
+
+    /// Whether a relation has a tuple that begins with `prefix`.
+    pub fn has(&self, relation: &str, prefix: &[Element]) -> bool {
+        !self.tuples(relation, prefix).is_empty()
+    }
+
+    /// Whether an action's guards hold.
+    pub fn allows(&self, action: &str, arguments: &[Element]) -> bool {
+        let mut state = self.history.state.clone();
+        (self.evaluator.perform(&mut state, action, arguments)).is_ok()
+    }
+
+    /// See [`Evaluator::perform`]. A false guard violates [`REFINES`], and later calls do nothing.
+    pub fn perform(&mut self, action: &'static str, arguments: &[Element]) {
+        let History { state, violation } = &mut self.history;
+        if violation.is_some() {
+            return;
+        }
+        let (before, performed) = (state.clone(), (action, arguments.to_vec()));
+        match self.evaluator.perform(state, action, arguments) {
+            Ok(()) if *state == before => {}
+            Ok(()) => self.performed.push(performed),
+            Err(guard) => {
+                let (action, guard) = (performed, guard.to_owned());
+                *violation = Some(Violation { action, guard });
+            }
+        }
+    }
+}
+
+/// Adds the property [`REFINES`] to a system that has not been searched yet.
+///
+/// The result cannot be used with symmetry, a quotient or an [`ActorSystem`](crate::ActorSystem),
+/// because they would lose the abstract state.
+///
+/// # Panics
+///
+/// If the abstraction's quorums violate an axiom.
+pub fn refine<P: Protocol + 'static, A: Application<P> + 'static>(
+    checked: &mut Claimed<System<P, A>>,
+    abstraction: Box<dyn Abstraction<P>>,
+) {
+    if let Some(axiom) = abstraction.evaluator().violated_axiom() {
+        panic!("the instance violates an axiom: {axiom}");
+    }
+    checked.model.refinement = Some(Refinement(abstraction));
+    let is_violated = |system: &System<P, A>, state: &SystemState<P, A>, _| {
+        let (refinement, history) = system.history(state).expect("the system is refined");
+        let mut processes = state.processes.iter();
+        history.violation.is_some()
+            || processes.any(|it| refinement.mismatch(history, it).is_some())
+    };
+    let condition = of_states(All, Reads::EachProcessWithView, is_violated);
+    (checked.properties).push(Property::holds(REFINES, condition));
+}
+
+/// The operations of a system on its abstraction.
+pub(crate) struct Refinement<P: Protocol>(Box<dyn Abstraction<P>>);
+
+impl<P: Protocol> Refinement<P> {
+    pub fn initial(&self) -> History {
+        History {
+            state: self.0.evaluator().initial(),
+            violation: None,
+        }
+    }
+
+    pub fn observed(&self, events: &[Event<P>]) -> Vec<Event<P>> {
+        let observed = events.iter().filter(|event| self.0.observes(event));
+        observed.cloned().collect()
+    }
+
+    pub fn after(
+        &self,
+        history: &History,
+        request: Option<&P::Request>,
+        events: &[Event<P>],
+    ) -> History {
+        self.step(history, request, events).history
+    }
+
+    fn state(&self, history: &History) -> AbstractState<'_> {
+        AbstractState {
+            evaluator: self.0.evaluator(),
+            history: history.clone(),
+            performed: Vec::new(),
+        }
+    }
+
+    fn step(
+        &self,
+        history: &History,
+        request: Option<&P::Request>,
+        events: &[Event<P>],
+    ) -> AbstractState<'_> {
+        let mut state = self.state(history);
+        if let Some(request) = request {
+            self.0.submitted(&mut state, request);
+        }
+        for (at, event) in events.iter().enumerate() {
+            self.0.happened(&mut state, event, &events[at + 1..]);
+        }
+        state
+    }
+
+    fn mismatch(&self, history: &History, process: &Process<P>) -> Option<&'static str> {
+        self.0.mismatch(&self.state(history), process)
+    }
+
+    fn describe(&self, (action, arguments): &Performed) -> String {
+        let element = |sort: &str, element| self.0.element(sort, element);
+        self.0.evaluator().describe(action, arguments, &element)
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    fn history(&self, state: &SystemState<P, A>) -> Option<(&Refinement<P>, &'static History)> {
+        self.refinement.as_ref().zip(state.view.memo().2.as_ref())
+    }
+
+    /// The abstract actions of a step, and the reason if the step violates the refinement.
+    pub(crate) fn abstract_sentences(
+        &self,
+        state: &SystemState<P, A>,
+        action: &Action<P>,
+    ) -> Vec<String> {
+        let history = self.history(state).filter(|it| it.1.violation.is_none());
+        let step = history.and_then(|_| self.explain(state, action));
+        let Some(((refinement, history), (next, events))) = history.zip(step) else {
+            return Vec::new();
+        };
+        let request = match action {
+            Action::Submit(_, request) => Some(&**request),
+            _ => None,
+        };
+        let after = refinement.step(history, request, &refinement.observed(&events));
+        let mut sentences = Vec::new();
+        for action in &after.performed {
+            sentences.push(format!("abstract action {}", refinement.describe(action)));
+        }
+        if let Some(Violation { action, guard }) = &after.history.violation {
+            let action = refinement.describe(action);
+            sentences.push(format!(
+                "abstract action {action} violates its guard: {guard}"
+            ));
+            return sentences;
+        }
+        for process in &next.processes {
+            if let Some(rule) = refinement.mismatch(&after.history, process) {
+                let name = self.protocol.name(process.id);
+                sentences.push(format!("{name} differs from the abstract state: {rule}"));
+            }
+        }
+        sentences
+    }
+}

@@ -1,0 +1,251 @@
+//! Properties that read only some parts of a state.
+//!
+//! A search evaluates an ordinary property on every state. It evaluates these once for each
+//! distinct argument, and millions of states share a few thousand processes and views. The function
+//! of such a property must depend on its arguments alone.
+//!
+//! The conditions are ordinary [`Condition`]s, so every other checker accepts them too.
+
+use std::sync::Arc;
+
+use quorate::protocol::{Effect, EffectList, Input, Protocol};
+use quorate_checker::quotient::Quotient;
+use quorate_checker::{Condition, OnCase, OnState, OnStep, Property};
+
+use super::{Application, System, SystemState};
+use crate::ids::model::outline;
+use crate::ids::scope::{Reads, Scope, address, declare, scope_of};
+use crate::processes::{Envelope, Process};
+
+/// Whether a predicate must hold for all arguments in all states, or for one in some state.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Quantifier {
+    /// An invariant: [`Condition::Always`], or [`Condition::EveryStep`].
+    All,
+    /// Reachability: [`Condition::Sometimes`], or [`Condition::SomeStep`].
+    Any,
+}
+
+pub use Quantifier::{All, Any};
+
+/// A predicate that can be shared among threads.
+macro_rules! predicate {
+    ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
+}
+
+/// The condition whose witnesses `has_witness` finds. Its last argument is the value that the
+/// user's predicate has on a witness.
+pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    reads: Reads,
+    has_witness: predicate!(&System<P, A>, &SystemState<P, A>, bool),
+) -> Condition<System<P, A>> {
+    let wanted = quantifier == Any;
+    let holds: OnState<System<P, A>> =
+        Arc::new(move |system, state| has_witness(system, state, wanted) == wanted);
+    let holds = declare(holds, Scope::of(reads));
+    match quantifier {
+        All => Condition::Always(holds),
+        Any => Condition::Sometimes(holds),
+    }
+}
+
+/// A condition on the application's view.
+pub fn views<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&System<P, A>, &A::View),
+) -> Condition<System<P, A>> {
+    of_states(quantifier, Reads::View, move |system, state, wanted| {
+        holds(system, &state.view) == wanted
+    })
+}
+
+/// A condition on each process by itself.
+pub fn processes<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&Process<P>),
+) -> Condition<System<P, A>> {
+    of_states(quantifier, Reads::EachProcess, move |_, state, wanted| {
+        (state.processes.iter()).any(|process| holds(process) == wanted)
+    })
+}
+
+/// A condition on each process together with the view.
+pub fn processes_with_view<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&Process<P>, &A::View),
+) -> Condition<System<P, A>> {
+    of_states(
+        quantifier,
+        Reads::EachProcessWithView,
+        move |_, state: &SystemState<P, A>, wanted| {
+            (state.processes.iter()).any(|process| holds(process, &state.view) == wanted)
+        },
+    )
+}
+
+/// A condition on each pair of processes. The one with the lower id comes first.
+pub fn pairs<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&Process<P>, &Process<P>),
+) -> Condition<System<P, A>> {
+    of_states(quantifier, Reads::EachPair, move |_, state, wanted| {
+        let all = &state.processes[..];
+        (1..all.len()).any(|at| {
+            all[..at]
+                .iter()
+                .any(|first| holds(first, &all[at]) == wanted)
+        })
+    })
+}
+
+/// A condition on each message in flight, with its sender and its receiver.
+pub fn messages<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&Envelope<P::Message>, &Process<P>, &Process<P>),
+) -> Condition<System<P, A>> {
+    of_states(
+        quantifier,
+        Reads::EachMessage,
+        move |_, state: &SystemState<P, A>, wanted| {
+            state.network.in_flight().any(|envelope| {
+                let (from, to) = (envelope.from.index(), envelope.to.index());
+                holds(&envelope, &state.processes[from], &state.processes[to]) == wanted
+            })
+        },
+    )
+}
+
+/// A condition on each message in flight to a live process: on the message, the receiver's state,
+/// and the effects that delivering it would have. These include effects that change no state of the
+/// model, such as the restart of a timer.
+pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&Envelope<P::Message>, &P::State, &[Effect<P>]),
+) -> Condition<System<P, A>> {
+    of_states(
+        quantifier,
+        Reads::EachMessage,
+        move |system: &System<P, A>, state, wanted| {
+            state.network.in_flight().any(|envelope| {
+                state.processes[envelope.to.index()]
+                    .state()
+                    .is_some_and(|receiver| {
+                        let Envelope { from, to, message } = Envelope::clone(&envelope);
+                        let (input, mut effects) =
+                            (Input::Receive { from, message }, EffectList::new());
+                        (system.protocol()).step(to, &mut receiver.clone(), input, &mut effects);
+                        holds(&envelope, receiver, effects.as_slice()) == wanted
+                    })
+            })
+        },
+    )
+}
+
+/// A condition on each step that changes a process: on that process before and after the step.
+pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&Process<P>, &Process<P>),
+) -> Condition<System<P, A>> {
+    let wanted = quantifier == Any;
+    let holds: OnStep<System<P, A>> = Arc::new(move |_, state, _, next| {
+        let mut changed = state.changed(next);
+        changed.any(|(before, after)| holds(before, after) == wanted) == wanted
+    });
+    let holds = declare(holds, Scope::of(Reads::ProcessStep));
+    match quantifier {
+        All => Condition::EveryStep(holds),
+        Any => Condition::SomeStep(holds),
+    }
+}
+
+/// The invariant [`System::recovery_reads_back`].
+pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
+-> Condition<System<P, A>> {
+    of_states(All, Reads::EachProcess, |system, state, _| {
+        !system.recovery_reads_back(state)
+    })
+}
+
+/// The same property, whose functions of states do not read the network. If one does, it panics.
+///
+/// This covers liveness properties and their bounds. It leaves alone properties of steps, and the
+/// narrower conditions of this module.
+pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
+    property: Property<System<P, A>>,
+) -> Property<System<P, A>> {
+    let scope = || Scope::of(Reads::AllButNetwork);
+    let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
+        if scope_of(address(&holds)) != Scope::UNKNOWN {
+            return holds;
+        }
+        let hidden: OnState<System<P, A>> =
+            Arc::new(move |system, state| holds(system, &state.without_network()));
+        declare(hidden, scope())
+    };
+    let on_case = |holds: OnCase<System<P, A>>| -> OnCase<System<P, A>> {
+        let hidden: OnCase<System<P, A>> =
+            Arc::new(move |system, state, case| holds(system, &state.without_network(), case));
+        declare(hidden, scope())
+    };
+    Property {
+        bound: property.bound.map(on_state),
+        condition: match property.condition {
+            Condition::Always(holds) => Condition::Always(on_state(holds)),
+            Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
+            Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
+            Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
+            Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
+            Condition::LeadsTo {
+                cases,
+                trigger,
+                goal,
+            } => Condition::LeadsTo {
+                cases,
+                trigger: on_case(trigger),
+                goal: on_case(goal),
+            },
+            of_steps @ (Condition::EveryStep(_) | Condition::SomeStep(_)) => of_steps,
+        },
+        ..property
+    }
+}
+
+/// [`Quotient::claim`], which keeps the scopes of the property.
+pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
+    property: Property<System<P, A>>,
+) -> Property<Quotient<System<P, A>>> {
+    let old = outline(&property);
+    let lifted = Quotient::claim(property);
+    fn inherit<F: ?Sized + Send + Sync + 'static>(new: &Arc<F>, old: Option<usize>) {
+        if let Some(Scope { reads, .. }) = old.map(scope_of)
+            && reads != Reads::Everything
+        {
+            let of_canonical = reads != Reads::ProcessStep;
+            declare(
+                Arc::clone(new),
+                Scope {
+                    reads,
+                    of_canonical,
+                },
+            );
+        }
+    }
+    match &lifted.condition {
+        Condition::Always(goal)
+        | Condition::Sometimes(goal)
+        | Condition::Eventually(goal)
+        | Condition::InfinitelyOften(goal)
+        | Condition::EventuallyAlways(goal) => inherit(goal, Some(old.goal)),
+        Condition::EveryStep(holds) | Condition::SomeStep(holds) => inherit(holds, Some(old.goal)),
+        Condition::LeadsTo { trigger, goal, .. } => {
+            inherit(trigger, old.trigger);
+            inherit(goal, Some(old.goal));
+        }
+    }
+    if let Some(bound) = &lifted.bound {
+        inherit(bound, old.bound);
+    }
+    lifted
+}

@@ -1,0 +1,263 @@
+//! How the Explorer shows processes in an environment: side by side, with their disks, what is in flight between them, and what the
+//! application knows.
+
+use std::fmt::Debug;
+
+use itertools::Itertools;
+use quorate::protocol::{ProcessId, Protocol};
+use quorate_checker::Run;
+use quorate_checker::quotient::{Comparable, Quotient};
+use quorate_checker::shown::{
+    ActionKind, Colours, Fact, InFlight, Intervention, Link, Panel, Scene, ShownAction, Shows,
+    Value,
+};
+use quorate_checker::words::words;
+use stateright::Model;
+
+use super::{Application, System, SystemState, journal};
+use crate::ids::state::{Counters, cut_bits};
+use crate::processes::text::{ActionText, LinkText, Narrator, PendingText, Text};
+use crate::processes::{Action, Envelope};
+
+/// A model whose states are those of a [`System`], or stand for them.
+pub trait OfSystem:
+    Model<State: Debug, Action = Action<<Self as OfSystem>::Protocol>> + Sized
+{
+    /// The protocol.
+    type Protocol: Protocol + 'static;
+    /// The application above it.
+    type Application: Application<Self::Protocol> + 'static;
+
+    /// The system.
+    fn system(&self) -> &System<Self::Protocol, Self::Application>;
+
+    /// The system's state.
+    fn of_system(state: &Self::State) -> &SystemState<Self::Protocol, Self::Application>;
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> OfSystem for System<P, A> {
+    type Protocol = P;
+    type Application = A;
+
+    fn system(&self) -> &Self {
+        self
+    }
+
+    fn of_system(state: &SystemState<P, A>) -> &SystemState<P, A> {
+        state
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> OfSystem for Quotient<System<P, A>>
+where
+    System<P, A>: Comparable<State = SystemState<P, A>, Action = Action<P>>,
+{
+    type Protocol = P;
+    type Application = A;
+
+    fn system(&self) -> &System<P, A> {
+        &self.model
+    }
+
+    fn of_system(state: &Self::State) -> &SystemState<P, A> {
+        state
+    }
+}
+
+/// Shows the processes of a [`System`].
+#[derive(Clone, Copy, Debug)]
+pub struct Processes;
+
+impl<M: OfSystem> Shows<M> for Processes {
+    fn state(&self, model: &M, state: &M::State) -> Vec<Panel> {
+        model.system().panels(M::of_system(state))
+    }
+
+    fn action(&self, model: &M, _: &M::State, action: &M::Action) -> ShownAction {
+        let kind = match action {
+            Action::Deliver(_) => ActionKind::Delivery,
+            Action::Timeout(..) => ActionKind::Timer,
+            Action::Submit(..) => ActionKind::Request,
+            Action::Flush(_) => ActionKind::Flush,
+            Action::Crash(..)
+            | Action::Recover(_)
+            | Action::Drop(_)
+            | Action::Partition(_)
+            | Action::Heal
+            | Action::Stabilise => ActionKind::Fault,
+        };
+        ShownAction {
+            words: model.system().sentence(action),
+            process: action.process().map(|process| process.index()),
+            kind,
+        }
+    }
+
+    fn events(&self, model: &M, state: &M::State, action: &M::Action) -> Vec<String> {
+        let system = model.system();
+        let step = system.explain(M::of_system(state), action);
+        let events = step.map(|(_, events)| events).unwrap_or_default();
+        let mut sentences = journal::sentences(&system.narrator(), &events);
+        sentences.extend(system.abstract_sentences(M::of_system(state), action));
+        sentences
+    }
+
+    fn scene(&self, model: &M, state: &M::State) -> Option<Scene> {
+        let (system, state) = (model.system(), M::of_system(state));
+        let mut timers = Vec::new();
+        for process in &state.processes {
+            let Some(knows) = process.state() else {
+                continue;
+            };
+            for timer in &system.protocol.timers(knows) {
+                timers.push((process.id, words(timer)));
+            }
+        }
+        let links = state.network.links_in_words();
+        Some(scene(&system.narrator(), links, timers, state.counters()))
+    }
+
+    fn intervention(&self, model: &M, action: &M::Action) -> Option<Intervention> {
+        intervention(&model.system().narrator(), action.text())
+    }
+
+    fn diagram(&self, model: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
+        let system = model.system();
+        Some(system.draw(&system.ids_of_run(run, M::of_system), width, colours))
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    /// The parts of a state: each process, by id; the network; the application; the environment.
+    fn panels(&self, state: &SystemState<P, A>) -> Vec<Panel> {
+        let (narrator, mut panels) = (self.narrator(), Vec::new());
+        for process in &state.processes {
+            let name = &narrator.names[process.id.index()];
+            panels.push(match process.state() {
+                Some(knows) => {
+                    let facts = self.application.facts(&self.protocol, process, knows);
+                    up(name, facts, process.pending_text(&narrator.names))
+                }
+                None => {
+                    let facts = self.application.facts_on_disk(&process.durable);
+                    down(name, Value::of(&process.durable), facts)
+                }
+            });
+        }
+        let (links, view) = (state.network.links_in_words(), Value::of(&state.view));
+        add_surroundings(&mut panels, &narrator, links, view, state.counters());
+        panels
+    }
+}
+
+fn scene(
+    narrator: &Narrator<'_>,
+    links: Vec<LinkText>,
+    timers: Vec<(ProcessId, String)>,
+    counters: Counters,
+) -> Scene {
+    let mut scene = Scene::default();
+    for (from, to, messages) in links {
+        let in_flight = |words| InFlight::new((from.index(), to.index()), words);
+        scene.messages.extend(messages.into_iter().map(in_flight));
+    }
+    for (id, timer) in timers {
+        let fires = narrator.sentence(&ActionText::Timeout(id, timer));
+        scene.timers.push((id.index(), fires));
+    }
+    scene.blocked = blocked(narrator, counters.cut);
+    scene
+}
+
+fn intervention(narrator: &Narrator<'_>, action: ActionText) -> Option<Intervention> {
+    let in_flight = |Envelope { from, to, message }: Envelope<Text>| {
+        InFlight::new((from.index(), to.index()), message.to_string())
+    };
+    Some(match action {
+        ActionText::Deliver(envelope) => Intervention::Deliver(in_flight(envelope)),
+        ActionText::Drop(envelope) => Intervention::Drop(in_flight(envelope)),
+        ActionText::Crash(..) => Intervention::Crash,
+        ActionText::Recover(_) => Intervention::Recover,
+        ActionText::Partition(cut) => Intervention::Partition {
+            blocked: blocked(narrator, cut_bits(cut)),
+        },
+        ActionText::Heal => Intervention::Heal,
+        _ => return None,
+    })
+}
+
+/// The links that a partition blocks.
+fn blocked(narrator: &Narrator<'_>, cut: u16) -> Vec<Link> {
+    let counters = Counters {
+        cut,
+        ..Counters::default()
+    };
+    let ids = (0..).map(ProcessId).take(narrator.names.len());
+    let links = ids.clone().cartesian_product(ids);
+    let links =
+        links.filter(|(from, to)| counters.is_cut(narrator.environment.one_way, *from, *to));
+    links.map(|(from, to)| (from.index(), to.index())).collect()
+}
+
+fn add_surroundings(
+    panels: &mut Vec<Panel>,
+    narrator: &Narrator<'_>,
+    links: Vec<LinkText>,
+    view: Value,
+    counters: Counters,
+) {
+    let mut network = Panel::around("in flight");
+    for (from, to, messages) in links {
+        let [from, to] = [from, to].map(|id| &narrator.names[id.index()]);
+        network = network.with(Fact::new(format!("{from} → {to}"), messages));
+    }
+    panels.push(network);
+    panels.push(Panel::around("application").with(Fact::new("", view)));
+    let mut environment = Panel::around("environment");
+    for (name, fact) in narrator.surroundings(counters) {
+        environment = environment.with(Fact::new(name, fact));
+    }
+    if !environment.facts.is_empty() {
+        panels.push(environment);
+    }
+}
+
+/// The panel of a process that is down.
+fn down(name: &str, disk: Value, facts: Vec<Fact>) -> Panel {
+    let (mut panel, on_disk) = (Panel::new(name), Fact::new("on disk", disk));
+    panel.belief = format!("down, {on_disk}");
+    panel.down = true;
+    panel
+        .facts
+        .push(on_disk.meaning("The process recovers from this state."));
+    panel.facts.extend(facts);
+    panel
+}
+
+/// The panel of a process that is up.
+fn up(name: &str, facts: Vec<Fact>, pending: Vec<PendingText>) -> Panel {
+    let mut panel = Panel::new(name);
+    panel.belief = facts.iter().join(", ");
+    panel.facts = facts;
+    for pending in pending {
+        let mut lines = vec![pending.record];
+        lines.extend(
+            pending
+                .releases
+                .iter()
+                .map(|held| format!("holds back {held}")),
+        );
+        let (name, meaning) = match pending.forced {
+            true => (
+                "pending forced write",
+                "Later messages and outputs wait until this record is durable.",
+            ),
+            false => (
+                "pending lazy write",
+                "Nothing waits for this record. A crash may lose it.",
+            ),
+        };
+        panel = panel.with(Fact::new(name, lines).meaning(meaning));
+    }
+    panel
+}

@@ -1,0 +1,185 @@
+//! A state of a [`System`](super::System), and how it reads.
+
+use std::fmt::{self, Debug};
+use std::marker::PhantomData;
+
+use derive_where::derive_where;
+use quorate::protocol::{ProcessId, ProcessSet, Protocol};
+use smallvec::SmallVec;
+
+use super::refinement::History;
+use super::{Application, journal};
+use crate::ids::interned::{Identity, Interned};
+use crate::ids::state::{Counters, cut_bits, cut_set};
+use crate::processes::process::InternedProcess;
+use crate::processes::{Network, Process, text};
+
+/// A view as states have it.
+pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
+
+/// The identity of a view in a system of these types, and the abstract state if it is refined.
+#[derive_where(Debug)]
+pub struct ViewMemo<P, A>(
+    pub(crate) Identity,
+    pub(crate) PhantomData<fn() -> (P, A)>,
+    pub(crate) Option<History>,
+);
+
+/// A state of a [`System`](super::System): handles to its parts, which read like the parts themselves.
+#[derive_where(Eq, Hash, PartialEq)]
+pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
+    /// Each process, by id.
+    pub processes: SmallVec<[InternedProcess<P>; 8]>,
+    /// The messages in flight.
+    pub network: Network<P::Message>,
+    /// The application's view.
+    pub view: InternedView<P, A>,
+    /// Crashes so far.
+    pub crashes: u8,
+    /// Drops so far.
+    pub drops: u8,
+    /// Partitions so far.
+    pub partitions: u8,
+    /// The processes that a cut separates from process 0; where cuts are [one-way](super::Environment::one_way), those that hear nothing
+    /// of the others. None if there is no cut.
+    pub cut: ProcessSet,
+    /// Whether the environment has stabilised.
+    pub stable: bool,
+    /// The process that campaigned last. It is noted only while timers are accurate and processes campaign in turn.
+    pub campaigned: Option<ProcessId>,
+}
+
+/// Each step clones a state. `SmallVec::clone` would push the handles one by one.
+impl<P: Protocol + 'static, A: Application<P> + 'static> Clone for SystemState<P, A> {
+    fn clone(&self) -> Self {
+        let outboxes = SmallVec::from_slice(&self.network.outboxes);
+        Self {
+            processes: SmallVec::from_slice(&self.processes),
+            network: Network { outboxes },
+            ..*self
+        }
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
+    /// The processes that are up, with what they know.
+    pub fn live(&self) -> impl Iterator<Item = (ProcessId, &P::State)> {
+        self.processes().filter_map(|(id, process)| {
+            let state = process.state()?;
+            Some((id, state))
+        })
+    }
+
+    /// The leader that an oracle (Ω) names to all processes: the first that is up. `None` if all are down.
+    pub fn leader(&self) -> Option<ProcessId> {
+        self.live().map(|(id, _)| id).next()
+    }
+
+    /// All processes with their ids.
+    pub fn processes(&self) -> impl Iterator<Item = (ProcessId, &Process<P>)> {
+        self.processes
+            .iter()
+            .map(|process| (process.id, &**process))
+    }
+
+    /// The processes that are not the same in another state, as they are here and as they are there.
+    pub fn changed<'a>(
+        &'a self,
+        other: &'a Self,
+    ) -> impl Iterator<Item = (&'a Process<P>, &'a Process<P>)> {
+        let both = self.processes.iter().zip(&other.processes);
+        both.filter(|(here, there)| here != there)
+            .map(|(here, there)| (&**here, &**there))
+    }
+
+    pub(crate) fn counters(&self) -> Counters {
+        Counters {
+            crashes: self.crashes,
+            drops: self.drops,
+            partitions: self.partitions,
+            stable: self.stable,
+            cut: cut_bits(self.cut),
+            campaigned: self.campaigned,
+        }
+    }
+
+    /// The same state with a network that panics when it is read.
+    pub(crate) fn without_network(&self) -> Self {
+        Self {
+            processes: SmallVec::from_slice(&self.processes),
+            network: Network::hidden(),
+            ..*self
+        }
+    }
+
+    /// How many processes are down.
+    pub fn down(&self) -> usize {
+        self.processes.iter().filter(|p| !p.is_up()).count()
+    }
+}
+
+/// For people: a line per process and per message.
+impl<P: Protocol + 'static, A: Application<P> + 'static> Debug for SystemState<P, A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_parts(&self.processes, &self.network, f)?;
+        write_rest(&self.view, self.counters(), self.processes.len(), f)
+    }
+}
+
+fn write_parts<P: Protocol + 'static>(
+    processes: &[InternedProcess<P>],
+    network: &Network<P::Message>,
+    f: &mut fmt::Formatter<'_>,
+) -> fmt::Result {
+    for process in processes {
+        match process.state() {
+            Some(knows) => writeln!(f, "process {:?}: {knows:?}", process.id)?,
+            None => writeln!(f, "process {:?}: down", process.id)?,
+        }
+        writeln!(f, "   disk: {:?}", process.durable)?;
+        for pending in process.pending() {
+            let how = if pending.forced { "forced" } else { "lazy" };
+            writeln!(f, "   pending, {how}: {:?}", pending.record)?;
+            for release in &pending.releases {
+                let held = journal::release(release, &|id| format!("process {id:?}"));
+                writeln!(f, "      holds back {held}")?;
+            }
+        }
+    }
+    for (number, envelope) in network.in_flight().enumerate() {
+        if number == 0 {
+            writeln!(f, "network:")?;
+        }
+        writeln!(f, "   {envelope:?}")?;
+    }
+    Ok(())
+}
+
+pub(crate) fn write_rest(
+    view: &dyn Debug,
+    counters: Counters,
+    processes: usize,
+    f: &mut fmt::Formatter<'_>,
+) -> fmt::Result {
+    writeln!(f, "application: {view:?}")?;
+    write!(
+        f,
+        "faults: {} crashes, {} drops",
+        counters.crashes, counters.drops
+    )?;
+    write!(f, ", {} partitions", counters.partitions)?;
+    if counters.cut != 0 {
+        let names = (0..)
+            .take(processes)
+            .map(|id| format!("{:?}", ProcessId(id)));
+        let sides = text::sides(cut_set(counters.cut), false, &names.collect::<Vec<_>>());
+        write!(f, "\npartition: {sides}")?;
+    }
+    if counters.stable {
+        write!(f, "\nstable")?;
+    }
+    if let Some(id) = counters.campaigned {
+        write!(f, "\nmost recent campaign: process {id:?}")?;
+    }
+    Ok(())
+}

@@ -1,0 +1,15 @@
+//! The typed parts of a system that depend only on the protocol: processes, messages and steps.
+
+mod action;
+mod event;
+pub mod mutant;
+pub(crate) mod network;
+pub mod other_words;
+pub(crate) mod process;
+pub(crate) mod text;
+mod timers;
+
+pub use action::Action;
+pub use event::{Event, Journal};
+pub use network::{Envelope, Envelopes, Network, Outbox};
+pub use process::{InternedProcess, Knowledge, Process};

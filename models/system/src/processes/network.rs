@@ -1,0 +1,159 @@
+//! What is in flight between processes.
+//!
+//! The network is kept by sender: an [`Outbox`] has what one process has in flight. What others send does
+//! not touch it, so of each process there are few.
+
+use std::fmt::{self, Debug};
+
+use derive_where::derive_where;
+use quorate::protocol::{Data, Permute, ProcessId};
+use quorate_checker::words::words;
+use smallvec::SmallVec;
+
+use crate::environment::{Environment, NetworkKind};
+use crate::ids::interned::{Identity, Interned};
+use crate::ids::link::{self, Handle};
+
+/// A message on its way.
+#[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
+pub struct Envelope<M> {
+    /// The sender.
+    pub from: ProcessId,
+    /// The receiver.
+    pub to: ProcessId,
+    /// The message.
+    pub message: M,
+}
+
+impl<M: Debug> Debug for Envelope<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?} → {:?}: {:?}", self.from, self.to, self.message)
+    }
+}
+
+impl<M> Envelope<M> {
+    /// From whom to whom.
+    pub fn link(&self) -> (ProcessId, ProcessId) {
+        (self.from, self.to)
+    }
+}
+
+/// The messages in flight.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub struct Network<M: 'static> {
+    /// By sender.
+    pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
+}
+
+impl<M> Network<M> {
+    /// The network of a state that is shown to a function which must not read it.
+    pub(crate) fn hidden() -> Self {
+        let outboxes = SmallVec::new();
+        Self { outboxes }
+    }
+
+    pub(crate) fn outboxes(&self) -> &[InternedOutbox<M>] {
+        assert!(
+            !self.outboxes.is_empty(),
+            "a property reads the network, but is declared `without_network`"
+        );
+        &self.outboxes
+    }
+}
+
+impl<M: Data> Network<M> {
+    /// All copies in flight, in canonical order: sorted; on a FIFO network by link, and within a link by the
+    /// order of sending.
+    pub fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
+        let outboxes = self.outboxes().iter();
+        outboxes.flat_map(|outbox| outbox.in_flight())
+    }
+
+    /// The sender, the receiver and the messages of each link that has any, in words.
+    pub(crate) fn links_in_words(&self) -> Vec<(ProcessId, ProcessId, Vec<String>)> {
+        let mut links = Vec::new();
+        for link in (self.outboxes().iter()).flat_map(|outbox| link::links(&outbox.in_flight)) {
+            let messages = link.iter().map(|envelope| words(&envelope.message));
+            links.push((link[0].from, link[0].to, messages.collect()));
+        }
+        links
+    }
+}
+
+/// The messages that one process has in flight, in canonical order.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+#[derive_where(Default)]
+pub struct Outbox<M: 'static> {
+    in_flight: Vec<Interned<Envelope<M>>>,
+}
+
+/// An outbox as states have it.
+pub type InternedOutbox<M> = Interned<Outbox<M>, Identity>;
+
+/// Messages, in order.
+pub type Envelopes<M> = Interned<Vec<Interned<Envelope<M>>>>;
+
+impl<M: Data> Handle for Interned<Envelope<M>> {
+    fn link(self) -> (ProcessId, ProcessId) {
+        (self.from, self.to)
+    }
+}
+
+impl<M: Data> Outbox<M> {
+    /// The outbox of these messages, which are in canonical order.
+    pub(crate) fn of(in_flight: Vec<Interned<Envelope<M>>>) -> Self {
+        Self { in_flight }
+    }
+
+    /// Puts one copy on its way. Returns whether it went out: it is lost at once if enough copies are in flight.
+    pub fn send(&mut self, environment: &Environment, envelope: Interned<Envelope<M>>) -> bool {
+        link::send(&mut self.in_flight, environment, envelope, |one, other| {
+            Envelope::cmp(&one, &other)
+        })
+    }
+
+    /// All copies in flight.
+    pub(crate) fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
+        self.in_flight.iter().copied()
+    }
+
+    /// The distinct envelopes of which a copy may be delivered, or dropped, next.
+    pub fn deliverable(
+        &self,
+        kind: NetworkKind,
+    ) -> impl Iterator<Item = Interned<Envelope<M>>> + use<'_, M> {
+        link::deliverable(&self.in_flight, kind)
+    }
+
+    /// Takes the oldest copy of an envelope out.
+    pub fn remove(&mut self, envelope: Interned<Envelope<M>>) {
+        link::remove(&mut self.in_flight, envelope);
+    }
+
+    /// The copies that it has and another has not.
+    pub(crate) fn beyond(&self, other: &Self) -> Vec<Interned<Envelope<M>>> {
+        let mut rest = other.in_flight.clone();
+        let mut beyond = self.in_flight.clone();
+        beyond.retain(
+            |envelope| match rest.iter().position(|known| known == envelope) {
+                Some(known) => {
+                    rest.swap_remove(known);
+                    false
+                }
+                None => true,
+            },
+        );
+        beyond
+    }
+
+    /// The lists of messages that a crash of the sender may lose: on a bag any part, on a FIFO link
+    /// the newest, on a set none.
+    pub fn parts(&self, kind: NetworkKind) -> Vec<Vec<Interned<Envelope<M>>>> {
+        link::crash_losses(&self.in_flight, kind)
+    }
+
+    /// Takes out what a crash has taken along: of each envelope the copies sent last.
+    pub fn remove_last(&mut self, envelopes: &[Interned<Envelope<M>>]) {
+        link::remove_last(&mut self.in_flight, envelopes);
+    }
+}

@@ -1,0 +1,291 @@
+//! One process with its disk, and what happens to it: the only place where a protocol is stepped.
+//!
+//! What a process makes of something depends on nothing but the process, its protocol and the environment's
+//! disk: so it is a function, worked out once for each process and thing that can happen to it.
+
+use std::hash::{Hash, Hasher};
+
+use derive_where::derive_where;
+use quorate::protocol::{
+    DiskState, Driver, Effect, HoldBack, Input, Outside, Pending, ProcessId, Protocol, RecordOf,
+    Release,
+};
+
+use super::timers::TimersRunning;
+use super::{Envelope, Event};
+use crate::environment::{Disk, Environment, NetworkKind};
+use crate::ids::interned::{Identity, Interned};
+
+/// One process: up or down, with its disk.
+#[derive_where(Clone, Debug, Eq, PartialEq)]
+pub struct Process<P: Protocol> {
+    /// Its id.
+    pub id: ProcessId,
+    /// The driver, with the state of the process, the pending records, and the releases that wait for them. `None` while the
+    /// process is down.
+    pub driver: Option<Driver<P>>,
+    /// The contents of its disk, without the pending records.
+    pub durable: P::Durable,
+}
+
+/// In this order, so that fingerprints stay what they were before there was a driver: addresses in the Explorer are made of
+/// them, and they decide which of equally short runs is told.
+impl<P: Protocol> Hash for Process<P> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.id.hash(hasher);
+        self.state().hash(hasher);
+        self.durable.hash(hasher);
+        match &self.driver {
+            Some(driver) => driver.hold_back.hash(hasher),
+            None => HoldBack::<P>::new().hash(hasher),
+        }
+    }
+}
+
+/// A process as states have it.
+pub type InternedProcess<P> = Interned<Process<P>, Identity>;
+
+/// The cause of a step of a process: an input, a flush, a start or a crash.
+#[derive_where(Clone, Copy)]
+pub enum Happening<P: Protocol + 'static> {
+    /// It comes up, for the first time or again.
+    Start,
+    /// It receives a message.
+    Receive(Interned<Envelope<P::Message>>),
+    /// Its timer fires.
+    Timeout(Interned<P::Timer>),
+    /// The application asks for something.
+    Submit(Interned<P::Request>),
+    /// Its oldest pending record becomes durable.
+    Flush,
+    /// It goes down.
+    Crash,
+}
+
+impl<P: Protocol> Process<P> {
+    /// Before its first start.
+    pub(crate) fn blank(id: ProcessId, durable: P::Durable) -> Self {
+        Self {
+            id,
+            driver: None,
+            durable,
+        }
+    }
+
+    /// Its state, if it is up.
+    pub fn state(&self) -> Option<&P::State> {
+        self.driver.as_ref().map(|driver| &driver.state)
+    }
+
+    /// Whether it is up.
+    pub fn is_up(&self) -> bool {
+        self.driver.is_some()
+    }
+
+    /// The records that are not durable, oldest first, each with what waits for it: none if it is down.
+    pub fn pending(&self) -> impl Iterator<Item = &Pending<P>> {
+        let driver = self.driver.iter();
+        driver.flat_map(|driver| driver.hold_back.pending())
+    }
+
+    /// How many records are not durable.
+    pub fn pending_len(&self) -> usize {
+        let driver = self.driver.as_ref();
+        driver.map_or(0, |driver| driver.hold_back.len())
+    }
+
+    /// Whether the fold of pending records onto durable ones is what the process believes: what a crash leaves
+    /// behind is then what a recovery would have been told.
+    pub(crate) fn reads_back(&self, protocol: &P) -> bool {
+        let Some(driver) = &self.driver else {
+            return true;
+        };
+        let mut durable = self.durable.clone();
+        for record in driver.pending() {
+            durable.apply(record);
+        }
+        durable == protocol.durable(&driver.state)
+    }
+
+    /// The process after this happening, and the events in consequence, in order.
+    pub(crate) fn after(
+        &self,
+        happening: Happening<P>,
+        protocol: &P,
+        environment: &Environment,
+    ) -> (Self, Vec<Event<P>>)
+    where
+        P: 'static,
+    {
+        let mut surroundings = Surroundings {
+            id: self.id,
+            protocol,
+            environment,
+            timers: TimersRunning::of(protocol, self.state()),
+            durable: self.durable.clone(),
+            events: Vec::new(),
+        };
+        let driver = self.driver.clone();
+        let driver = surroundings.happen(driver, happening);
+        let process = Self {
+            id: self.id,
+            driver,
+            durable: surroundings.durable,
+        };
+        (process, surroundings.events)
+    }
+}
+
+/// The surroundings of a process that takes a step: its disk, and the events so far.
+struct Surroundings<'a, P: Protocol> {
+    id: ProcessId,
+    protocol: &'a P,
+    environment: &'a Environment,
+    timers: TimersRunning<P>,
+    durable: P::Durable,
+    /// The events so far.
+    events: Vec<Event<P>>,
+}
+
+impl<P: Protocol + 'static> Surroundings<'_, P> {
+    fn happen(&mut self, driver: Option<Driver<P>>, happening: Happening<P>) -> Option<Driver<P>> {
+        let (protocol, id) = (self.protocol, self.id);
+        let is_up = "something other than a start happens to a live process";
+        let mut driver = match happening {
+            Happening::Start => Driver::start(protocol, id, self.durable.clone(), self),
+            Happening::Crash => {
+                for record in driver.iter().flat_map(Driver::pending) {
+                    self.events.push(Event::Lost(id, record.clone()));
+                }
+                return None;
+            }
+            Happening::Flush => {
+                let mut driver = driver.expect(is_up);
+                driver.durable(protocol, id, 1, self);
+                driver
+            }
+            Happening::Receive(envelope) => {
+                let (from, message) = (envelope.from, envelope.message.clone());
+                self.input(driver.expect(is_up), Input::Receive { from, message })
+            }
+            Happening::Timeout(timer) => {
+                let timer = P::Timer::clone(&timer);
+                self.input(driver.expect(is_up), Input::Timeout(timer))
+            }
+            Happening::Submit(request) => {
+                let request = P::Request::clone(&request);
+                self.input(driver.expect(is_up), Input::Submit(request))
+            }
+        };
+        if self.environment.disk == Disk::Atomic {
+            driver.all_durable(protocol, id, self);
+        }
+        Some(driver)
+    }
+
+    fn input(&mut self, mut driver: Driver<P>, input: Input<P>) -> Driver<P> {
+        driver.step(self.protocol, self.id, input, self);
+        driver
+    }
+}
+
+impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
+    fn send(&mut self, to: ProcessId, message: P::Message) {
+        let from = self.id;
+        let envelope = Envelope { from, to, message };
+        self.events.push(Event::Sent(envelope, true));
+    }
+
+    fn emit(&mut self, output: P::Output) {
+        self.events.push(Event::Told(self.id, output));
+    }
+
+    /// Timers are read off the state.
+    fn set_timer(&mut self, _: P::Timer) {}
+
+    fn cancel_timer(&mut self, _: P::Timer) {}
+
+    fn record_durable(&mut self, record: RecordOf<P>) {
+        self.durable.apply(&record);
+        assert_eq!(
+            rewritten::<P>(&self.durable),
+            self.durable,
+            "what is on a disk, and what it would be if it were written anew"
+        );
+        self.events.push(Event::Durable(self.id, record));
+    }
+
+    fn looks(&self) -> bool {
+        true
+    }
+
+    fn look(&mut self, input: &Input<P>, state: &P::State, effects: &[Effect<P>]) {
+        self.timers
+            .assert_after(self.protocol, input, state, effects);
+        for effect in effects {
+            let (record, forced) = match effect {
+                Effect::Persist(record) => (record.clone(), true),
+                Effect::Append(record) => (record.clone(), false),
+                _ => continue,
+            };
+            self.events.push(Event::Wrote(self.id, record, forced));
+        }
+    }
+
+    /// Not if an equal output waits, so that one more would change nothing; or so many equal sends that
+    /// one more would be lost when it is released: on a bag or FIFO those that are released together
+    /// with it, for a copy released earlier may be delivered before; on a set any.
+    fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
+        let pending = queue.pending();
+        match effect {
+            Effect::Send { to, message } => {
+                let is_equal = |release: &&Release<P>| {
+                    matches!(release, Release::Send { to: other, message: waiting }
+                        if other == to && waiting == message)
+                };
+                let mut forced = pending.filter(|pending| pending.forced);
+                if self.environment.network == NetworkKind::Set {
+                    return !forced.any(|pending| pending.releases.iter().any(|r| is_equal(&r)));
+                }
+                forced.last().is_none_or(|pending| {
+                    let waiting = pending.releases.iter().filter(is_equal).count();
+                    waiting < usize::from(self.environment.copies_max)
+                })
+            }
+            Effect::Emit(output) => {
+                let mut waiting = pending.flat_map(|pending| &pending.releases);
+                !waiting.any(|release| matches!(release, Release::Emit(other) if other == output))
+            }
+            _ => true,
+        }
+    }
+}
+
+/// The contents of a disk whose records were replaced by the fewest with the same fold.
+fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
+    let mut rewritten = P::Durable::default();
+    for record in durable.records() {
+        rewritten.apply(&record);
+    }
+    rewritten
+}
+
+/// The state of a process and the contents of its disk. Of a process, conditions of spentness may depend on nothing else: neither
+/// on pending records, nor on the releases that wait for them.
+#[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub struct Knowledge<'a, P: Protocol> {
+    /// The state of the process; `None` if it is down.
+    pub state: Option<&'a P::State>,
+    /// The contents of its disk.
+    pub durable: &'a P::Durable,
+}
+
+impl<P: Protocol> Process<P> {
+    /// The state of the process and the contents of its disk.
+    pub fn knowledge(&self) -> Knowledge<'_, P> {
+        Knowledge {
+            state: self.state(),
+            durable: &self.durable,
+        }
+    }
+}

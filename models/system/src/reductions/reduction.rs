@@ -1,0 +1,277 @@
+//! The claim that what makes a space smaller leaves nothing out, as a claim among the others.
+//!
+//! Messages are forgotten that count as spent. That is checked with the protocol's code when a search has visited every
+//! state ([`System::check_forgetting`]). Only if it is not right is a run looked for that shows it, in the whole model.
+
+use std::hash::Hash;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use derive_where::derive_where;
+use quorate::protocol::Protocol;
+use quorate_checker::quotient::{Quotient, Representative, SAME_STEPS};
+use quorate_checker::report::{PropertyReport, RunReport};
+use quorate_checker::{Answer, Condition, End, Exploration, Options, Property, Run, explore};
+use stateright::Model;
+
+use super::forgetting::Asked;
+use crate::ids::tables::Tables;
+use crate::model::shown::OfSystem;
+use crate::model::{Application, System, SystemState};
+
+/// The name of the claim.
+pub const SPENT: &str = "spent messages change nothing";
+/// The claim of symmetry reduction about each process by itself.
+pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
+/// The kind of both claims, as reports have it.
+pub const KIND: &str = "reduction";
+
+/// A model in which messages may be forgotten.
+pub trait Forgetful: Model + Sized {
+    /// The protocol that its processes run.
+    type Protocol: Protocol + 'static;
+
+    /// Whether any message counts as spent.
+    fn forgets_spent(&self) -> bool;
+
+    /// Asks the protocol whether spent messages change nothing. A search has visited every state.
+    fn check_forgetting(&self) -> Asked<Self::Protocol>;
+
+    /// The whole model, in which nothing spent is forgotten.
+    fn whole(self) -> Self;
+
+    /// Of the whole model: that a step leaves spent what is spent, and a delivery of a spent message changes nothing.
+    fn spent_messages_change_nothing() -> Property<Self>;
+
+    /// The names of its processes, by id.
+    fn names(&self) -> Vec<String>;
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for System<P, A> {
+    type Protocol = P;
+
+    fn forgets_spent(&self) -> bool {
+        self.application().spent_rules() > 0
+    }
+
+    fn check_forgetting(&self) -> Asked<P> {
+        System::check_forgetting(self)
+    }
+
+    fn whole(self) -> Self {
+        System::whole(self)
+    }
+
+    fn spent_messages_change_nothing() -> Property<Self> {
+        let keeps = Self::keeps_spent_messages_spent;
+        Property::holds(SPENT, Condition::every_step(keeps))
+    }
+
+    fn names(&self) -> Vec<String> {
+        System::names(self)
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<System<P, A>> {
+    type Protocol = P;
+
+    fn forgets_spent(&self) -> bool {
+        self.model.forgets_spent()
+    }
+
+    fn check_forgetting(&self) -> Asked<P> {
+        self.model.check_forgetting()
+    }
+
+    fn whole(self) -> Self {
+        self.map(System::whole)
+    }
+
+    fn spent_messages_change_nothing() -> Property<Self> {
+        Property::holds(
+            SPENT,
+            Condition::every_step(
+                |classes: &Self,
+                 state: &Representative<SystemState<P, A>>,
+                 action,
+                 next: &Representative<SystemState<P, A>>| {
+                    (classes.model).keeps_spent_messages_spent(state, action, next)
+                },
+            ),
+        )
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.model.names()
+    }
+}
+
+/// The result on the claim.
+#[derive_where(Debug; M, M::State, M::Action)]
+pub struct Finding<M: Model> {
+    /// Whether it holds; nothing if it is undecided.
+    pub holds: Option<bool>,
+    /// Whether no message counts as spent anywhere.
+    pub is_vacuous: bool,
+    /// The violation, in sentences; empty if there is none.
+    pub violation: Vec<String>,
+    /// The shortest run of the whole model that shows it, with that model.
+    pub shown: Option<(M, Run<M>)>,
+    /// How long the check took, and the search for a run.
+    pub seconds: f64,
+}
+
+/// Checks the claim, if messages are forgotten, after a search. `whole` makes the whole model.
+pub fn check<M>(
+    model: &M,
+    exploration: &Exploration<M>,
+    whole: impl FnOnce() -> M,
+    options: &Options<'_>,
+) -> Option<Finding<M>>
+where
+    M: Forgetful + Sync,
+    M::State: Clone + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + Send,
+{
+    if !model.forgets_spent() {
+        return None;
+    }
+    let ask = || {
+        let asked = model.check_forgetting();
+        let violation = asked
+            .violation
+            .map(|violation| violation.sentences(&model.names()));
+        (asked.messages, violation)
+    };
+    let show = || {
+        let (whole, property) = (whole(), [M::spent_messages_change_nothing()]);
+        let run = witness(explore(&whole, &property, &[], &to_first_witness(options)))?;
+        Ok((whole, run))
+    };
+    Some(finding(exploration.exhausted(), ask, show))
+}
+
+/// The finding after a search. `ask` returns the number of spent messages, and a violation in
+/// sentences. `show` searches the whole model for a run that shows the violation.
+pub(crate) fn finding<M: Model>(
+    is_exhausted: bool,
+    ask: impl FnOnce() -> (usize, Option<Vec<String>>),
+    show: impl FnOnce() -> Result<(M, Run<M>), String>,
+) -> Finding<M> {
+    let start = Instant::now();
+    let mut finding = Finding {
+        holds: None,
+        is_vacuous: false,
+        violation: Vec::new(),
+        shown: None,
+        seconds: 0.0,
+    };
+    if is_exhausted {
+        let (messages, violation) = ask();
+        finding.holds = Some(violation.is_none());
+        finding.is_vacuous = messages == 0;
+        if let Some(violation) = violation {
+            finding.violation = violation;
+            match show() {
+                Ok(shown) => finding.shown = Some(shown),
+                Err(why) => finding.violation.push(why),
+            }
+        }
+    }
+    finding.seconds = start.elapsed().as_secs_f64();
+    finding
+}
+
+/// The options of a search of the whole model for [`SPENT`].
+pub(crate) fn to_first_witness<'a>(options: &Options<'a>) -> Options<'a> {
+    Options {
+        stop_at: Some(SPENT),
+        ..options.clone()
+    }
+}
+
+/// The run that such a search has found, or why there is none.
+pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M>, String> {
+    let states = exploration.progress.unique;
+    let why = match exploration.end {
+        End::Exhausted => format!(
+            "no run of the unreduced model ({states} states) shows this: the rule for obsolete \
+             messages fails only for local states that never occur together"
+        ),
+        _ => format!("no run of the unreduced model shows this in its first {states} states"),
+    };
+    let verdict = exploration.verdicts.pop();
+    let witness = verdict.and_then(|verdict| verdict.witness);
+    // A spent message may make the protocol's code panic: then the run to the panic shows it.
+    let panic = exploration.panic.and_then(|panic| panic.run);
+    witness.or(panic).ok_or(why)
+}
+
+/// The results on symmetry reduction.
+#[derive(Debug)]
+pub struct Symmetry {
+    /// The claim that interchangeable processes are.
+    pub claim: PropertyReport,
+    /// The number of states that the visited ones stand for, if it is known.
+    pub states: Option<usize>,
+    /// The claims about fair runs, which were left out.
+    pub left_out: Vec<&'static str>,
+    /// The duration of the check.
+    pub seconds: f64,
+}
+
+/// Checks the claim of symmetry reduction, if a search has taken states for one.
+pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> Option<Symmetry> {
+    let system = model.system();
+    symmetry(&system.tables, exploration, || system.check_symmetry())
+}
+
+/// [`check_symmetry`] of the system with these tables.
+pub(crate) fn symmetry<M: Model>(
+    tables: &Tables,
+    exploration: &Exploration<M>,
+    differences: impl FnOnce() -> Option<Vec<String>>,
+) -> Option<Symmetry> {
+    let symmetry = tables.symmetry.as_ref()?;
+    let states = symmetry.states.load(Ordering::Relaxed);
+    // A search counts each orbit once, unless the orbits turn out to be wrong. Walks come to one again and again.
+    let is_counted = exploration
+        .verdict(SAME_STEPS)
+        .is_some_and(|verdict| verdict.answer != Answer::Fails)
+        && !matches!(exploration.end, End::Walks(_));
+    let start = Instant::now();
+    let differences = exploration.exhausted().then(differences);
+    let differences = differences.flatten();
+    Some(Symmetry {
+        states: is_counted.then_some(states),
+        left_out: symmetry.left_out.clone(),
+        seconds: start.elapsed().as_secs_f64(),
+        claim: PropertyReport {
+            name: INTERCHANGEABLE,
+            kind: KIND,
+            expected: true,
+            holds: differences.as_ref().map(Vec::is_empty),
+            vacuous: false,
+            counterexample: None,
+            reason: differences.unwrap_or_default(),
+            address: None,
+        },
+    })
+}
+
+impl<M: Model> Finding<M> {
+    /// The finding as a report has it. `describe` makes a report of a run of the whole model.
+    pub fn report(&self, describe: impl Fn(&M, &Run<M>) -> RunReport) -> PropertyReport {
+        let shown = self.shown.as_ref();
+        PropertyReport {
+            name: SPENT,
+            kind: KIND,
+            expected: true,
+            holds: self.holds,
+            vacuous: self.is_vacuous,
+            counterexample: shown.map(|(whole, run)| describe(whole, run)),
+            reason: self.violation.clone(),
+            address: None,
+        }
+    }
+}

@@ -1,0 +1,190 @@
+//! Quotients in which states that differ only in ballots or terms count as one.
+
+use std::collections::BTreeSet;
+use std::hash::Hash;
+
+use quorate::protocol::{ProcessId, Protocol};
+use quorate_checker::quotient::Quotient;
+use quorate_checker::{Condition, Fairness, Property};
+
+use crate::ids::interned::{Interned, Memo, content_hash};
+use crate::ids::renumbering::{Form, NumberCode, Renumberer};
+pub use crate::ids::renumbering::{Number, Renaming};
+use crate::ids::scope::{Reads, Scope, address, declare};
+use crate::ids::state::{Counters, parts_mut};
+use crate::ids::{Id, Part};
+pub use crate::model::numbering::{Faults, Numbering, Numbers};
+use crate::model::{Application, CanonicalForm, System, SystemState};
+use crate::processes::{Envelope, InternedProcess, Process};
+
+/// The classes of the states that a numbering gives the same canonical form.
+pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
+    mut system: System<P, A>,
+    numbering: &'static dyn Numbering<P, A>,
+) -> Quotient<System<P, A>> {
+    let canonical: CanonicalForm<P, A> = |system, state| system.in_form(state, Form::Canonical);
+    system.numbering = Some((numbering, canonical));
+    Quotient::new(system, canonical)
+}
+
+/// The property that a [`quotient`] preserves transitions: see [`Quotient::same_steps`].
+pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
+    fairness: &[Fairness<Quotient<System<P, A>>>],
+) -> Property<Quotient<System<P, A>>> {
+    let mut property = Quotient::same_steps(fairness, |system: &System<P, A>, state| {
+        system.in_form(state, Form::Raised)
+    });
+    if let Condition::Always(holds) = property.condition {
+        let addresses = fairness.iter().map(|assumed| address(&assumed.class));
+        let scope = Scope::of(Reads::SameSteps(addresses.collect()));
+        property.condition = Condition::Always(declare(holds, scope));
+    }
+    property
+}
+
+/// A system with a numbering.
+pub(crate) struct Numbered<'a, P: Protocol + 'static, A: Application<P> + 'static>(
+    pub &'a System<P, A>,
+    pub &'a dyn Numbering<P, A>,
+);
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> NumberCode for Numbered<'_, P, A> {
+    fn numbers(&self, part: Part) -> BTreeSet<Number> {
+        let Self(system, numbering) = self;
+        match part {
+            Part::Process(id) => numbering.in_process(system, &system.stores.processes.get(id)),
+            Part::Message(id) => numbering.in_message(&system.envelope(id).message),
+            Part::View(_) => BTreeSet::new(),
+        }
+    }
+
+    fn renamed(&self, part: Part, renaming: &Renaming) -> Id {
+        let Self(system, numbering) = self;
+        match part {
+            Part::Process(id) => {
+                let process = system.stores.processes.get(id);
+                system.process_id(numbering.renamed_process(&process, renaming))
+            }
+            Part::Message(id) => {
+                system.with_message(id, &|message| numbering.renamed_message(message, renaming))
+            }
+            Part::View(id) => id,
+        }
+    }
+
+    fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming {
+        match form {
+            Form::Canonical => self.1.canonical(numbers, self.0.faults_left(counters)),
+            Form::Raised => self.1.raised(numbers),
+        }
+    }
+}
+
+/// A map from the numbers in states to other numbers. In one system, renumberings that hash alike must renumber alike.
+#[derive(Debug)]
+pub struct Renumbering<N> {
+    numbers: N,
+    hash: u128,
+}
+
+impl<N: Hash> Renumbering<N> {
+    /// A renumbering by these numbers.
+    pub fn new(numbers: N) -> Self {
+        let hash = content_hash(&numbers);
+        Self { numbers, hash }
+    }
+}
+
+fn recall_numbers(
+    memo: &Memo<Id, Numbers>,
+    id: Id,
+    list: impl FnOnce() -> BTreeSet<Number>,
+) -> Numbers {
+    memo.recall(id, || Interned::new(Vec::from_iter(list())))
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    /// A state under the renaming that `choose` makes of its sorted numbers.
+    pub fn renamed(
+        &self,
+        state: &SystemState<P, A>,
+        numbering: &dyn Numbering<P, A>,
+        choose: impl Fn(&[Number], Faults) -> Renaming,
+    ) -> SystemState<P, A> {
+        let (mut ids, faults) = (self.ids_of(state), self.faults_left(state.counters()));
+        let (system, code) = (&self.on_ids(), &Numbered(self, numbering));
+        Renumberer { system, code }.by(&|numbers| choose(numbers, faults), &mut ids);
+        self.typed(&ids)
+    }
+
+    fn faults_left(&self, counters: Counters) -> Faults {
+        Faults {
+            crashes: match counters.stable {
+                true => 0,
+                false => self.environment().crashes - counters.crashes,
+            },
+        }
+    }
+
+    fn in_form(&self, state: &SystemState<P, A>, form: Form) -> SystemState<P, A> {
+        let (numbering, _) = self.numbering.expect("the system has a numbering");
+        let (system, code) = (&self.on_ids(), &Numbered(self, numbering));
+        let mut ids = self.ids_of(state);
+        Renumberer { system, code }.to_form(form, &mut ids);
+        self.typed(&ids)
+    }
+
+    /// The id of another message on the same link.
+    fn with_message(&self, id: Id, replace: &dyn Fn(&P::Message) -> P::Message) -> Id {
+        let envelope = self.envelope(id);
+        let (from, to, message) = (envelope.from, envelope.to, replace(&envelope.message));
+        self.message_id(Envelope { from, to, message })
+    }
+
+    /// The numbers in a process that canonical form replaces. `list` finds them, once for each process: a system has one such form.
+    pub fn numbers_in_process(
+        &self,
+        process: InternedProcess<P>,
+        list: impl FnOnce(&Process<P>) -> BTreeSet<Number>,
+    ) -> Numbers {
+        let memo = &self.renumbered.numbers_in_processes;
+        recall_numbers(memo, self.id_of_process(process), || list(&process))
+    }
+
+    /// The numbers in a message. `list` finds them, once for each message.
+    pub fn numbers_in_message(
+        &self,
+        envelope: Interned<Envelope<P::Message>>,
+        list: impl FnOnce(&P::Message) -> BTreeSet<Number>,
+    ) -> Numbers {
+        let memo = &self.renumbered.numbers_in_messages;
+        recall_numbers(memo, self.id_of_message(envelope), || {
+            list(&envelope.message)
+        })
+    }
+
+    /// A state with other numbers in the place of its own. `at` returns the renumbering of a process and its outbox. `process` and `message`
+    /// apply a renumbering, and their results are remembered.
+    pub fn renumbered<'a, N: 'a>(
+        &self,
+        state: &SystemState<P, A>,
+        at: impl Fn(ProcessId) -> &'a Renumbering<N>,
+        process: impl Fn(&Process<P>, &N) -> Process<P>,
+        message: impl Fn(&P::Message, &N) -> P::Message,
+    ) -> SystemState<P, A> {
+        let mut ids = self.ids_of(state);
+        let (processes, outboxes) = parts_mut(&mut ids);
+        for id in self.tables.process_ids() {
+            let Renumbering { numbers, hash } = at(id);
+            let (known, outbox) = (processes[id.index()], outboxes[id.index()]);
+            processes[id.index()] = (self.renumbered.processes).recall((known, *hash), || {
+                self.process_id(process(&self.stores.processes.get(known), numbers))
+            });
+            outboxes[id.index()] = (self.renumbered.outboxes).recall((outbox, *hash), || {
+                let replace = |id| self.with_message(id, &|old| message(old, numbers));
+                self.on_ids().map_outbox(outbox, &replace)
+            });
+        }
+        self.typed(&ids)
+    }
+}

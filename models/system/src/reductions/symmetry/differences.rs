@@ -1,0 +1,224 @@
+//! Asks the code whether interchangeable processes are: each step that a search has worked out is compared with that of another process in its place.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use itertools::Itertools;
+use quorate::protocol::{Permutation, Permute, ProcessId};
+use quorate_checker::panic_message;
+
+use super::{Permutable, permuted_process};
+use crate::ids::{Id, Input, News, Outcome};
+use crate::model::store::Reported;
+use crate::model::{Application, System};
+use crate::processes::process::{Happening, InternedProcess};
+use crate::processes::{Envelope, Event};
+
+/// Under so many permutations each step is compared, chosen by the contents of the process: of 3 interchangeable processes these are all.
+const ASKED: usize = 5;
+
+type Difference = Result<(), Vec<String>>;
+
+impl<P, A> System<P, A>
+where
+    P: Permutable + 'static,
+    A: Application<P, View: Permute> + 'static,
+{
+    /// The first difference between interchangeable processes, in sentences; none if there is no difference.
+    pub(super) fn differences(&self) -> Vec<String> {
+        let (processes, views) = (self.tables.all_processes(), self.tables.all_views());
+        let of_processes = || {
+            let mut processes = processes.iter();
+            processes.try_for_each(|process| self.compare_process(*process))
+        };
+        let of_views = || {
+            let mut views = views.iter();
+            views.try_for_each(|view| self.compare_view(*view))
+        };
+        let found = of_processes().and_then(|()| of_views());
+        found.err().unwrap_or_default()
+    }
+
+    fn permutation(&self, at: usize) -> &Permutation {
+        &self.on_ids().symmetry().permutations[at].0
+    }
+
+    /// The timers of a process that may fire, permuted and sorted.
+    fn permitted_timers(&self, process: Id, to: &Permutation) -> Vec<P::Timer> {
+        let timers = self.tables.process(process).timers.iter();
+        let timers = timers.filter(|timer| timer.is_permitted);
+        let timers = timers.map(|timer| self.stores.timers.get(timer.id).permuted(to));
+        timers.sorted().collect()
+    }
+
+    fn compare_process(&self, id: Id) -> Difference {
+        let (system, record) = (self.on_ids(), self.tables.process(id));
+        let steps = record.known_steps();
+        if steps.is_empty() {
+            return Ok(());
+        }
+        for at in system.symmetry().others(record.hash).take(ASKED) {
+            let other_id = system.permuted_process(id, at);
+            let [process, other] = [id, other_id].map(|id| self.stores.processes.get(id));
+            let differ = |what: String| {
+                let names = [process, other].map(|process| self.protocol.name(process.id));
+                let [one, another] = names;
+                vec![
+                    format!(
+                        "{one}, {:?}, is not symmetric to {another}, {:?}",
+                        *process, *other
+                    ),
+                    what,
+                ]
+            };
+            let timers = self.permitted_timers(id, self.permutation(at));
+            if self.permitted_timers(other_id, self.permutation(0)) != timers {
+                return Err(differ("different timers are enabled".to_owned()));
+            }
+            for (input, outcome) in &steps {
+                self.compare_step(other, *input, *outcome, at)
+                    .map_err(differ)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Compares a step of a process with that of `other`, which is the process under the permutation of number `at`.
+    fn compare_step(
+        &self,
+        other: InternedProcess<P>,
+        input: Input,
+        outcome: Outcome,
+        at: usize,
+    ) -> Result<(), String> {
+        let (to, stores) = (self.permutation(at), &self.stores);
+        let (happening, what) = match stores.happening(input) {
+            Happening::Start => (Happening::Start, "a start".to_owned()),
+            Happening::Receive(envelope) => {
+                let permuted = self.envelope(self.message_id(envelope.permuted(to)));
+                (Happening::Receive(permuted), format!("{envelope:?}"))
+            }
+            Happening::Timeout(timer) => {
+                let permuted = stores.timers.interned(other.id, timer.permuted(to));
+                (Happening::Timeout(permuted), format!("timeout {timer:?}"))
+            }
+            Happening::Submit(request) => {
+                let permuted = stores.requests.interned(other.id, request.permuted(to));
+                (Happening::Submit(permuted), format!("{request:?}"))
+            }
+            Happening::Flush => (Happening::Flush, "a flush".to_owned()),
+            Happening::Crash => (Happening::Crash, "a crash".to_owned()),
+        };
+        let after = || other.after(happening, &self.protocol, self.environment());
+        let (after, events) = catch_unwind(AssertUnwindSafe(after))
+            .map_err(|panic| format!("{what}: one panics: {}", panic_message(&*panic)))?;
+        let stay = self.permutation(0);
+        let after = permuted_process(&after, stay);
+        let expected = permuted_process(&stores.processes.get(outcome.process), to);
+        if after != expected {
+            return Err(format!(
+                "{what}: one reaches {after:?}, but the other reaches {expected:?}",
+            ));
+        }
+        let (mut sent, mut told) = (Vec::new(), Vec::new());
+        for event in events {
+            match event {
+                Event::Sent(envelope, _) => sent.push(envelope),
+                Event::Told(_, output) => told.push(output),
+                _ => {}
+            }
+        }
+        let expected = outcome.sent.iter().flat_map(|sent| self.tables.list(*sent));
+        let mut expected: Vec<Envelope<P::Message>> = expected
+            .map(|message| self.envelope(*message).permuted(to))
+            .collect();
+        // Nothing tells in which order messages were sent on different links.
+        sent.sort_by_key(Envelope::link);
+        expected.sort_by_key(Envelope::link);
+        if sent != expected {
+            return Err(format!(
+                "{what}: one sends {sent:?}, but the other sends {expected:?}"
+            ));
+        }
+        let expected = outcome
+            .outputs
+            .map(|outputs| self.permuted_outputs(outputs, to));
+        let expected = expected.unwrap_or_default();
+        match told == expected {
+            true => Ok(()),
+            false => Err(format!(
+                "{what}: one outputs {told:?}, but the other outputs {expected:?}"
+            )),
+        }
+    }
+
+    fn permuted_outputs(&self, outputs: Id, to: &Permutation) -> Vec<P::Output> {
+        let outputs = &self.stores.outputs.get(outputs).outputs;
+        outputs.iter().map(|output| output.permuted(to)).collect()
+    }
+
+    /// Compares the application's requests, and what it remembers, with those under other permutations.
+    fn compare_view(&self, id: Id) -> Difference {
+        let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
+        for at in system.symmetry().others(record.hash).take(ASKED) {
+            let (to, other_id) = (self.permutation(at), system.permuted_view(id, at));
+            let [view, other] = [id, other_id].map(|id| self.views.get(id));
+            let differ = |what| {
+                vec![
+                    format!(
+                        "the application's view {:?} is not symmetric to {:?}",
+                        *view, *other
+                    ),
+                    what,
+                ]
+            };
+            let requests = |view: Id, to: &Permutation| {
+                let requests = self
+                    .tables
+                    .view(view)
+                    .requests
+                    .iter()
+                    .map(|(process, request)| {
+                        (
+                            process.permuted(to),
+                            stores.requests.get(*request).permuted(to),
+                        )
+                    });
+                requests.sorted().collect::<Vec<(ProcessId, P::Request)>>()
+            };
+            let [expected, found] = [requests(id, to), requests(other_id, self.permutation(0))];
+            if expected != found {
+                return Err(differ(format!(
+                    "one enables the requests {expected:?}, but the other enables {found:?}"
+                )));
+            }
+            for (news, next) in record.known_steps() {
+                let news = match news {
+                    News::Submitted(request) => {
+                        let process = stores.requests.owner(request).permuted(to);
+                        let request = stores.requests.get(request).permuted(to);
+                        News::Submitted(stores.requests.intern(process, request))
+                    }
+                    News::Outputs(outputs) => {
+                        let process = stores.outputs.owner(outputs).permuted(to);
+                        let outputs = self.permuted_outputs(outputs, to);
+                        let observed = Vec::new();
+                        News::Outputs(
+                            stores
+                                .outputs
+                                .intern(process, Reported { outputs, observed }),
+                        )
+                    }
+                };
+                let expected = self.views.get(next).permuted(to);
+                let found = self.views.get(system.view_after(other_id, news));
+                if expected != *found {
+                    return Err(differ(format!(
+                        "one becomes {expected:?}, but the other becomes {:?}",
+                        *found
+                    )));
+                }
+            }
+        }
+        Ok(())
+    }
+}
