@@ -115,7 +115,7 @@ pub use search::simulate::{simulate, simulate_with};
 pub use search::stateright_engine::{StaterightSearch, check_with_stateright};
 pub use search::{FingerprintBits, Options, Settings, Walks, quotient};
 #[doc(hidden)]
-pub use {cli::program, families::features, reports::sequence, search::stepper};
+pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {

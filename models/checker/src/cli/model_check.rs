@@ -11,13 +11,14 @@ use serde::Serialize;
 use stateright::{Expectation, Model};
 
 use super::program::Program;
-use crate::families::check::{AnyModel, explore_or_walk, search};
+use crate::families::check::Runner;
+use crate::families::request::{Report, Request, explore_or_walk, run, search_with};
 use crate::properties::{Checkable, Condition, End, Fairness, Property, Run, Strength};
 use crate::reports::actors::{self, ActorView};
 use crate::reports::exhibit::{Exhibit, Found};
-use crate::reports::listed::{MutantSummary, Named};
+use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{CheckReport, Engine, MutantReport, RunReport, report_of_parts};
+use crate::reports::report::{CheckReport, RunReport};
 use crate::reports::shown::AsTree;
 use crate::search::{Options, Settings};
 
@@ -277,34 +278,27 @@ fn within_boundary<'a>(settings: &Settings<'a>) -> Settings<'a> {
     }
 }
 
-impl<M: Checkable> AnyModel for Imported<M> {
-    fn check(&self, named: Named, engine: Engine, options: &Options<'_>) -> CheckReport {
-        self.check_with(named, engine, &options.clone().into())
-    }
-
-    fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
+impl<M: Checkable> Runner for Imported<M> {
+    fn run(&self, request: &Request<'_>) -> Report {
+        let selected = request.settings.properties;
         let (model, mut properties) = (&self.0.model, self.0.properties.clone());
-        properties.retain(|p| {
-            settings
-                .properties
-                .is_none_or(|names| names.contains(&p.name))
-        });
+        properties.retain(|p| selected.is_none_or(|names| names.contains(&p.name)));
         let fairness = self.0.assumptions(&properties);
-        let found = search(
-            engine,
-            model,
-            &properties,
-            &fairness,
-            &within_boundary(settings),
-        );
         let describe = |model: &M, run: &Run<M>| match self.0.actor_view() {
             Some(view) => view.describe(run),
             None => RunReport::of(model, run),
         };
         let parts = (&**model, &properties[..], &fairness[..]);
-        let mut report = report_of_parts(named, engine, parts, &found, describe);
-        let fatal_action = found.panic.as_ref().and_then(|panic| panic.action.as_ref());
-        if let (Some(action), Some(panic)) = (fatal_action, &mut report.panic)
+        let (mut fatal_action, mut has_boundary) = (None, false);
+        let mut whole = run(request, parts, describe, |settings| {
+            let (found, walks) =
+                search_with(request.engine, model, parts, &within_boundary(settings));
+            fatal_action = found.panic.as_ref().and_then(|panic| panic.action.clone());
+            has_boundary = matches!(found.end, End::Boundary(_));
+            (found, walks)
+        });
+        let report = &mut whole.check;
+        if let (Some(action), Some(panic)) = (&fatal_action, &mut report.panic)
             && let Some(view) = self.0.actor_view()
         {
             panic.action = Some(view.describe_action(action));
@@ -313,7 +307,7 @@ impl<M: Checkable> AnyModel for Imported<M> {
         for property in &mut report.properties {
             property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
         }
-        if matches!(found.end, End::Boundary(_)) {
+        if has_boundary {
             report.exhausted = true;
             for property in report.properties.iter_mut().filter(|p| p.holds.is_none()) {
                 let reason = "No fair run within the boundary violates it, but a run can leave the \
@@ -321,14 +315,10 @@ impl<M: Checkable> AnyModel for Imported<M> {
                 property.reason.push(reason.to_owned());
             }
         }
-        report
+        whole
     }
 
-    fn check_mutant(&self, _: &MutantSummary, _: &Options<'_>) -> MutantReport {
-        unreachable!("a program lists no mutants")
-    }
-
-    fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
+    fn open(&self, _: Option<&MutantSummary>) -> Exhibit {
         let (model, properties) = (Arc::clone(&self.0.model), self.0.properties.clone());
         let fairness = self.0.assumptions(&properties);
         match self.0.actor_view() {
@@ -348,6 +338,6 @@ fn found<M: Checkable>(
     let settings = within_boundary(&options.clone().into());
     Found::of(
         model,
-        &explore_or_walk((model, properties, fairness), &settings),
+        &explore_or_walk((model, properties, fairness), &settings).0,
     )
 }

@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::check::AnyModel;
-use super::entry::{ActorMutant, Entry, Subject, no_flags, parsed_flags};
+use super::entry::{ActorMutant, Entry, Subject, parsed_flags};
 use super::features::Generated;
 use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
@@ -272,10 +272,7 @@ impl<F: Family> Entry for F {
         name: &str,
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
-        let mutant = mutant::<F>(name)?;
-        let chosen = choose(self, mutant.instance, &no_flags(self))?;
-        let model = F::mutant(&chosen.parameters, name)?;
-        Ok(model.check_mutant_with(&mutant, settings))
+        self.check_mutant_in(&mutant::<F>(name)?, "", settings)
     }
 
     fn actor_mutants(&self) -> Vec<ActorMutant> {

@@ -5,5 +5,9 @@ pub(crate) mod entry;
 pub(crate) mod family;
 pub mod features;
 pub mod instances;
+pub mod request;
 pub(crate) mod selection;
 pub(crate) mod swarm;
+
+#[cfg(test)]
+mod tests;

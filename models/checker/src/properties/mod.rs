@@ -8,6 +8,7 @@ pub(crate) mod validate;
 pub use checkable::Checkable;
 pub(crate) use property::class_of;
 pub use property::{
-    Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Property, SAME_STEPS, Strength,
+    Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Parts, Property, SAME_STEPS,
+    Strength,
 };
 pub use results::{Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict};

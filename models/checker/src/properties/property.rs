@@ -362,7 +362,15 @@ pub struct Claimed<M: Model> {
     pub fairness: Vec<Fairness<M>>,
 }
 
+/// A borrowed model, its properties and its fairness assumptions.
+pub type Parts<'a, M> = (&'a M, &'a [Property<M>], &'a [Fairness<M>]);
+
 impl<M: Model> Claimed<M> {
+    #[doc(hidden)]
+    pub fn parts(&self) -> Parts<'_, M> {
+        (&self.model, &self.properties, &self.fairness)
+    }
+
     /// Keeps the named properties and the check of the quotient. `None` keeps all.
     #[doc(hidden)]
     pub fn select(&mut self, names: Option<&[&str]>) {

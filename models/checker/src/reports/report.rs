@@ -10,9 +10,7 @@ use stateright::Model;
 use super::address::{DEFAULT_ADDRESS, address_of_run};
 use super::listed::Named;
 use super::words::words;
-use crate::properties::{
-    Answer, Claimed, Exploration, Fairness, Panic, Property, Run, Strength, Verdict,
-};
+use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strength, Verdict};
 
 /// The end of an event in which a full link loses a message.
 #[doc(hidden)]
@@ -399,20 +397,16 @@ pub fn check_report<M>(
 where
     M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
 {
-    let parts = (
-        &claimed.model,
-        &claimed.properties[..],
-        &claimed.fairness[..],
-    );
-    report_of_parts(named, engine, parts, exploration, describe)
+    report_of_parts(named, engine, claimed.parts(), exploration, None, describe)
 }
 
-/// [`check_report`] for the parts of a [`Claimed`].
+/// [`check_report`] for the parts of a [`Claimed`]. `only` restricts it to one verdict.
 pub(crate) fn report_of_parts<M>(
     (name, instance, parameters): Named,
     engine: Engine,
-    (model, properties, fairness): (&M, &[Property<M>], &[Fairness<M>]),
+    (model, properties, fairness): Parts<'_, M>,
     exploration: &Exploration<M>,
+    only: Option<&str>,
     describe: impl Fn(&M, &Run<M>) -> RunReport,
 ) -> CheckReport
 where
@@ -462,7 +456,10 @@ where
             })
             .collect(),
         seconds: progress.elapsed.as_secs_f64(),
-        properties: exploration.verdicts.iter().map(property).collect(),
+        properties: (exploration.verdicts.iter())
+            .filter(|verdict| only.is_none_or(|name| name == verdict.property.name))
+            .map(property)
+            .collect(),
         unchecked: unchecked.collect(),
     }
 }

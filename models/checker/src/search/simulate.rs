@@ -68,6 +68,25 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
+    let (exploration, taken) = take_walks(model, properties, walks, settings);
+    if let Some(counter) = settings.walks_taken {
+        counter.store(taken, Ordering::Relaxed);
+    }
+    exploration
+}
+
+/// Returns the result of the walks, and how many were taken.
+pub(crate) fn take_walks<M>(
+    model: &M,
+    properties: &[Property<M>],
+    walks: Walks,
+    settings: &Settings<'_>,
+) -> (Exploration<M>, u64)
+where
+    M: Model + Sync,
+    M::State: Clone + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + PartialEq + Send,
+{
     let options = &settings.options;
     let simulation = Simulation {
         first_seed: settings.first_seed,
@@ -88,14 +107,9 @@ where
     let stopped = on_all_threads(options, &|is_first| {
         simulation.work(options.progress.filter(|_| is_first))
     });
-    if let Some(taken) = settings.walks_taken {
-        let begun = simulation.next.load(Ordering::Relaxed);
-        taken.store(
-            begun.min(simulation.end.load(Ordering::Relaxed)),
-            Ordering::Relaxed,
-        );
-    }
-    simulation.result(stopped)
+    let begun = simulation.next.load(Ordering::Relaxed);
+    let taken = begun.min(simulation.end.load(Ordering::Relaxed));
+    (simulation.result(stopped), taken)
 }
 
 /// Calls `work` on each thread, with `true` on the first. Returns a limit that has stopped one of them.

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use quorate::protocol::{Permute, ProcessSet, Protocol};
 use quorate_checker::Claimed;
-use quorate_checker::check::{AnyModel, any_model};
+use quorate_checker::check::{AnyModel, Runner, any_model};
 use quorate_checker::quotient::{Comparable, Quotient};
 use stateright::Model;
 
@@ -71,7 +71,7 @@ where
     });
     let forgetting = forgets(build().model).then(|| {
         let build = Rc::clone(&build);
-        in_system(move || build())
+        Box::new(SystemModel(Box::new(move || Box::new(build())))) as Box<dyn Runner>
     });
     let build = Box::new(move || ActorSystem::with_properties(build()));
     Box::new(ActorChecks { build, forgetting })

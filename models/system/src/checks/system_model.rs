@@ -4,20 +4,20 @@ use std::cell::OnceCell;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate_checker::check::{AnyModel, check_and, check_mutant_by, mutant_report};
+use quorate_checker::check::Runner;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::{DEFAULT_ADDRESS, Exhibit, Found, address_of_run};
 use quorate_checker::features::Sign;
-use quorate_checker::instances::Named;
-use quorate_checker::report::{CheckReport, Engine, MutantReport, RunReport, check_report};
-use quorate_checker::{Claimed, Exploration, Options, Run, Settings, simulate_with};
+use quorate_checker::report::{Engine, PropertyReport, RunReport};
+use quorate_checker::request::{Report, Request, run, run_model, walk_or};
+use quorate_checker::{Claimed, Exploration, Options, Run, Settings};
 
 use super::subject::{Searchable, Typed, explore_ids};
 use crate::ids::model::{IdModel, Reduction, Subject, claimed, describe_turns};
 use crate::ids::signs::are_shown_together;
 use crate::ids::stepper::search;
 use crate::model::shown::Processes;
-use crate::reductions::reduction::{self, Finding, Forgetful, INTERCHANGEABLE, SPENT};
+use crate::reductions::reduction::{self, Forgetful, INTERCHANGEABLE, SPENT};
 
 /// How many turns are shown of a cycle of classes.
 const TURNS: usize = 3;
@@ -81,16 +81,20 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     }
 }
 
-/// Searches a model, or takes random walks if the options say so.
-fn search_or_walk<'a>(
-    claimed: &Claimed<IdModel<'a>>,
-    settings: &Settings<'_>,
-) -> Exploration<IdModel<'a>> {
-    let (model, properties) = (&claimed.model, &claimed.properties);
-    match settings.options.walks {
-        None => search(model, properties, &claimed.fairness, settings),
-        Some(walks) => simulate_with(model, properties, walks, settings),
-    }
+/// [`run`] with the search on ids. `inspect` sees the result before the report is made.
+fn run_on_ids<'a>(
+    request: &Request<'_>,
+    claimed: Claimed<IdModel<'a>>,
+    inspect: &mut dyn FnMut(&Exploration<IdModel<'a>>),
+) -> Report {
+    let parts @ (model, properties, fairness) = claimed.parts();
+    run(request, parts, describe, |settings| {
+        let searched = walk_or(parts, settings, || {
+            search(model, properties, fairness, settings)
+        });
+        inspect(&searched.0);
+        searched
+    })
 }
 
 impl SystemModel {
@@ -101,15 +105,14 @@ impl SystemModel {
         built
     }
 
-    /// Checks that spent messages change nothing, if the subject forgets any. Returns what `report`
-    /// makes of the finding.
-    fn check_spent<T>(
+    /// Checks that spent messages change nothing, if the subject forgets any. Returns the seconds
+    /// that it took, and the verdict.
+    fn check_spent(
         &self,
         subject: &dyn Subject,
         is_exhausted: bool,
         options: &Options<'_>,
-        report: impl FnOnce(&Finding<IdModel<'_>>) -> T,
-    ) -> Option<T> {
+    ) -> Option<(f64, PropertyReport)> {
         if subject.system().tables.forgetting.rules == 0 {
             return None;
         }
@@ -128,130 +131,106 @@ impl SystemModel {
             Ok((claimed(whole).model, reduction::witness(exploration)?))
         };
         let finding = reduction::finding(is_exhausted, ask, show);
-        Some(report(&finding))
+        let mut verdict = finding.report(describe);
+        verdict.address = (finding.shown.as_ref())
+            .map(|(whole, run)| address_of_run(DEFAULT_ADDRESS, whole, run));
+        Some((finding.seconds, verdict))
     }
 
     /// Checks with one of Stateright's searches. They run no check of the reductions.
-    fn check_by_stateright(
-        &self,
-        named: Named,
-        engine: Engine,
-        settings: &Settings<'_>,
-    ) -> CheckReport {
+    fn run_by_stateright(&self, request: &Request<'_>) -> Report {
         // Stateright's threads may outlive the check, so the model is never freed.
-        let subject: &'static dyn Subject = Box::leak(Box::leak(self.selected(settings)).subject());
-        let (mut report, _) = check_and(
-            named,
-            || claimed(subject),
-            engine,
-            &settings.options,
-            describe,
-            |_, _| (),
-        );
+        let subject: &'static dyn Subject =
+            Box::leak(Box::leak(self.selected(&request.settings)).subject());
+        let mut report = run_model(request, claimed(subject), describe, |_, _| ());
+        let unchecked = &mut report.check.unchecked;
         let tables = subject.system().tables;
         if tables.forgetting.rules > 0 {
-            report.unchecked.push(SPENT);
+            unchecked.push(SPENT);
         }
         if let Some(symmetry) = &tables.symmetry {
-            report.unchecked.extend(&symmetry.left_out);
-            report.unchecked.push(INTERCHANGEABLE);
+            unchecked.extend(&symmetry.left_out);
+            unchecked.push(INTERCHANGEABLE);
         }
         report
     }
 
-    /// Looks for a mutant that lets a spent message change something.
-    fn check_spent_mutant(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
-        let built = (self.0)();
-        let subject = built.subject();
-        let model = claimed(&*subject).model;
-        let exploration = search(&model, &[], &[], settings);
-        let mut report = mutant_report(mutant, &model, &exploration, describe);
-        self.check_spent(
-            &*subject,
-            exploration.exhausted(),
-            &settings.options,
-            |finding| {
-                report.found = finding.holds == Some(false);
-                report.seconds += finding.seconds;
-                report.reason = finding.violation.clone();
-                if let Some((whole, run)) = &finding.shown {
-                    report.steps = Some(run.steps.len());
-                    report.counterexample = Some(describe(whole, run));
-                    report.address = Some(address_of_run(DEFAULT_ADDRESS, whole, run));
-                }
-            },
-        );
+    /// Checks the selected properties, and then the reductions.
+    fn run_instance(&self, request: &Request<'_>) -> Report {
+        let built = self.selected(&request.settings);
+        let subject = &*built.subject();
+        let (mut symmetry, mut spent) = (None, None);
+        // The checks of reductions read the tables, so they come before the report adds to them.
+        let mut report = run_on_ids(request, claimed(subject), &mut |exploration| {
+            let (tables, options) = (subject.system().tables, &request.settings.options);
+            symmetry = reduction::symmetry(tables, exploration, || subject.check_symmetry());
+            spent = self.check_spent(subject, exploration.exhausted(), options);
+        });
+        let check = &mut report.check;
+        if let Some(symmetry) = symmetry {
+            check.seconds += symmetry.seconds;
+            check.states.in_orbits = symmetry.states;
+            check.unchecked.extend(symmetry.left_out);
+            check.properties.push(symmetry.claim);
+        }
+        if let Some((seconds, mut verdict)) = spent {
+            // The Explorer keeps spent messages only for a mutant.
+            verdict.address = None;
+            check.seconds += seconds;
+            check.properties.push(verdict);
+        }
         report
     }
 
-    /// The model in which a run can show a mutant.
-    fn showing(&self, mutant: Option<&MutantSummary>) -> Box<dyn Built> {
-        match mutant.is_some_and(|mutant| mutant.breaks == SPENT) {
-            true => (self.0)().whole(false),
-            false => (self.0)(),
+    /// Looks for a mutant that lets a spent message change something. That needs a whole search.
+    fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
+        request.settings.options.stop_at = None;
+        let built = (self.0)();
+        let subject = &*built.subject();
+        let bare = Claimed {
+            properties: Vec::new(),
+            fairness: Vec::new(),
+            ..claimed(subject)
+        };
+        let mut report = run_on_ids(&request, bare, &mut |_| ());
+        let (check, options) = (&mut report.check, &request.settings.options);
+        if let Some((seconds, verdict)) = self.check_spent(subject, check.exhausted, options) {
+            check.seconds += seconds;
+            check.properties.push(verdict);
+        }
+        report
+    }
+
+    /// The model in which a run can violate this property.
+    fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
+        match property {
+            Some(SPENT) => (self.0)().whole(false),
+            _ => (self.0)(),
         }
     }
 }
 
-impl AnyModel for SystemModel {
-    fn check(&self, named: Named, engine: Engine, options: &Options<'_>) -> CheckReport {
-        self.check_with(named, engine, &options.clone().into())
+impl Runner for SystemModel {
+    fn run(&self, request: &Request<'_>) -> Report {
+        match request.target {
+            None if request.engine == Engine::Quorate => self.run_instance(request),
+            None => self.run_by_stateright(request),
+            Some(SPENT) if request.settings.options.walks.is_none() => {
+                self.run_spent_mutant(request.clone())
+            }
+            target => run_on_ids(
+                request,
+                claimed(&*self.showing(target).subject()),
+                &mut |_| (),
+            ),
+        }
     }
 
-    fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport {
-        self.check_mutant_with(mutant, &options.clone().into())
-    }
-
-    fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
-        if engine != Engine::Quorate {
-            return self.check_by_stateright(named, engine, settings);
-        }
-        let built = self.selected(settings);
-        let subject = built.subject();
-        let claimed = claimed(&*subject);
-        let exploration = search_or_walk(&claimed, settings);
-        let tables = subject.system().tables;
-        // The checks of reductions read the tables, so they come before the report adds to them.
-        let symmetry = reduction::symmetry(tables, &exploration, || subject.check_symmetry());
-        let spent = self.check_spent(
-            &*subject,
-            exploration.exhausted(),
-            &settings.options,
-            |finding| (finding.seconds, finding.report(describe)),
-        );
-        let mut report = check_report(named, engine, &claimed, &exploration, describe);
-        if let Some(symmetry) = symmetry {
-            report.seconds += symmetry.seconds;
-            report.states.in_orbits = symmetry.states;
-            report.unchecked.extend(symmetry.left_out);
-            report.properties.push(symmetry.claim);
-        }
-        if let Some((seconds, property)) = spent {
-            report.seconds += seconds;
-            report.properties.push(property);
-        }
-        report
-    }
-
-    fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
-        if mutant.breaks == SPENT && settings.options.walks.is_none() {
-            return self.check_spent_mutant(mutant, settings);
-        }
-        let built = self.showing(Some(mutant));
-        let subject = built.subject();
-        let claimed = claimed(&*subject);
-        check_mutant_by(mutant, &claimed, &settings.options, describe, |options| {
-            let mut settings = settings.clone();
-            settings.options = options;
-            settings.counted(search_or_walk(&claimed, &settings))
-        })
-    }
-
-    fn occur_together(&self, signs: &[Sign], states_max: usize) -> Option<bool> {
+    fn shows_all(&self, signs: &[Sign], states_max: usize) -> Option<bool> {
         are_shown_together(&*(self.0)().subject(), signs, states_max)
     }
 
-    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
-        self.showing(mutant).exhibit()
+    fn open(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+        self.showing(mutant.map(|mutant| mutant.breaks)).exhibit()
     }
 }

@@ -3,14 +3,12 @@
 use std::sync::Arc;
 
 use quorate::protocol::Protocol;
-use quorate_checker::check::{AnyModel, check_by_settings, check_mutant_by_settings};
+use quorate_checker::check::Runner;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::Exhibit;
-use quorate_checker::instances::Named;
-use quorate_checker::report::{CheckReport, Engine, MutantReport, RunReport};
-use quorate_checker::{
-    Claimed, Condition, Fairness, OnCase, OnState, OnStep, Options, Property, Run, Settings,
-};
+use quorate_checker::report::{CheckReport, Engine, RunReport};
+use quorate_checker::request::{Report, Request, run_model};
+use quorate_checker::{Claimed, Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
 
 use super::ActorSystem;
 use crate::model::shown::{OfSystem, Processes};
@@ -90,69 +88,54 @@ pub(crate) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static
     pub build: Box<dyn Fn() -> Claimed<ActorSystem<P, A>>>,
     /// The same instance as a `System`, if it forgets obsolete messages. Its search checks that they
     /// have no effect, which is a property of the protocol's code and not of the framework.
-    pub forgetting: Option<Box<dyn AnyModel>>,
+    pub forgetting: Option<Box<dyn Runner>>,
 }
 
-impl<P, A> AnyModel for ActorChecks<P, A>
+impl<P, A> Runner for ActorChecks<P, A>
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
     A: Application<P, View: Send + Sync> + Send + Sync + 'static,
 {
-    fn check(&self, named: Named, engine: Engine, options: &Options<'_>) -> CheckReport {
-        self.check_with(named, engine, &options.clone().into())
-    }
-
-    fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
-        let (describe, names) = (ActorSystem::describe, named.clone());
-        let (mut report, _) =
-            check_by_settings(named, &self.build, engine, settings, describe, |_, _| ());
-        match &self.forgetting {
-            Some(_) if engine != Engine::Quorate => report.unchecked.push(SPENT),
-            Some(system) if report.exhausted => {
-                add_forgetting(&mut report, &**system, names, settings)
-            }
+    fn run(&self, request: &Request<'_>) -> Report {
+        if let (Some(system), Some(SPENT)) = (&self.forgetting, request.target) {
+            return without_addresses(system.run(request));
+        }
+        let mut report = run_model(request, (self.build)(), ActorSystem::describe, |_, _| ());
+        let check = &mut report.check;
+        match self
+            .forgetting
+            .as_deref()
+            .filter(|_| request.target.is_none())
+        {
+            Some(_) if request.engine != Engine::Quorate => check.unchecked.push(SPENT),
+            Some(system) if check.exhausted => add_forgetting(check, system, request.clone()),
             _ => {}
         }
         report
     }
 
-    fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport {
-        self.check_mutant_with(mutant, &options.clone().into())
-    }
-
-    fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
-        match self.forgetting.as_ref().filter(|_| mutant.breaks == SPENT) {
-            Some(system) => MutantReport {
-                address: None,
-                ..system.check_mutant_with(mutant, settings)
-            },
-            None => {
-                check_mutant_by_settings(mutant, &(self.build)(), settings, ActorSystem::describe)
-            }
-        }
-    }
-
-    fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
+    fn open(&self, _: Option<&MutantSummary>) -> Exhibit {
         Exhibit::new((self.build)(), Processes)
     }
 }
 
-/// Adds the verdict on obsolete messages. Its Explorer address would belong to the other framework.
-fn add_forgetting(
-    report: &mut CheckReport,
-    system: &dyn AnyModel,
-    named: Named,
-    settings: &Settings<'_>,
-) {
-    let mut settings = settings.clone();
-    settings.properties = Some(&[]);
-    let checked = system.check_with(named, Engine::Quorate, &settings);
+/// The Explorer addresses of a `System`'s runs mean nothing in the other framework.
+fn without_addresses(mut report: Report) -> Report {
+    for verdict in &mut report.check.properties {
+        verdict.address = None;
+    }
+    report
+}
+
+/// Adds the verdict on obsolete messages.
+fn add_forgetting(report: &mut CheckReport, system: &dyn Runner, mut request: Request<'_>) {
+    request.settings.properties = Some(&[]);
+    let checked = without_addresses(system.run(&request)).check;
     report.seconds += checked.seconds;
     let stopped = checked
         .stopped
         .map(|why| format!("The search of the System stopped {why}."));
     for mut verdict in checked.properties {
-        verdict.address = None;
         verdict.reason.extend(stopped.clone());
         report.properties.push(verdict);
     }

@@ -1,0 +1,226 @@
+//! [`run`] performs every check: of an instance or a mutant, by a search or by random walks.
+//!
+//! This module is public for `quorate-system`, and may change in any release.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use stateright::Model;
+
+use crate::properties::{Checkable, Claimed, End, Exploration, Parts, Property, Run};
+use crate::reports::listed::{MutantSummary, Named};
+use crate::reports::report::{CheckReport, Engine, MutantReport, RunReport, report_of_parts};
+use crate::search::Settings;
+use crate::search::erased::check_erased;
+use crate::search::explore::explore_with;
+use crate::search::simulate::take_walks;
+use crate::search::stateright_engine::StaterightSearch;
+use crate::search::stepper::ModelStepper;
+
+const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: use `mutants`.";
+
+/// A check to perform.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Request<'a> {
+    /// The names and parameters for the report.
+    pub named: Named,
+    /// Only Quorate's engine takes random walks.
+    pub engine: Engine,
+    /// The limits, and the selected properties.
+    pub settings: Settings<'a>,
+    /// The property that a mutant must violate. The check ends there, and reports no other.
+    pub target: Option<&'static str>,
+}
+
+impl<'a> Request<'a> {
+    /// Decides the selected properties of an instance.
+    pub fn instance(named: Named, engine: Engine, settings: Settings<'a>) -> Self {
+        Self {
+            named,
+            engine,
+            settings,
+            target: None,
+        }
+    }
+
+    /// Looks for the violation that exposes a mutant.
+    pub fn mutant(mutant: &MutantSummary, mut settings: Settings<'a>) -> Self {
+        settings.properties = None;
+        settings.options.stop_at = Some(mutant.breaks);
+        Self {
+            named: (
+                mutant.model,
+                mutant.instance.to_owned(),
+                serde_json::Value::Null,
+            ),
+            engine: Engine::Quorate,
+            settings,
+            target: Some(mutant.breaks),
+        }
+    }
+}
+
+/// The answer to a [`Request`]. The released reports and counters are all derived from it.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Report {
+    /// The verdicts and counts.
+    pub check: CheckReport,
+    end: End,
+    walks_taken: Option<u64>,
+}
+
+impl Report {
+    pub(super) fn new<M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
+        request: &Request<'_>,
+        parts: Parts<'_, M>,
+        exploration: &Exploration<M>,
+        describe: impl Fn(&M, &Run<M>) -> RunReport,
+    ) -> Self {
+        let (named, engine) = (request.named.clone(), request.engine);
+        Self {
+            check: report_of_parts(named, engine, parts, exploration, request.target, describe),
+            end: exploration.end,
+            walks_taken: None,
+        }
+    }
+
+    fn fill_counters(&self, request: &Request<'_>) {
+        if let (Some(counter), Some(taken)) = (request.settings.walks_taken, self.walks_taken) {
+            counter.store(taken, Ordering::Relaxed);
+        }
+        if let (Some(counter), Some(_)) = (request.settings.mutant_states, request.target) {
+            counter.store(self.check.states.unique, Ordering::Relaxed);
+        }
+    }
+
+    pub(super) fn into_mutant(self, mutant: &MutantSummary) -> MutantReport {
+        let mut verdicts = self.check.properties.into_iter();
+        let verdict = verdicts.find(|verdict| verdict.name == mutant.breaks);
+        let (holds, counterexample, reason, address) = verdict
+            .map(|it| (it.holds, it.counterexample, it.reason, it.address))
+            .unwrap_or_default();
+        MutantReport {
+            model: mutant.model,
+            mutant: mutant.mutant,
+            breaks: mutant.breaks,
+            instance: mutant.instance,
+            // A violated reachability property has no counterexample.
+            found: holds == Some(false),
+            panic: self.check.panic,
+            steps: counterexample.as_ref().map(|run| run.steps.len()),
+            seconds: self.check.seconds,
+            summary: mutant.summary,
+            complete: matches!(self.end, End::Exhausted | End::Found),
+            counterexample,
+            reason,
+            address,
+        }
+    }
+}
+
+/// The result of a search, or of random walks with their number.
+pub type Searched<M> = (Exploration<M>, Option<u64>);
+
+/// Performs a check. `search` visits the model's states, and `describe` puts a run into words.
+pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
+    request: &Request<'a>,
+    parts @ (_, properties, _): Parts<'_, M>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+    search: impl FnOnce(&Settings<'a>) -> Searched<M>,
+) -> Report {
+    let needs_search = |Property {
+                            name, condition, ..
+                        }: &Property<M>| {
+        request.target == Some(name) && (condition.is_liveness() || condition.witness_is_example())
+    };
+    let (mut settings, mut reason) = (request.settings.clone(), None);
+    if let Some(walks) = &mut settings.options.walks
+        && properties.iter().any(needs_search)
+    {
+        walks.count = 0;
+        reason = Some(NEEDS_SEARCH);
+    }
+    let (exploration, walks_taken) = search(&settings);
+    let mut report = Report {
+        walks_taken,
+        ..Report::new(request, parts, &exploration, describe)
+    };
+    for verdict in &mut report.check.properties {
+        verdict.reason.extend(reason.map(str::to_owned));
+    }
+    report.fill_counters(request);
+    report
+}
+
+/// [`run`] with the request's engine and properties. `inspect` sees the result with its types.
+pub fn run_model<M: Checkable>(
+    request: &Request<'_>,
+    mut claimed: Claimed<M>,
+    describe: impl Fn(&M, &Run<M>) -> RunReport,
+    inspect: impl FnOnce(&M, &Exploration<M>),
+) -> Report {
+    claimed.select(request.settings.properties);
+    let model = Arc::new(claimed.model);
+    let parts = (&*model, &claimed.properties[..], &claimed.fairness[..]);
+    run(request, parts, describe, |settings| {
+        let searched = search_with(request.engine, &model, parts, settings);
+        inspect(&model, &searched.0);
+        searched
+    })
+}
+
+/// Searches with any engine. Stateright's threads need `shared`, which is the model of `parts`.
+pub(crate) fn search_with<M: Checkable>(
+    engine: Engine,
+    shared: &Arc<M>,
+    parts @ (_, properties, _): Parts<'_, M>,
+    settings: &Settings<'_>,
+) -> Searched<M> {
+    let search = match engine {
+        Engine::Quorate => return explore_or_walk(parts, settings),
+        Engine::StaterightBfs => StaterightSearch::BreadthFirst,
+        Engine::StaterightDfs => StaterightSearch::DepthFirst,
+    };
+    (
+        check_erased(Arc::clone(shared), properties, search, &settings.options),
+        None,
+    )
+}
+
+/// Quorate's engine for a model without a stepper of its own.
+pub(crate) fn explore_or_walk<M>(
+    parts @ (model, properties, fairness): Parts<'_, M>,
+    settings: &Settings<'_>,
+) -> Searched<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + PartialEq + Send,
+{
+    let stepper = || ModelStepper::new(model, properties, fairness);
+    walk_or(parts, settings, || {
+        explore_with(model, properties, fairness, settings, &stepper)
+    })
+}
+
+/// Takes random walks if the settings request them, and otherwise calls `search`.
+pub fn walk_or<M>(
+    (model, properties, _): Parts<'_, M>,
+    settings: &Settings<'_>,
+    search: impl FnOnce() -> Exploration<M>,
+) -> Searched<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + PartialEq + Send,
+{
+    let Some(walks) = settings.options.walks else {
+        return (search(), None);
+    };
+    let (exploration, taken) = take_walks(model, properties, walks, settings);
+    (exploration, Some(taken))
+}
