@@ -51,5 +51,6 @@ pub mod register;
 pub mod registers;
 pub mod replication;
 pub mod sketches;
+mod steps;
 pub mod three_phase_commit;
 pub mod two_phase_commit;

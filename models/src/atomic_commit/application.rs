@@ -1,13 +1,16 @@
 //! The application above a protocol of atomic commit, and what it has been told.
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
 
 use super::{AnyAtomicCommit, Shown};
 use crate::framework::RequestOrder;
-use crate::system::{Application, Process};
+use crate::steps;
+use crate::system::{Action, Application, Event, Process};
 use quorate::atomic_commit::{COORDINATOR, Decision, Output, Request, TransactionId};
 use quorate::protocol::{Permute, ProcessId, ProcessSet};
+use quorate::{three_phase_commit, two_phase_commit};
 use quorate_checker::shown::Fact;
 
 /// The application: it begins transactions, works at all participants, commits; and where it may, aborts.
@@ -95,6 +98,15 @@ impl Clients {
     }
 }
 
+/// The transaction of a Prepare of either protocol.
+fn prepared_transaction(message: &dyn Any) -> Option<TransactionId> {
+    match (message.downcast_ref(), message.downcast_ref()) {
+        (Some(two_phase_commit::Message::Prepare { transaction, .. }), _)
+        | (_, Some(three_phase_commit::Message::Prepare { transaction, .. })) => Some(*transaction),
+        _ => None,
+    }
+}
+
 impl<P> Application<P> for Clients
 where
     P: AnyAtomicCommit,
@@ -103,6 +115,30 @@ where
 
     fn facts(&self, _: &P, _: &Process<P>, knows: &P::State) -> Vec<Fact> {
         knows.facts()
+    }
+
+    fn recognises(&self, predicate: &str, action: &Action<P>, events: &[Event<P>]) -> bool
+    where
+        P: 'static,
+    {
+        // The released bounds do not name the types of messages and timers.
+        let prepared = steps::received(action).and_then(|message| prepared_transaction(message));
+        let prepares = |number| prepared == Some(TransactionId { epoch: 1, number });
+        match predicate {
+            "abort" => matches!(steps::submitted(action), Some(Request::Abort(_))),
+            "prepare" => prepared.is_some(),
+            "first-prepare" => prepares(1),
+            "second-prepare" => prepares(2),
+            "peers" => steps::sent(events).any(|message| match <dyn Any>::downcast_ref(message) {
+                Some(two_phase_commit::Message::Prepare { peers, .. }) => !peers.is_empty(),
+                _ => false,
+            }),
+            "suspicion" => matches!(
+                steps::fired(action).and_then(|timer| <dyn Any>::downcast_ref(timer)),
+                Some(three_phase_commit::Timer::Suspect { .. })
+            ),
+            _ => false,
+        }
     }
 
     fn initial(&self) -> View {

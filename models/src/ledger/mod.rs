@@ -6,17 +6,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use quorate::atomic_commit::{COORDINATOR, Decision, TransactionId};
 use quorate::ledger::{
-    Amount, AtomicCommit, Change, Ledger, Obstacle, Output, Request, Role, Ticket,
+    Amount, AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request, Role, Ticket,
 };
 use quorate::protocol::{DiskState, ProcessId};
-use quorate_checker::Claimed;
+use quorate::three_phase_commit::Message::PreCommit;
 use quorate_checker::shown::Fact;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Condition, Property};
 
 use crate::atomic_commit::Shown;
 use crate::mutant::Like;
+use crate::steps;
 use crate::system::scoped::{self, All, Any, without_network};
-use crate::system::{Application, Process, System, SystemState};
+use crate::system::{Action, Application, Event, Process, System, SystemState};
 
 pub mod entry;
 pub mod mutants;
@@ -101,6 +102,23 @@ impl<P: AnyLedger> Application<P> for Clients {
 
     fn facts(&self, protocol: &P, _: &Process<P>, knows: &P::State) -> Vec<Fact> {
         shown::facts(protocol, knows)
+    }
+
+    fn recognises(&self, predicate: &str, action: &Action<P>, events: &[Event<P>]) -> bool {
+        match (predicate, steps::submitted(action)) {
+            ("first-transfer", Some(Request::Transfer { ticket: 0, .. }))
+            | ("second-transfer", Some(Request::Transfer { ticket: 1, .. })) => true,
+            ("balance", _) => {
+                steps::outputs(events).any(|output| matches!(output, Output::Balance { .. }))
+            }
+            ("pre-commit", _) => steps::sent(events).any(|message| {
+                matches!(
+                    <dyn std::any::Any>::downcast_ref(message),
+                    Some(Message::Commitment(PreCommit { .. }))
+                )
+            }),
+            _ => false,
+        }
     }
 
     fn initial(&self) -> View {

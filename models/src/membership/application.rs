@@ -19,7 +19,10 @@ use crate::raft::predicates::record;
 use crate::raft::shown;
 use crate::raft::spent::{is_late, is_rejected};
 use crate::register::{History, Operation, Register};
-use crate::system::{Application, Envelope, Environment, Knowledge, Process, Timers};
+use crate::steps;
+use crate::system::{
+    Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
+};
 
 /// The number of the rule that forgets rejected requests. Rule 0 forgets late responses.
 const REJECTED: usize = 1;
@@ -212,6 +215,19 @@ impl Operator {
 
 impl Application<MutatedRaft> for Operator {
     type View = View;
+
+    fn recognises(
+        &self,
+        predicate: &str,
+        action: &Action<MutatedRaft>,
+        _: &[Event<MutatedRaft>],
+    ) -> bool {
+        predicate == "snapshot"
+            && matches!(
+                steps::received(action),
+                Some(Message::InstallSnapshot { .. })
+            )
+    }
 
     fn initial(&self) -> View {
         let register = Register {

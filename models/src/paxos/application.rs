@@ -16,7 +16,8 @@ use super::parameters::Parameters;
 use super::shown;
 use crate::framework::RequestOrder;
 use crate::register::{History, Operation, Register};
-use crate::system::{Application, Envelope, Interned, Knowledge, Process};
+use crate::steps;
+use crate::system::{Action, Application, Envelope, Event, Interned, Knowledge, Process};
 
 pub use crate::register::Value;
 
@@ -124,6 +125,22 @@ where
 
     fn facts(&self, protocol: &P, _: &Process<P>, knows: &State<Value>) -> Vec<Fact> {
         shown::facts(&|process| protocol.name(process), knows)
+    }
+
+    fn recognises(&self, predicate: &str, action: &Action<P>, events: &[Event<P>]) -> bool
+    where
+        P: 'static,
+    {
+        let proposes = matches!(steps::submitted(action), Some(Request::Propose(_)));
+        match predicate {
+            "proposal-at-0" => proposes && steps::is_at(action, 0),
+            "proposal-at-1" => proposes && steps::is_at(action, 1),
+            "read" => matches!(steps::submitted(action), Some(Request::Read)),
+            "inquiry" => matches!(steps::received(action), Some(Message::Inquire)),
+            "accepted" => matches!(steps::received(action), Some(Message::Accepted { .. })),
+            "chosen" => steps::outputs(events).any(|output| matches!(output, Output::Chosen(_))),
+            _ => false,
+        }
     }
 
     fn initial(&self) -> View {

@@ -18,8 +18,10 @@ use super::shown;
 use super::spent::{is_late, is_rejected};
 use crate::framework::RequestOrder;
 use crate::register::{self, History, Operation};
+use crate::steps;
 use crate::system::{
-    Application, Envelope, Environment, Interned, Knowledge, Process, SystemState, Timers,
+    Action, Application, Envelope, Environment, Event, Interned, Knowledge, Process, SystemState,
+    Timers,
 };
 
 /// The number of the rule by which requests are spent that are rejected, once their sender is in the last term. By the one before, late responses are.
@@ -346,6 +348,29 @@ where
                 )
             }),
             _ => super::features::is_exercised_with_any_machine(feature, before, now),
+        }
+    }
+
+    fn recognises(&self, predicate: &str, action: &Action<P>, events: &[Event<P>]) -> bool
+    where
+        P: 'static,
+    {
+        match (predicate, steps::received(action)) {
+            // Servers are numbered from 1, and their ids from 0.
+            ("append-at-2", Some(Message::AppendEntries { .. })) => steps::is_at(action, 1),
+            ("append-at-3", Some(Message::AppendEntries { .. })) => steps::is_at(action, 2),
+            ("transfer-election", Some(Message::RequestVoteInTransfer { .. })) => true,
+            ("heartbeat", _) => steps::fired(action) == Some(&Timer::Heartbeat),
+            ("denied-vote", _) => steps::sent(events).any(|message| {
+                matches!(
+                    message,
+                    Message::Vote { granted: false, .. } | Message::PreVote { granted: false, .. }
+                )
+            }),
+            ("answer", _) => {
+                steps::outputs(events).any(|output| matches!(output, Output::Answered { .. }))
+            }
+            _ => false,
         }
     }
 

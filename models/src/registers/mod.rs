@@ -7,16 +7,18 @@ use quorate::paxos::{self, Progress, Published, Rules};
 use quorate::protocol::ProcessId;
 use quorate::registers::{Decree, Kept, Message, Register, Registers, Role, State, Timer};
 use quorate::replication::{self, Output, Request};
-use quorate_checker::Claimed;
 use quorate_checker::shown::Fact;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Condition, Property};
 
 use crate::mutant::Like;
 use crate::register::{self, History, Operation, Value};
 use crate::replication::Key;
 use crate::replication::object::{Object, WriteOnceRegisters};
+use crate::steps;
 use crate::system::scoped::{self, All, Any, without_network};
-use crate::system::{Application, Envelope, Knowledge, Process, System, SystemState};
+use crate::system::{
+    Action, Application, Envelope, Event, Knowledge, Process, System, SystemState,
+};
 
 pub mod entry;
 pub mod mutants;
@@ -89,6 +91,27 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     fn facts(&self, protocol: &P, _: &Process<P>, knows: &P::State) -> Vec<Fact> {
         shown::facts(protocol, knows)
+    }
+
+    fn recognises(&self, predicate: &str, action: &Action<P>, events: &[Event<P>]) -> bool {
+        let operation = steps::submitted(action).map(|request| &request.operation);
+        let writes = matches!(operation, Some(replication::Operation::Write(_)));
+        match predicate {
+            "write-at-0" => writes && steps::is_at(action, 0),
+            "write-at-1" => writes && steps::is_at(action, 1),
+            "read" => matches!(operation, Some(replication::Operation::Read)),
+            "read-timeout" => matches!(steps::fired(action), Some(Timer::Read(_))),
+            "decision" => steps::sent(events).any(|sent| {
+                matches!(
+                    sent,
+                    Message::Decree {
+                        message: paxos::Message::Decision { .. },
+                        ..
+                    }
+                )
+            }),
+            _ => false,
+        }
     }
 
     fn initial(&self) -> History {

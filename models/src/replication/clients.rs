@@ -8,13 +8,16 @@ use std::sync::OnceLock;
 use derive_where::derive_where;
 use quorate::consistency::{Budget, Consistency, History, Session, satisfies};
 use quorate::protocol::ProcessId;
-use quorate::replication::{Output, Request, Ticket};
+use quorate::replication::{Operation, Output, Request, Ticket};
 use quorate_checker::shown::Fact;
 
 use super::object::{Object, Registers};
-use super::workload::{Client, Workload};
+use super::workload::{self, Client, Workload};
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated};
-use crate::system::{Application, Envelope, Environment, Knowledge, Process, SystemState};
+use crate::steps;
+use crate::system::{
+    Action, Application, Envelope, Environment, Event, Knowledge, Process, SystemState,
+};
 
 /// The application: clients that do one of these workloads.
 #[derive(Clone, Debug)]
@@ -187,6 +190,31 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
 
     fn facts(&self, protocol: &P, process: &Process<P>, knows: &P::State) -> Vec<Fact> {
         protocol.facts(process.id, knows, &process.durable)
+    }
+
+    fn recognises(&self, predicate: &str, action: &Action<P>, _: &[Event<P>]) -> bool {
+        let Some(request) = steps::submitted(action) else {
+            let updates = steps::received(action).is_some_and(P::is_update);
+            return match predicate {
+                "update" => updates,
+                "update-at-2" => updates && steps::is_at(action, 2),
+                "handoff" => steps::fired(action).is_some_and(P::is_handoff),
+                _ => false,
+            };
+        };
+        let reads = matches!(request.operation, Operation::Read);
+        let writes = |value| {
+            O::operation(workload::Action::Write(value)).as_ref() == Some(&request.operation)
+        };
+        match (predicate, request.key) {
+            ("read", _) => reads,
+            ("first-read", 'x') => reads && request.ticket == 1,
+            ("second-read", 'x') => reads && request.ticket == 2,
+            ("first-write", 'x') => writes(1),
+            ("second-write", 'x') => writes(2),
+            ("write-x", 'x') | ("write-y", 'y') => !reads,
+            _ => false,
+        }
     }
 
     fn initial(&self) -> View<O> {

@@ -97,6 +97,16 @@ pub trait Replicated<O: Object>:
         None
     }
 
+    /// Whether a message brings a write to a replica: the predicate `update` of `features.txt`.
+    fn is_update(_message: &Self::Message) -> bool {
+        false
+    }
+
+    /// Whether a timer begins a hinted handoff: the predicate `handoff`.
+    fn is_handoff(_timer: &Self::Timer) -> bool {
+        false
+    }
+
     /// Whether processes have come so far that they would answer.
     fn are_ready(_states: &[&Self::State]) -> bool {
         true

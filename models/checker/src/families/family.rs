@@ -83,14 +83,14 @@ pub trait Family: Sync {
 
     /// The model's features and faults, from which instances are generated. Empty for none.
     ///
-    /// Flags override those of the default instance. The text after `|` is a part of the
-    /// description of a step that shows the feature. `docs/combinations.md` has the whole format.
+    /// Flags override those of the default instance. The names after `=>` are the predicates that
+    /// recognise a feature's steps in a `System`. `docs/combinations.md` has the whole format.
     ///
     /// ```text
     /// base: --servers 2
-    /// feature leases: --leases true | renews its lease
-    /// feature batching: --batch-max 2 | receives Batch
-    /// fault crash: --crashes 1 | crashes
+    /// feature leases: --leases true => renewal
+    /// feature batching: --batch-max 2 => batch
+    /// fault crash: --crashes 1 => crash recovery
     /// deep: --servers 3
     /// states per instance: 100,000
     /// ```

@@ -22,6 +22,8 @@ pub enum Sign {
     Text(&'static str),
     /// The model recognises the feature or fault with this name.
     Named(&'static str),
+    /// The predicate with this name accepts the step's action and events.
+    Predicate(&'static str),
 }
 
 impl Sign {

@@ -9,8 +9,7 @@ use quorate::replication::primary_backup::{
 use quorate::replication::{Operation, Ticket};
 use quorate_checker::shown::Fact;
 
-use super::object;
-use super::{BY_COPIES, Key, Replicated, Value};
+use super::{BY_COPIES, Key, Replicated, Value, object};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
@@ -52,6 +51,10 @@ impl Replicated<object::Registers> for AnyPrimaryBackup {
 
     fn facts(&self, _: ProcessId, state: &State<Key, Value>, _: &Self::Durable) -> Vec<Fact> {
         shown::facts(self, state)
+    }
+
+    fn is_update(message: &Self::Message) -> bool {
+        matches!(message, Message::Replicate { .. })
     }
 
     fn is_pending(state: &State<Key, Value>, ticket: Ticket) -> bool {

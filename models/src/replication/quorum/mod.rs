@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use quorate::protocol::ProcessId;
 use quorate::replication::Ticket;
-use quorate::replication::quorum::{Message, Phase, QuorumRegisters, Rules, State, Tag};
+use quorate::replication::quorum::{Message, Phase, QuorumRegisters, Rules, State, Tag, Timer};
 use quorate_checker::shown::Fact;
 
-use super::object;
-use super::{Key, Replicated, Value};
+use super::{Key, Replicated, Value, object};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
@@ -41,6 +40,14 @@ impl Replicated<object::Registers> for AnyQuorumRegisters {
 
     fn facts(&self, _: ProcessId, state: &State<Key, Value>, _: &Self::Durable) -> Vec<Fact> {
         shown::facts(self, state)
+    }
+
+    fn is_update(message: &Self::Message) -> bool {
+        matches!(message, Message::Store { .. })
+    }
+
+    fn is_handoff(timer: &Timer) -> bool {
+        *timer == Timer::HandOff
     }
 
     fn is_pending(state: &State<Key, Value>, ticket: Ticket) -> bool {

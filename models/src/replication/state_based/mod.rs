@@ -47,6 +47,10 @@ where
     }
 
     /// Requests are answered at once.
+    fn is_update(message: &Self::Message) -> bool {
+        matches!(message, Message::Copy { .. })
+    }
+
     fn is_pending(_: &State<Key, T>, _: Ticket) -> bool {
         false
     }

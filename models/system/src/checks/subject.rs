@@ -21,6 +21,7 @@ use crate::ids::stepper::search;
 use crate::ids::{self, Id, IdSystem};
 use crate::model::shown::OfSystem;
 use crate::model::{Application, CanonicalForm, System, SystemState};
+use crate::processes::{Action, Event};
 use crate::reductions::renumbering::Numbered;
 
 type StateOf<M> = SystemState<<M as OfSystem>::Protocol, <M as OfSystem>::Application>;
@@ -240,6 +241,20 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         let (sentence, mut events) = system.step_sentences(&system.narrator(), state, action);
         events.insert(0, sentence);
         events
+    }
+
+    fn recognises(&self, predicate: &str, state: &[Id], action: ids::Action) -> bool {
+        let system = self.model.system();
+        let (_, events) = system.explain_ids(state, action).unwrap_or_default();
+        match (predicate, system.action(action)) {
+            ("crash", Action::Crash(..))
+            | ("recovery", Action::Recover(_))
+            | ("loss", Action::Drop(_))
+            | ("partition", Action::Partition(_))
+            | ("healing", Action::Heal) => true,
+            ("lost-write", _) => events.iter().any(|event| matches!(event, Event::Lost(..))),
+            (_, action) => system.application().recognises(predicate, &action, &events),
+        }
     }
 
     fn describe(&self, run: &IdRun) -> RunReport {

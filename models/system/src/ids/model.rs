@@ -51,6 +51,9 @@ pub trait Subject: Sync {
     /// The sentences of a step: its action, and then its events.
     fn sentences(&self, state: &[Id], action: Action) -> Vec<String>;
 
+    /// See [`crate::Application::recognises`].
+    fn recognises(&self, predicate: &str, state: &[Id], action: Action) -> bool;
+
     fn describe(&self, run: &IdRun) -> RunReport;
 
     /// See [`crate::Violation::sentences`].

@@ -61,6 +61,7 @@ fn of_process(
     let sentences = LazyCell::new(|| subject.sentences(state, action));
     Sign::bits(signs, |sign| match (sign, changed) {
         (Sign::Text(text), _) => sentences.iter().any(|sentence| sentence.contains(text)),
+        (Sign::Predicate(name), _) => subject.recognises(name, state, action),
         (Sign::Named(name), Some((before, after))) => {
             subject.system().code.exercises(name, before, after)
         }

@@ -10,7 +10,7 @@ use stateright::Model;
 use super::SystemState;
 use crate::environment::Environment;
 use crate::ids::interned::Interned;
-use crate::processes::{Envelope, Knowledge, Process};
+use crate::processes::{Action, Envelope, Event, Knowledge, Process};
 
 /// The application above the processes: what it may ask, and what it remembers of what it was told.
 ///
@@ -59,8 +59,18 @@ pub trait Application<P: Protocol> {
     }
 
     /// Whether a step between these states of a process exercises a feature. This is asked about
-    /// each [declared](quorate_checker::entry::Family::FEATURES) feature that has no text.
+    /// each [declared](quorate_checker::entry::Family::FEATURES) feature that names no predicate.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {
+        false
+    }
+
+    /// Whether a step satisfies a predicate that a
+    /// [declared](quorate_checker::entry::Family::FEATURES) feature names after `=>`. The
+    /// environment defines `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing`.
+    fn recognises(&self, _predicate: &str, _action: &Action<P>, _events: &[Event<P>]) -> bool
+    where
+        P: 'static,
+    {
         false
     }
 

@@ -16,8 +16,8 @@ type Flags = BTreeMap<&'static str, Vec<&'static str>>;
 pub struct Item {
     pub name: &'static str,
     flags: Flags,
-    /// The texts of the steps that show it.
-    texts: Vec<&'static str>,
+    /// The steps that show it.
+    signs: Vec<Sign>,
 }
 
 /// The parsed form of [`Family::FEATURES`](crate::entry::Family::FEATURES).
@@ -82,10 +82,13 @@ impl Declaration {
         let (rest, names) = (rest.trim(), subject.split(',').collect());
         let item = || {
             let mut parts = rest.split(" | ");
+            let first = parts.next().unwrap_or_default();
+            let (own_flags, predicates) = first.split_once(" => ").unwrap_or((first, ""));
+            let predicates = predicates.split_whitespace().map(Sign::Predicate);
             Ok::<_, String>(Item {
                 name: subject,
-                flags: flags(parts.next().unwrap_or_default())?,
-                texts: parts.collect(),
+                flags: flags(own_flags)?,
+                signs: predicates.chain(parts.map(Sign::Text)).collect(),
             })
         };
         let states = || (rest.replace(',', "").parse()).map_err(|_| "expected a number of states");
@@ -137,9 +140,9 @@ impl Declaration {
     pub fn signs(&self, combination: Combination) -> Vec<Sign> {
         let signs = self
             .items(combination)
-            .flat_map(|item| match &item.texts[..] {
+            .flat_map(|item| match &item.signs[..] {
                 [] => vec![Sign::Named(item.name)],
-                texts => texts.iter().copied().map(Sign::Text).collect(),
+                signs => signs.to_vec(),
             });
         signs.unique().collect()
     }
