@@ -10,6 +10,7 @@
 //! * [`lattice`] compares the strength of the models by enumerating small histories.
 
 mod command;
+mod context;
 pub mod datum;
 pub mod event;
 pub mod files;

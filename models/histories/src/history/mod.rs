@@ -11,30 +11,12 @@ use clap::ValueEnum;
 use quorate::consistency::{Budget, Consistency, Inapplicable, Least};
 use serde::Serialize;
 
-pub(crate) use self::pairing::Origin;
 pub(crate) use self::reading::Options;
 pub use self::reading::{read, read_live};
+pub(crate) use crate::context::Hints;
+pub use crate::context::ObjectKind;
 use crate::datum::Datum;
 use crate::workloads::{Summary, Workload};
-
-/// The type of the objects in a history.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub enum ObjectKind {
-    /// read, write, cas
-    Register,
-    /// txn (atomic reads and writes of several registers)
-    MultiRegister,
-    /// get, put, append, delete, cas
-    Map,
-    /// read, add
-    Counter,
-    /// read, add, remove
-    Set,
-    /// enqueue, dequeue
-    Queue,
-    /// acquire, release
-    Mutex,
-}
 
 /// The meaning of a compare-and-swap that failed.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, ValueEnum)]
@@ -182,15 +164,6 @@ pub(crate) trait Checked: FileHistory {
 
     /// The workload's verdict on each key.
     fn check_workload(&self, workload: Workload) -> Result<Vec<Summary>, String>;
-}
-
-/// The assumptions without which a violation disappears.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Hints {
-    /// Another initial value that the first reads suggest, if the initial value was assumed.
-    pub initial: Option<Datum>,
-    /// Whether it disappears if operations that meet at the same time overlap.
-    pub depends_on_ties: bool,
 }
 
 /// The interpretation of a file. A field is `None` if a flag set it or if it does not apply.

@@ -6,22 +6,12 @@ use quorate::consistency::{Call, Moment, Object, Operation, Session};
 use super::clock::{Clock, Order};
 use super::guess::{CHOICE, Records};
 use super::{FailedCas, Options};
+use crate::context::Origin;
 use crate::datum::{Data, Datum, ELEMENTS_MAX};
 use crate::event::{EventKind, Function, Process};
 use crate::files::FileError;
 use crate::files::record::{Record, Synonym};
 use crate::notation::Notation;
-
-/// What the file says about an operation, beyond its request and response.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Origin {
-    /// The line of the invocation.
-    pub line: u32,
-    /// Whether the operation has Jepsen's mark `:final? true`.
-    pub is_final: bool,
-    /// Whether its process later tried to read the object, and got no result.
-    pub precedes_failed_read: bool,
-}
 
 /// The names of the sessions and objects, by their numbers.
 #[derive(Default)]

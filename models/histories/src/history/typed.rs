@@ -13,9 +13,9 @@ use super::guess::Records;
 use super::initial::{self, Initial, OwnValues};
 use super::pairing::{Paired, pair};
 use super::{
-    Assumptions, Checked, FileHistory, Finding, Hints, Judgement, Options, Origin, Reason,
-    ToldOperation,
+    Assumptions, Checked, FileHistory, Finding, Hints, Judgement, Options, Reason, ToldOperation,
 };
+use crate::context::Origin;
 use crate::datum::{AsEdn, Data, Datum, DatumId};
 use crate::files::{FileError, edn};
 use crate::text::abridged;

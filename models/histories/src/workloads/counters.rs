@@ -4,8 +4,8 @@ use itertools::Itertools;
 use quorate::consistency::{Call, Counter, CounterRequest, CounterResponse, Moment};
 
 use super::{NO_FINAL_READ, Summary, Workload, Workloads, final_reads};
+use crate::context::Origin;
 use crate::datum::Data;
-use crate::history::Origin;
 
 /// An inclusive range of sums. Sums of 64-bit numbers cannot overflow it.
 type Range = (i128, i128);

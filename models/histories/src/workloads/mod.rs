@@ -9,8 +9,8 @@ use clap::ValueEnum;
 use hashbrown::HashSet;
 use quorate::consistency::{Call, Map, MultiRegister, Mutex, Operation, Register};
 
+use crate::context::{Hints, ObjectKind, Origin};
 use crate::datum::{Data, Datum, DatumId};
-use crate::history::{Hints, ObjectKind, Origin};
 use crate::notation::Notation;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]

@@ -6,8 +6,8 @@ use hashbrown::HashMap;
 use quorate::consistency::{Call, Queue, QueueRequest, QueueResponse};
 
 use super::{Summary, Workload, Workloads, listed};
+use crate::context::Origin;
 use crate::datum::{Data, DatumId};
-use crate::history::Origin;
 
 /// How often one element went in and came out.
 #[derive(Default)]

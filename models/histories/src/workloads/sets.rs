@@ -4,8 +4,8 @@ use hashbrown::HashMap;
 use quorate::consistency::{Call, Moment, Set, SetRequest, SetResponse};
 
 use super::{NO_FINAL_READ, Summary, Workload, Workloads, final_reads, listed, marked_reads};
+use crate::context::Origin;
 use crate::datum::{Data, DatumId};
-use crate::history::Origin;
 
 /// What the history says about one element. Reads are numbered in the order of their invocations.
 #[derive(Default)]

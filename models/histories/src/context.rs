@@ -1,0 +1,44 @@
+//! Facts about a history that its operations do not contain.
+
+use clap::ValueEnum;
+
+use crate::datum::Datum;
+
+/// The type of the objects in a history.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub enum ObjectKind {
+    /// read, write, cas
+    Register,
+    /// txn (atomic reads and writes of several registers)
+    MultiRegister,
+    /// get, put, append, delete, cas
+    Map,
+    /// read, add
+    Counter,
+    /// read, add, remove
+    Set,
+    /// enqueue, dequeue
+    Queue,
+    /// acquire, release
+    Mutex,
+}
+
+/// What the file says about an operation, beyond its request and response.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Origin {
+    /// The line of the invocation.
+    pub line: u32,
+    /// Whether the operation has Jepsen's mark `:final? true`.
+    pub is_final: bool,
+    /// Whether its process later tried to read the object, and got no result.
+    pub precedes_failed_read: bool,
+}
+
+/// The assumptions without which a violation disappears.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Hints {
+    /// Another initial value that the first reads suggest, if the initial value was assumed.
+    pub initial: Option<Datum>,
+    /// Whether it disappears if operations that meet at the same time overlap.
+    pub depends_on_ties: bool,
+}
