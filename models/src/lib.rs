@@ -27,10 +27,11 @@
 //! | [`prove`], [`refinement`] | proofs of the abstract protocols, and their tie to the code |
 //! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
 //!
-//! The environment is the crate [`quorate_system`], whose modules are re-exported here. Depend on
-//! that crate to check a protocol of your own.
+//! The environment is the crate [`quorate_system`]. Depend on that crate to check a protocol of
+//! your own.
 
 pub use quorate_system as system;
+#[doc(hidden)]
 pub use quorate_system::{actor, adversary, cost, framework, other_words, reduction};
 
 mod actor_mutants;

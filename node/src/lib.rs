@@ -1,5 +1,8 @@
 //! Runs Quorate's protocols on real disks and TCP sockets, and provides their services and clients.
 //!
+//! To run a protocol of your own, start with [`Deployment`](deployment::Deployment). To use a running
+//! Raft cluster, start with [`key_value::Client`].
+//!
 //! Four modules are independent of the protocol:
 //!
 //! * [`storage`] stores the records that a process writes.

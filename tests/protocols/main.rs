@@ -1,9 +1,7 @@
 //! What each protocol does, one sentence at a time: its processes stepped by hand, without an environment.
 
-mod consistency;
 mod data_types;
 mod driver;
-mod forged_numbers;
 mod harness;
 mod ledger;
 mod paxos;
@@ -11,9 +9,8 @@ mod process_set;
 mod raft;
 mod raft_allocations;
 mod registers;
-mod replication;
 mod senders;
-mod strange_messages;
+mod sum;
 mod three_phase_commit;
 mod two_phase_commit;
 mod two_phase_commit_messages;

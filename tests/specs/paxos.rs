@@ -14,6 +14,7 @@ use quorate_checker::{Condition, Fairness, Property};
 use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::paxos::application::{self, Clients};
 use quorate_models::paxos::bounded_liveness::{self, ALL_LEARN, BALLOT_DECIDES};
+use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::Parameters;
 use quorate_models::paxos::properties::{
     AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN_ONCE, HIGHER_BALLOTS, LEARNED_IS_CHOSEN,
@@ -28,7 +29,7 @@ use super::instance::Instance;
 use super::spec::{self, Changed, Named, Spec};
 use super::value::{Value, process_id};
 
-type Protocol = Paxos<application::Value>;
+type Protocol = MutatedPaxos;
 
 type Model = paxos::Model<Protocol>;
 
@@ -158,7 +159,7 @@ impl Spec for PaxosSpec {
 
     fn model(instance: &Instance) -> Model {
         let parameters = parameters(instance);
-        model(&parameters, protocol(&parameters, Published)).model
+        model(&parameters, unmutated(&parameters)).model
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {

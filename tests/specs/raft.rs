@@ -16,6 +16,7 @@ use quorate_checker::{Fairness, Property};
 use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::raft::application::{Clients, View};
 use quorate_models::raft::bounded_liveness::{self, CATCHES_UP, COMMITS, LEADS_FOR_GOOD};
+use quorate_models::raft::mutants::{MutatedRaft, unmutated};
 use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::{
     ANSWERS_ARE_DURABLE, COMMITS_GROW, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADER_COMPLETENESS,
@@ -31,7 +32,7 @@ use super::instance::Instance;
 use super::spec::{self, Changed, Named, Spec};
 use super::value::Value;
 
-type Protocol = Raft<Register>;
+type Protocol = MutatedRaft;
 
 type Model = raft::Model<Protocol>;
 
@@ -194,7 +195,7 @@ impl Spec for RaftSpec {
 
     fn model(instance: &Instance) -> Model {
         let parameters = parameters(instance);
-        model(&parameters, protocol(&parameters, Published)).model
+        model(&parameters, unmutated(&parameters)).model
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {

@@ -13,16 +13,17 @@ use quorate::three_phase_commit::{
 use quorate_checker::{Condition, Fairness, Property};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::atomic_commit::application::{Clients, Told};
-use quorate_models::framework::Framework;
-use quorate_models::framework::RequestOrder;
+use quorate_models::framework::{Framework, RequestOrder};
+use quorate_models::mutant::Mutated;
 use quorate_models::system::{
     Action, Disk, Envelope, Environment, NetworkKind, System, SystemState, Timers,
 };
+use quorate_models::three_phase_commit::mutants::{MutatedThreePhaseCommit, TimeoutsAlone};
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
 use quorate_models::three_phase_commit::properties::{
     self, NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, none_uncertain,
 };
-use quorate_models::three_phase_commit::{self, model, mutants::TimeoutsAlone, protocol};
+use quorate_models::three_phase_commit::{self, model, protocol};
 
 use super::atomic_commit::{
     each, facts, invariants, name, output, participants as participants_of, process_ids,
@@ -31,7 +32,7 @@ use super::instance::Instance;
 use super::spec::{self, Named, Spec};
 use super::value::{Value, process_id};
 
-type Protocol = ThreePhaseCommit<&'static dyn Rules>;
+type Protocol = MutatedThreePhaseCommit;
 
 type Model = three_phase_commit::Model<Protocol>;
 
@@ -87,7 +88,7 @@ impl Spec for ThreePhaseCommitSpec {
             OnFailure::Terminate => &Published,
             OnFailure::DecideAlone => &TimeoutsAlone,
         };
-        model(&parameters, protocol(&parameters, rules)).model
+        model(&parameters, Mutated::of(protocol(&parameters, rules))).model
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {

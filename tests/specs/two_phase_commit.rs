@@ -20,6 +20,7 @@ use quorate_models::system::{
 use quorate_models::two_phase_commit::liveness::{
     self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };
+use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::Parameters;
 use quorate_models::two_phase_commit::{self, model, protocol};
 
@@ -30,7 +31,7 @@ use super::instance::Instance;
 use super::spec::{self, Named, Spec};
 use super::value::{Value, process_id};
 
-type Protocol = TwoPhaseCommit<Published>;
+type Protocol = MutatedTwoPhaseCommit;
 
 type Model = two_phase_commit::Model<Protocol>;
 
@@ -86,7 +87,7 @@ impl Spec for TwoPhaseCommitSpec {
 
     fn model(instance: &Instance) -> Model {
         let parameters = parameters(instance);
-        model(&parameters, protocol(&parameters, Published)).model
+        model(&parameters, unmutated(&parameters)).model
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {

@@ -1,7 +1,12 @@
 //! A model checker for any [`stateright::Model`], with safety properties and liveness under fairness.
 //!
-//! [`main`] gives an existing model a command line and the Explorer, and [`assert_properties`] checks
-//! it in a test. [`ModelCheck`] adds properties and fairness assumptions to both.
+//! | to | use |
+//! | --- | --- |
+//! | give a model a command line and the Explorer | [`main`] |
+//! | check a model in a test | [`assert_properties`] |
+//! | add a [`Property`] or a [`Fairness`] assumption to either | [`ModelCheck`] |
+//! | give a model flags, named instances and mutants | [`entry::Family`] and [`cli::CommandLine`] |
+//! | get verdicts and runs with the model's own types | [`explore`] |
 //!
 //! [`explore`] visits every reachable state breadth first and decides all properties in one pass.
 //! Its results, apart from time and memory, do not depend on the number of threads. The crate is
@@ -77,8 +82,7 @@
 //!
 //! # Parameters, instances and mutants
 //!
-//! For a model with flags, named instances or mutants, implement [`entry::Family`] and pass it to
-//! [`cli::CommandLine`]. `examples/lock_server.rs` is a complete program.
+//! `examples/lock_server.rs` is a complete program with an [`entry::Family`], which uses these modules:
 //!
 //! | module | purpose |
 //! | --- | --- |

@@ -1,5 +1,8 @@
 //! Turns any [`Protocol`] into a `stateright::Model` with a network, disks, timers and faults.
 //!
+//! Start with [`ProtocolCheck`], which needs only a protocol, its requests and its properties. For an
+//! application of your own, build a [`System`] and pass it to [`explore`] or [`entry::in_system`].
+//!
 //! A [`System`] combines three parts:
 //!
 //! * The [`Protocol`] is the same code that runs on nodes.

@@ -3,12 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use quorate::protocol::{DiskState, Driver, Effect, Input, Outside, ProcessId};
-use quorate::raft::{
-    self, Batch, ClientId, Entries, Entry, Index, Limits, Origin, Position, Proposal, Raft,
-    Register, Role, Term, Ticket, Timer,
-};
-use quorate_models::raft::properties::AnyRaft;
+use quorate::protocol::{Protocol, DiskState, Driver, Effect, Input, Outside, ProcessId};
+use quorate::raft::{self, Batch, ClientId, Entries, Entry, Index, Limits, Origin, Position, Proposal, Raft, Register, Role, Term, Ticket, Timer};
 
 use super::transcript::Transcript;
 
@@ -36,9 +32,9 @@ pub struct Envelope {
 }
 
 /// A server with its disk.
-pub struct Server<P: AnyRaft> {
+pub struct Server {
     /// What drives it, or nothing if it is down.
-    pub driver: Option<Driver<P>>,
+    pub driver: Option<Driver<Raft<Register>>>,
     /// What is on its disk.
     pub durable: Durable,
     /// Every record that it has written, oldest first, crashes or not; and whether it was forced.
@@ -48,7 +44,7 @@ pub struct Server<P: AnyRaft> {
     pub timers: BTreeSet<Timer>,
 }
 
-impl<P: AnyRaft> Server<P> {
+impl Server {
     /// What it knows, or nothing if it is down.
     pub fn state(&self) -> Option<&State> {
         self.driver.as_ref().map(|driver| &driver.state)
@@ -62,7 +58,7 @@ impl<P: AnyRaft> Server<P> {
 }
 
 /// The surroundings of one server while it takes steps.
-struct Around<'a, P: AnyRaft> {
+struct Around<'a> {
     me: ProcessId,
     /// What it knew before the step.
     before: Option<State>,
@@ -73,10 +69,10 @@ struct Around<'a, P: AnyRaft> {
     network: &'a mut Vec<Envelope>,
     transcript: &'a mut Transcript,
     /// What it wanted done in all steps.
-    wanted: Vec<Effect<P>>,
+    wanted: Vec<Effect<Raft<Register>>>,
 }
 
-impl<P: AnyRaft> Outside<P> for Around<'_, P> {
+impl Outside<Raft<Register>> for Around<'_> {
     fn send(&mut self, to: ProcessId, message: Message) {
         self.transcript.sent(self.me, to, &message);
         let from = self.me;
@@ -105,7 +101,12 @@ impl<P: AnyRaft> Outside<P> for Around<'_, P> {
         true
     }
 
-    fn look(&mut self, input: &Input<P>, state: &State, effects: &[Effect<P>]) {
+    fn look(
+        &mut self,
+        input: &Input<Raft<Register>>,
+        state: &State,
+        effects: &[Effect<Raft<Register>>],
+    ) {
         if let Input::Timeout(fired) = input {
             self.timers.remove(fired);
         }
@@ -125,10 +126,10 @@ impl<P: AnyRaft> Outside<P> for Around<'_, P> {
 }
 
 /// Servers by id, and what is in flight between them.
-pub struct Cluster<P: AnyRaft = Raft<Register>> {
+pub struct Cluster {
     /// Each server's own: limits may differ.
-    pub protocols: Vec<P>,
-    pub servers: Vec<Server<P>>,
+    pub protocols: Vec<Raft<Register>>,
+    pub servers: Vec<Server>,
     /// In flight, in the order of sending.
     pub network: Vec<Envelope>,
     /// Whether records wait for [`Cluster::flush`], and are not durable at once.
@@ -241,16 +242,16 @@ impl Cluster {
     }
 }
 
-impl<P: AnyRaft> Cluster<P> {
-    pub fn of(protocol: P, disks: Vec<Durable>) -> Self
+impl Cluster {
+    pub fn of(protocol: Raft<Register>, disks: Vec<Durable>) -> Self
     where
-        P: Clone,
+        Raft<Register>: Clone,
     {
         Self::each(vec![protocol; disks.len()], disks)
     }
 
     /// Servers each of which steps its own protocol.
-    pub fn each(protocols: Vec<P>, disks: Vec<Durable>) -> Self {
+    pub fn each(protocols: Vec<Raft<Register>>, disks: Vec<Durable>) -> Self {
         assert_eq!(protocols.len(), disks.len());
         let server = |durable| Server {
             driver: None,
@@ -276,7 +277,7 @@ impl<P: AnyRaft> Cluster<P> {
         (0..).map(ProcessId).take(self.servers.len()).collect()
     }
 
-    pub fn server(&self, id: ProcessId) -> &Server<P> {
+    pub fn server(&self, id: ProcessId) -> &Server {
         &self.servers[id.index()]
     }
 
@@ -324,7 +325,11 @@ impl<P: AnyRaft> Cluster<P> {
 
     /// Steps a server, and whatever that brings at once: records that are durable, and reports of it. Returns what it
     /// wanted done.
-    pub fn step(&mut self, me: ProcessId, input: Input<P>) -> Vec<Effect<P>> {
+    pub fn step(
+        &mut self,
+        me: ProcessId,
+        input: Input<Raft<Register>>,
+    ) -> Vec<Effect<Raft<Register>>> {
         let server = &mut self.servers[me.index()];
         if let Input::Timeout(timer) = &input {
             assert!(server.timers.contains(timer), "{timer:?} is not set");
@@ -340,8 +345,8 @@ impl<P: AnyRaft> Cluster<P> {
     fn drive(
         &mut self,
         me: ProcessId,
-        act: impl FnOnce(&P, &mut Option<Driver<P>>, &mut Around<'_, P>),
-    ) -> Vec<Effect<P>> {
+        act: impl FnOnce(&Raft<Register>, &mut Option<Driver<Raft<Register>>>, &mut Around<'_>),
+    ) -> Vec<Effect<Raft<Register>>> {
         let Server {
             driver,
             durable,
@@ -403,7 +408,7 @@ impl<P: AnyRaft> Cluster<P> {
     }
 
     /// Comes up with what is on disk.
-    pub fn start(&mut self, me: ProcessId) -> Vec<Effect<P>> {
+    pub fn start(&mut self, me: ProcessId) -> Vec<Effect<Raft<Register>>> {
         self.transcript.happens(|| format!("{} starts", name(me)));
         let server = self.server(me);
         assert!(server.driver.is_none(), "{me:?} is up");
@@ -422,26 +427,26 @@ impl<P: AnyRaft> Cluster<P> {
         server.timers.clear();
     }
 
-    pub fn restart(&mut self, me: ProcessId) -> Vec<Effect<P>> {
+    pub fn restart(&mut self, me: ProcessId) -> Vec<Effect<Raft<Register>>> {
         self.crash(me);
         self.start(me)
     }
 
-    pub fn fire(&mut self, me: ProcessId, timer: Timer) -> Vec<Effect<P>> {
+    pub fn fire(&mut self, me: ProcessId, timer: Timer) -> Vec<Effect<Raft<Register>>> {
         let happens = || format!("{}'s timer {timer:?} fires", name(me));
         self.transcript.happens(happens);
         self.step(me, Input::Timeout(timer))
     }
 
-    pub fn campaign(&mut self, me: ProcessId) -> Vec<Effect<P>> {
+    pub fn campaign(&mut self, me: ProcessId) -> Vec<Effect<Raft<Register>>> {
         self.fire(me, Timer::Election)
     }
 
-    pub fn beat(&mut self, me: ProcessId) -> Vec<Effect<P>> {
+    pub fn beat(&mut self, me: ProcessId) -> Vec<Effect<Raft<Register>>> {
         self.fire(me, Timer::Heartbeat)
     }
 
-    pub fn submit(&mut self, me: ProcessId, request: Request) -> Vec<Effect<P>> {
+    pub fn submit(&mut self, me: ProcessId, request: Request) -> Vec<Effect<Raft<Register>>> {
         let happens = || format!("a client submits {request:?} to {}", name(me));
         self.transcript.happens(happens);
         self.step(me, Input::Submit(request))
@@ -451,27 +456,32 @@ impl<P: AnyRaft> Cluster<P> {
         &mut self,
         me: ProcessId,
         proposals: impl IntoIterator<Item = Proposal<u8>>,
-    ) -> Vec<Effect<P>> {
+    ) -> Vec<Effect<Raft<Register>>> {
         self.submit(me, Request::Propose(proposals.into_iter().collect()))
     }
 
-    pub fn read(&mut self, me: ProcessId, ticket: Ticket) -> Vec<Effect<P>> {
+    pub fn read(&mut self, me: ProcessId, ticket: Ticket) -> Vec<Effect<Raft<Register>>> {
         self.submit(me, Request::Read(vec![(ticket, ())]))
     }
 
-    pub fn compact(&mut self, me: ProcessId) -> Vec<Effect<P>> {
+    pub fn compact(&mut self, me: ProcessId) -> Vec<Effect<Raft<Register>>> {
         self.submit(me, Request::Compact)
     }
 
     /// A message arrives, which was in flight or was not.
-    pub fn receive(&mut self, from: ProcessId, to: ProcessId, message: Message) -> Vec<Effect<P>> {
+    pub fn receive(
+        &mut self,
+        from: ProcessId,
+        to: ProcessId,
+        message: Message,
+    ) -> Vec<Effect<Raft<Register>>> {
         self.transcript
             .happens(|| format!("{} receives {message:?} from {}", name(to), name(from)));
         self.step(to, Input::Receive { from, message })
     }
 
     /// Delivers what is at this place of the network. Whoever is down gets nothing.
-    pub fn deliver_at(&mut self, place: usize) -> Vec<Effect<P>> {
+    pub fn deliver_at(&mut self, place: usize) -> Vec<Effect<Raft<Register>>> {
         let Envelope { from, to, message } = self.network.remove(place);
         match self.is_up(to) {
             true => self.receive(from, to, message),
@@ -484,7 +494,7 @@ impl<P: AnyRaft> Cluster<P> {
     }
 
     /// Delivers the oldest message from one to another.
-    pub fn deliver(&mut self, from: ProcessId, to: ProcessId) -> Vec<Effect<P>> {
+    pub fn deliver(&mut self, from: ProcessId, to: ProcessId) -> Vec<Effect<Raft<Register>>> {
         let mut network = self.network.iter();
         let place = network.position(|envelope| (envelope.from, envelope.to) == (from, to));
         self.deliver_at(place.expect("a message in flight"))
@@ -573,7 +583,7 @@ pub fn name(server: ProcessId) -> String {
 }
 
 /// What effects say that is to be told.
-pub fn told<P: AnyRaft>(effects: &[Effect<P>]) -> Vec<Output> {
+pub fn told(effects: &[Effect<Raft<Register>>]) -> Vec<Output> {
     let outputs = effects.iter().filter_map(|effect| match effect {
         Effect::Emit(output) => Some(output.clone()),
         _ => None,
@@ -582,7 +592,7 @@ pub fn told<P: AnyRaft>(effects: &[Effect<P>]) -> Vec<Output> {
 }
 
 /// What effects say that is to be sent.
-pub fn sent<P: AnyRaft>(effects: &[Effect<P>]) -> Vec<(ProcessId, Message)> {
+pub fn sent(effects: &[Effect<Raft<Register>>]) -> Vec<(ProcessId, Message)> {
     let messages = effects.iter().filter_map(|effect| match effect {
         Effect::Send { to, message } => Some((*to, message.clone())),
         _ => None,
@@ -591,12 +601,12 @@ pub fn sent<P: AnyRaft>(effects: &[Effect<P>]) -> Vec<(ProcessId, Message)> {
 }
 
 /// Whether effects start this timer anew.
-pub fn sets<P: AnyRaft>(effects: &[Effect<P>], timer: Timer) -> bool {
+pub fn sets(effects: &[Effect<Raft<Register>>], timer: Timer) -> bool {
     effects.contains(&Effect::SetTimer(timer))
 }
 
 /// What effects force to disk.
-pub fn forced<P: AnyRaft>(effects: &[Effect<P>]) -> Vec<Record> {
+pub fn forced(effects: &[Effect<Raft<Register>>]) -> Vec<Record> {
     let records = effects.iter().filter_map(|effect| match effect {
         Effect::Persist(record) => Some(record.clone()),
         _ => None,

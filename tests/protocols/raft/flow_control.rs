@@ -2,7 +2,7 @@
 
 use quorate::raft::{ENTRY_BYTES, Entries, Limits, Raft, Refusal, Register, Sending, StateMachine};
 
-use crate::strange_messages::Sum;
+use crate::sum::Sum;
 
 use super::cluster::{Cluster, Message, ONE, Output, Request, THREE, TWO, command, told};
 

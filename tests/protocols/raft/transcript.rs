@@ -2,8 +2,7 @@
 //! logs changed.
 
 use quorate::protocol::{Effect, ProcessId};
-use quorate::raft::Role;
-use quorate_models::raft::properties::AnyRaft;
+use quorate::raft::{Raft, Register, Role};
 
 use super::cluster::{Cluster, Message, Output, Record, State, name};
 
@@ -47,7 +46,7 @@ impl Transcript {
     }
 
     /// A server writes something, if that is what this effect is.
-    pub fn wrote<P: AnyRaft>(&mut self, me: ProcessId, effect: &Effect<P>) {
+    pub fn wrote(&mut self, me: ProcessId, effect: &Effect<Raft<Register>>) {
         match effect {
             Effect::Persist(record) => {
                 self.line(|| format!("       {} force-writes {record:?}", name(me)));
@@ -102,7 +101,7 @@ fn role(role: &Role<quorate::raft::Register>) -> String {
     }
 }
 
-impl<P: AnyRaft> Cluster<P> {
+impl Cluster {
     /// The transcript, and where all servers stand at the end.
     pub fn tell(&self) -> String {
         let mut lines = self.transcript.lines.clone().unwrap_or_default();

@@ -13,7 +13,7 @@ use super::section_5_4::{before_figure_8, committed_by_a_later_entry, figure_8, 
 use super::transcript::Transcript;
 
 fn directory() -> PathBuf {
-    PathBuf::from("tests/protocols/raft/transcripts")
+    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/raft/transcripts"))
 }
 
 /// The first line in which they differ, if they do.

@@ -164,10 +164,10 @@ pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Inst
             ..Instance::new(name.trim_end_matches('*'), summary, P::default())
         });
     }
-    let parser = parameter_flags::<P>(Command::new("instance").no_binary_name(true));
+    let mut parser = parameter_flags::<P>(Command::new("instance").no_binary_name(true));
     for instance in &mut instances {
         let flags = instance.flags.split_whitespace();
-        let matches = parser.clone().try_get_matches_from(flags);
+        let matches = parser.try_get_matches_from_mut(flags);
         let updated =
             matches.and_then(|matches| instance.parameters.update_from_arg_matches(&matches));
         updated.unwrap_or_else(|error| panic!("instance {}: {error}", instance.name));
