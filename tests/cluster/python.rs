@@ -19,18 +19,18 @@ pub fn is_installed() -> bool {
     output.is_ok_and(|output| output.status.success())
 }
 
-/// Runs the current client with and without TLS, and the released one from its fixture.
+/// Runs the current client with and without TLS, and the released ones from their fixtures.
 pub async fn is_served() -> Result<(), String> {
-    let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
-    let archive = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../tests/fixtures/9b648b5.tar.gz"
-    );
-    let mut tar = Command::new("tar");
-    tar.args(["-xzf", archive, "./client.py"])
-        .current_dir(&directory);
-    assert!(tar.status().is_ok_and(|status| status.success()));
-    serves(&directory.path().join("client.py"), false).await?;
+    let fixtures = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures");
+    for (release, has_tls) in [("9b648b5", false), ("20210d0", true)] {
+        let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
+        let archive = format!("{fixtures}/{release}.tar.gz");
+        let mut tar = Command::new("tar");
+        tar.args(["-xzf", &archive, "./client.py"])
+            .current_dir(&directory);
+        assert!(tar.status().is_ok_and(|status| status.success()));
+        serves(&directory.path().join("client.py"), has_tls).await?;
+    }
     serves(Path::new(CLIENT), false).await?;
     serves(Path::new(CLIENT), true).await
 }

@@ -7,18 +7,33 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::Duration;
 
+use quorate::protocol::ProcessId;
+use quorate::raft::StateMachine;
 use quorate_command::links::{Condition, Link};
 use quorate_command::load::free_ports;
-use quorate_node::key_value::Survivor;
-use quorate_node::storage;
+use quorate_node::key_value::{self, Map, PROTOCOL, Survivor};
+use quorate_node::storage::{self, Identity, Store};
+use quorate_node::transport::Roster;
 use toml::{Table, Value};
 
 use crate::members::free_address;
 use crate::programs::{CURRENT, Running, command_of, eventually, serve_with};
 use crate::upgrade::old_program;
 
-/// Each released commit, with the version of its records.
-const RELEASES: [(&str, u8); 2] = [("a58f207", 1), ("9b648b5", 3)];
+/// Each released commit, with the version of its records and its latest store format.
+const RELEASES: [(&str, u8, u8); 3] = [("a58f207", 1, 2), ("9b648b5", 3, 2), ("20210d0", 3, 3)];
+
+/// The first store format that has a roster.
+const ROSTER_FORMAT: u8 = 3;
+const ROSTER_FILE: &str = "cluster.members.json";
+
+/// Raft clusters whose node 0 was replaced: the directory, the size, and whether a snapshot has
+/// compacted the change. The members of a cluster of size N are the nodes 1 to N.
+const REPLACED: [(&str, u16, bool); 3] = [
+    ("replaced-in-log", 1, false),
+    ("replaced-in-snapshot", 1, true),
+    ("replaced-of-three", 3, true),
+];
 
 /// A cluster of a fixture.
 struct Sample {
@@ -150,6 +165,16 @@ struct Site<'a> {
 impl Site<'_> {
     fn file(&self) -> PathBuf {
         self.directory.join("cluster.toml")
+    }
+
+    fn node(&self, node: u16) -> PathBuf {
+        self.directory.join(format!("node-{node}"))
+    }
+
+    fn roster(&self) -> Roster {
+        let file = fs::read(self.directory.join(ROSTER_FILE)).unwrap();
+        let mut contents: serde_json::Value = serde_json::from_slice(&file).unwrap();
+        serde_json::from_value(contents["roster"].take()).unwrap()
     }
 
     fn settings(&self) -> Table {
@@ -309,7 +334,7 @@ fn open_samples(directory: &Path, version: u8) {
 
 #[test]
 fn the_stores_files_and_backups_of_every_release_open_whole() {
-    for (commit, version) in RELEASES {
+    for (commit, version, _) in RELEASES {
         let directory = tempfile::tempdir().unwrap();
         tar("-xzf", &archive(commit), directory.path(), &[]);
         open_samples(directory.path(), version);
@@ -378,7 +403,7 @@ fn a_store_with_membership_changes_opens_whole() {
     );
     assert!(moved.arg(copy).output().unwrap().status.success());
     eventually(|| {
-        let roster = fs::read_to_string(site.directory.join("cluster.members.json"));
+        let roster = fs::read_to_string(site.directory.join(ROSTER_FILE));
         roster.is_ok_and(|roster| roster.contains(&address))
     });
     assert_eq!(site.ask("range").stdout, b"a\t1\n");
@@ -386,17 +411,142 @@ fn a_store_with_membership_changes_opens_whole() {
     assert!(added.stdout.starts_with(b"node 3 at"), "{added:?}");
 }
 
+/// Replaces node 0 of a new Raft cluster, writes before and after the change, and kills the nodes.
+fn write_replaced(site: &Site<'_>, size: u16, is_compacted: bool) {
+    let mut running = site.run(&format!(
+        "--nodes {size} --room-bytes 0 --port {}",
+        free_ports(3)
+    ));
+    site.succeeds("put before 1");
+    let address = free_address();
+    site.succeeds(&format!(
+        "member replace 0 --address {address} --timeout 100"
+    ));
+    running.says("node 0 was removed");
+    running.stop();
+    if is_compacted {
+        let mut settings = site.settings();
+        settings["raft"]["snapshot-bytes"] = 3500.into();
+        fs::write(site.file(), settings.to_string()).unwrap();
+    }
+    let serve = |node: u16| serve_with(site.program, &site.file(), node.into(), &site.node(node));
+    let start = || Vec::from_iter((1..=size).map(serve).map(Running::start));
+    let mut nodes = start();
+    site.succeeds("put after LONG");
+    site.succeeds("put after old");
+    if is_compacted {
+        for node in &mut nodes {
+            node.says("a snapshot has replaced the log");
+        }
+    }
+    drop(nodes);
+    // A kill may leave a follower without the last write, so repeat it until all have it.
+    eventually(|| {
+        let nodes = start();
+        site.succeeds("put after 2");
+        drop(nodes);
+        (1..=size).all(|node| has_both_writes(&site.node(node)))
+    });
+}
+
+/// Whether a stopped node has exactly the data of [`write_replaced`].
+fn has_both_writes(node: &Path) -> bool {
+    let mut expected = Map::default();
+    for (key, value) in [("before", "1"), ("after", "2")] {
+        let (key, value) = (key.into(), value.into());
+        expected.apply(&key_value::Command::Put { key, value });
+    }
+    // Opening a store modifies it, so this reads a copy.
+    let copy = tempfile::tempdir().unwrap();
+    for file in fs::read_dir(node).unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), copy.path().join(file.file_name())).unwrap();
+    }
+    let survivor = Survivor::read(copy.path()).unwrap();
+    survivor.is_voter && survivor.backup.summary.hash == expected.pairs_hash()
+}
+
+/// Checks the data and the roster of every member in the [`REPLACED`] clusters of a release.
+fn open_replaced(root: &Path) {
+    for (name, size, _) in REPLACED {
+        println!("{name}");
+        let (program, directory) = (Path::new(CURRENT), root.join(name));
+        let site = Site { program, directory };
+        let roster = site.roster();
+        let voters = Vec::from_iter(roster.membership.voters.iter().map(|node| node.0));
+        assert_eq!(voters, Vec::from_iter(1..=size));
+        assert_eq!(
+            roster.members[&ProcessId(size)].replaces,
+            Some(ProcessId(0))
+        );
+        for node in voters {
+            assert!(has_both_writes(&site.node(node)), "node {node}");
+            let identity = Identity {
+                cluster: site.settings()["name"].as_str().unwrap().to_owned(),
+                node: node.into(),
+                protocol: PROTOCOL.to_owned(),
+            };
+            let (store, _) = Store::open(&site.node(node), &identity).unwrap();
+            assert_eq!(Roster::stored(&store).unwrap().as_ref(), Some(&roster));
+            let disk = store.incarnation().unwrap();
+            assert_eq!(roster.members[&ProcessId(node)].disk, Some(disk));
+        }
+        // Several members would need their recorded ports, which may be taken.
+        if size == 1 {
+            serve_sole_member(&site);
+        }
+    }
+}
+
+/// Runs node 1 on a free port, and reads and changes its cluster.
+fn serve_sole_member(site: &Site<'_>) {
+    let (roster, address) = (site.roster(), free_address());
+    site.move_ports();
+    // The cluster file lists only node 0, so clients find node 1 only through the roster file.
+    let file = site.directory.join(ROSTER_FILE);
+    let recorded = roster.members[&ProcessId(1)].address.to_string();
+    let moved = fs::read_to_string(&file)
+        .unwrap()
+        .replace(&recorded, &address);
+    fs::write(file, moved).unwrap();
+    let mut serve = serve_with(site.program, &site.file(), 1, &site.node(1));
+    serve.args(["--listen", &address]);
+    let mut node = Running::start(serve);
+    node.says("serving");
+    site.succeeds(&format!("member set-address 1 {address}"));
+    assert_eq!(site.ask("range").stdout, b"after\t2\nbefore\t1\n");
+    let added = site.ask(&format!("member add {} --no-wait", free_address()));
+    assert!(added.stdout.starts_with(b"node 2 at"), "{added:?}");
+}
+
+#[test]
+fn the_data_and_rosters_that_releases_wrote_after_a_replacement_open_whole() {
+    for (commit, _, format) in RELEASES {
+        if format >= ROSTER_FORMAT {
+            let directory = tempfile::tempdir().unwrap();
+            for (name, ..) in REPLACED {
+                tar(
+                    "-xzf",
+                    &archive(commit),
+                    directory.path(),
+                    &[&format!("./{name}")],
+                );
+            }
+            open_replaced(directory.path());
+        }
+    }
+}
+
 #[test]
 fn the_current_version_of_records_has_a_fixture() {
     let mut releases = RELEASES.iter();
-    let release = releases.rfind(|(_, version)| *version == storage::VERSION);
-    assert!(release.is_some_and(|(commit, _)| archive(commit).exists()));
+    let release = releases.rfind(|(_, version, _)| *version == storage::VERSION);
+    assert!(release.is_some_and(|(commit, ..)| archive(commit).exists()));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "builds the released programs from git history: .ci/nightly runs it"]
 async fn data_that_the_released_programs_write_now_opens_whole() {
-    for (commit, version) in RELEASES {
+    for (commit, version, format) in RELEASES {
         let (program, root) = (old_program(commit), tempfile::tempdir().unwrap());
         let site = |name: &str| Site {
             program: &program,
@@ -419,6 +569,12 @@ async fn data_that_the_released_programs_write_now_opens_whole() {
             let client = program.with_file_name("source/examples/client.py");
             fs::copy(client, root.path().join("client.py")).unwrap();
         }
+        if format >= ROSTER_FORMAT {
+            for (name, size, is_compacted) in REPLACED {
+                println!("{commit} writes {name}");
+                write_replaced(&site(name), size, is_compacted);
+            }
+        }
         if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive(commit).exists() {
             tar(
                 "--owner=0 --group=0 -czf",
@@ -428,5 +584,8 @@ async fn data_that_the_released_programs_write_now_opens_whole() {
             );
         }
         open_samples(root.path(), version);
+        if format >= ROSTER_FORMAT {
+            open_replaced(root.path());
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! A cluster of the released commit is upgraded, and downgraded again, while clients write.
+//! A cluster of each release is upgraded, and downgraded again, while clients write.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 
 use crate::cluster::Cluster;
 use crate::load::Writers;
+use crate::members::free_address;
 use crate::programs::{CURRENT, Running, command_of, serve_with};
 
 /// Builds the program of a commit, unless it is built already.
@@ -27,13 +28,32 @@ pub fn old_program(commit: &str) -> PathBuf {
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_rolling_upgrade_and_downgrade_under_load_lose_no_write() {
-    let (old, new) = (old_program("9b648b5"), Path::new(CURRENT));
+    upgrade_and_downgrade("9b648b5", false);
+}
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_rolling_upgrade_and_downgrade_of_20210d0_lose_no_write_in_either_store_format() {
+    upgrade_and_downgrade("20210d0", false);
+    upgrade_and_downgrade("20210d0", true);
+}
+
+fn upgrade_and_downgrade(release: &str, replaces_a_node: bool) {
+    let (old, new) = (old_program(release), Path::new(CURRENT));
     let cluster = Cluster::new();
     let mut make = command_of(&old, ["cluster", "--room-bytes", "0", "--directory"]);
     make.arg(cluster.data())
         .args(["--port", &cluster.addresses()[0].port().to_string()]);
     let mut made = Running::start(make);
     made.says("3 nodes serve");
+    let mut members = [0, 1, 2];
+    if replaces_a_node {
+        let mut replace = command_of(&old, ["member", "replace", "2", "--timeout", "100"]);
+        replace.args(["--address", &free_address(), "--config"]);
+        let output = replace.arg(cluster.file()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        members[2] = 3;
+    }
     made.stop();
     cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 20000");
     let file = fs::read(cluster.file()).unwrap();
@@ -47,11 +67,11 @@ fn a_rolling_upgrade_and_downgrade_under_load_lose_no_write() {
         running.says("serving");
         running
     };
-    let mut nodes = [0, 1, 2].map(|node| start(&old, node));
+    let mut nodes = members.map(|node| start(&old, node));
     let writers = Writers::start(&cluster);
     // Upgrade, downgrade, and upgrade again with the stale high-water marks.
     for program in [new, &old, new] {
-        for (node, running) in nodes.iter_mut().enumerate() {
+        for (node, running) in members.into_iter().zip(&mut nodes) {
             running.stop();
             *running = start(program, node);
             running.says("a snapshot has replaced the log");
