@@ -20,6 +20,7 @@ use redb::backends::InMemoryBackend;
 use tokio::task::LocalSet;
 use tokio_util::sync::CancellationToken;
 
+use crate::failure::{Failure, Violation};
 use crate::faults::NODES;
 use crate::node::{Arguments, Bug, assemble};
 use crate::place::{CLUSTER, Place, identity};
@@ -94,7 +95,7 @@ impl StorageBackend for Watched {
 }
 
 /// Many clients write: how many writes were acknowledged, or one that was too early.
-pub fn check(bug: Bug) -> Result<u64, String> {
+pub fn check(bug: Bug) -> Result<u64, Failure> {
     let backlog_max = NodeSettings::default().backlog_max;
     block_on(with_nodes(bug, backlog_max, async |addresses, disks| {
         let clients = (0..CLIENTS).map(|client| write(client, addresses, disks));
@@ -104,7 +105,7 @@ pub fn check(bug: Bug) -> Result<u64, String> {
 }
 
 /// The disk of the leader stalls while a client writes values of 4 KiB, which all succeed: how many entries that node has taken meanwhile.
-pub fn entries_behind_a_stalled_disk(backlog_max: usize) -> Result<u64, String> {
+pub fn entries_behind_a_stalled_disk(backlog_max: usize) -> Result<u64, Failure> {
     block_on(with_nodes(
         Bug::None,
         backlog_max,
@@ -128,12 +129,14 @@ pub fn entries_behind_a_stalled_disk(backlog_max: usize) -> Result<u64, String> 
                 }
                 Ok(operator.status(leader).await?.last - before)
             };
-            taken.await.map_err(|error: CallError| error.to_string())
+            taken
+                .await
+                .map_err(|error: CallError| error.to_string().into())
         },
     ))
 }
 
-fn block_on(nodes: impl Future<Output = Result<u64, String>>) -> Result<u64, String> {
+fn block_on(nodes: impl Future<Output = Result<u64, Failure>>) -> Result<u64, Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -145,8 +148,8 @@ fn block_on(nodes: impl Future<Output = Result<u64, String>>) -> Result<u64, Str
 async fn with_nodes(
     bug: Bug,
     backlog_max: usize,
-    clients: impl AsyncFnOnce(&[SocketAddr], &[Watched]) -> Result<u64, String>,
-) -> Result<u64, String> {
+    clients: impl AsyncFnOnce(&[SocketAddr], &[Watched]) -> Result<u64, Failure>,
+) -> Result<u64, Failure> {
     let first = free_ports(NODES);
     let addresses: Vec<_> = (first..first + NODES)
         .map(|port| SocketAddr::from(([127, 0, 0, 1], port)))
@@ -195,7 +198,7 @@ async fn with_nodes(
 }
 
 /// What one client does: how many writes were acknowledged.
-async fn write(client: u64, nodes: &[SocketAddr], disks: &[Watched]) -> Result<u64, String> {
+async fn write(client: u64, nodes: &[SocketAddr], disks: &[Watched]) -> Result<u64, Failure> {
     let patience = Duration::from_secs(30);
     let connection = Arc::new(Client::new(CLUSTER, nodes.to_vec(), patience));
     let session = connection.session().await;
@@ -208,10 +211,10 @@ async fn write(client: u64, nodes: &[SocketAddr], disks: &[Watched]) -> Result<u
         let synced = |disk: &&Watched| disk.values().synced.contains(&number);
         let count = disks.iter().filter(synced).count();
         if count <= disks.len() / 2 {
-            return Err(format!(
+            return Err(Violation::EarlyAcknowledgement.shown_by(format!(
                 "value {number} is acknowledged when {count} of {} disks have synced it",
                 disks.len()
-            ));
+            )));
         }
     }
     Ok(VALUES)

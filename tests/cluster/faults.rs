@@ -1,5 +1,6 @@
 //! What befalls nodes, while clients are at work.
 
+use std::panic::resume_unwind;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::thread;
@@ -12,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::Program;
 use crate::clients::Clients;
-
+use crate::failure::{Failure, Violation, find};
 use crate::node::{Arguments, Bug};
 use crate::processes::{Nodes, Processes};
 use crate::steadiness::once;
@@ -23,8 +24,6 @@ pub const NODES: u16 = 3;
 const CALM: Duration = Duration::from_millis(400);
 /// How long a fault lasts that lasts: longer than clients and followers wait for whoever does not answer.
 const LASTING: Duration = Duration::from_millis(1500);
-/// How often faults are repeated until a bug must have been found.
-const ROUNDS_MAX: usize = 12;
 /// How long clients may take to get anything answered once a fault has ended.
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -83,7 +82,7 @@ fn faults(bug: Bug) -> &'static [Fault] {
 
 impl Fault {
     /// Lets it happen, and come to an end. Fails if committed entries were lost.
-    async fn befall(self, processes: &mut Processes) -> Result<(), String> {
+    async fn befall(self, processes: &mut Processes) -> Result<(), Failure> {
         let leader = processes.leader().await;
         let next = (leader + 1) % NODES;
         match self {
@@ -174,7 +173,7 @@ impl Fault {
 
 /// Kills all nodes at once, and restarts them. The logs of a majority must reach as far as was committed: clients do not miss a lost write
 /// that they have overwritten since.
-async fn restart_all(processes: &mut Processes) -> Result<(), String> {
+async fn restart_all(processes: &mut Processes) -> Result<(), Failure> {
     let leader = processes.leader().await;
     let commit = once(processes, leader, |_| true).await?.commit;
     processes.kill_all();
@@ -185,9 +184,9 @@ async fn restart_all(processes: &mut Processes) -> Result<(), String> {
     }
     match ends.iter().filter(|end| **end >= commit).count() > ends.len() / 2 {
         true => Ok(()),
-        false => Err(format!(
+        false => Err(Violation::LostWrite.shown_by(format!(
             "index {commit} was committed, and the logs end at {ends:?}"
-        )),
+        ))),
     }
 }
 
@@ -228,13 +227,13 @@ fn nodes(bug: Bug) -> Nodes {
     })
 }
 
-async fn befall_all(bug: Bug) -> Result<(), String> {
+async fn befall_all(bug: Bug) -> Result<(), Failure> {
     let processes = Processes::start(NODES, nodes(bug)).await;
     inject(processes, faults(bug), &format!("{bug:?}")).await
 }
 
 /// Runs all faults on nodes that require TLS, and whose packets cross a bridge.
-pub fn withstands_with_tls_in_namespaces() -> Result<(), String> {
+pub fn withstands_with_tls_in_namespaces() -> Result<(), Failure> {
     run_in_namespaces(async |namespaces| {
         let processes = Processes::across(&namespaces, nodes(Bug::None));
         let processes = processes.with_links(Namespaces::ADDRESSES[0]).await;
@@ -243,15 +242,15 @@ pub fn withstands_with_tls_in_namespaces() -> Result<(), String> {
         let plain = processes.client(PATIENCE).with_tls(None);
         match plain.get("key".into()).await {
             Err(error) if error.is_denied() => inject(processes, &FAULTS, "tls").await,
-            other => Err(format!("a client in plain text got {other:?}")),
+            other => Err(format!("a client in plain text got {other:?}").into()),
         }
     })
 }
 
 /// Injects faults one after the other while clients are at work, which must be served again after each. Checks the clients' history and
 /// the servers' votes at the end.
-async fn inject(mut processes: Processes, faults: &[Fault], name: &str) -> Result<(), String> {
-    processes.serves().await;
+async fn inject(mut processes: Processes, faults: &[Fault], name: &str) -> Result<(), Failure> {
+    processes.try_write().await?;
     let history = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("faults-{name}.ndjson"));
     let clients = Clients::start(&processes.addresses, processes.tls.clone(), &history);
     let counts = &clients.counts;
@@ -290,47 +289,58 @@ async fn inject(mut processes: Processes, faults: &[Fault], name: &str) -> Resul
 }
 
 /// Asserts that faults do no harm to nodes that are correct, with the extensions of Raft or without.
-pub fn withstands(rounds: usize, bug: Bug) -> Result<(), String> {
+pub fn withstands(rounds: usize, bug: Bug) -> Result<(), Failure> {
     for _ in 0..rounds {
         run(befall_all(bug))?;
     }
     Ok(())
 }
 
-/// That a bug is found.
-pub fn is_found(bug: Bug) -> Result<(), String> {
-    find(&format!("{bug:?}"), || run(befall_all(bug)))
+/// Checks that the faults make nodes with this bug commit one of the expected violations.
+pub fn is_found(bug: Bug, expected: &[Violation]) -> Result<(), String> {
+    find(&format!("{bug:?}"), expected, || run(befall_all(bug)))
 }
 
-/// Repeats a test until it has found a bug.
-pub fn find(bug: &str, test: impl Fn() -> Result<(), String>) -> Result<(), String> {
-    for round in 1..=ROUNDS_MAX {
-        if let Err(violation) = test() {
-            println!("{bug}, in round {round}: {violation}");
-            return Ok(());
-        }
-    }
-    Err(format!("{bug} was not found in {ROUNDS_MAX} rounds"))
+pub fn only_the_expected_violation_counts() {
+    let search = |test: &dyn Fn() -> _| find("control", &[Violation::LostWrite], test);
+    let assert_missed = |test: &dyn Fn() -> _, reason: &str| {
+        let error = search(test).expect_err(reason);
+        assert!(error.contains(reason), "{error}");
+    };
+    let never_starts = async || {
+        let mut processes = Processes::local(NODES, nodes(Bug::NeverSyncs)).await;
+        processes.patience = Duration::from_millis(10);
+        inject(processes, faults(Bug::NeverSyncs), "never-starts").await
+    };
+    assert_missed(&|| run(never_starts()), "the cluster does not serve");
+    // Unlike `panic!`, this prints nothing.
+    let panics = async || -> Result<(), Failure> { resume_unwind(Box::new(())) };
+    assert_missed(&|| run(panics()), "panicked");
+    assert_missed(&|| Ok(()), "none of [LostWrite]");
+    let violates = |violation: Violation| Err(violation.shown_by("simulated".to_owned()));
+    assert_missed(&|| violates(Violation::DoubleVote), "DoubleVote");
+    assert_eq!(search(&|| violates(Violation::LostWrite)), Ok(()));
 }
 
-/// Runs a test to its end.
-pub fn run(test: impl Future<Output = Result<(), String>> + Send + 'static) -> Result<(), String> {
+/// Runs a test to its end. A panic becomes an error.
+pub fn run<E: From<String> + Send + 'static>(
+    test: impl Future<Output = Result<(), E>> + Send + 'static,
+) -> Result<(), E> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
         .build()
         .map_err(|error| error.to_string())?;
     let outcome = runtime.block_on(async { tokio::spawn(test).await });
-    // A cluster that is wrong may also not serve.
-    outcome.unwrap_or_else(|panic| Err(panic.to_string()))
+    outcome.unwrap_or_else(|panic| Err(panic.to_string().into()))
 }
 
 /// Runs a test at the first side of new network namespaces.
 pub fn run_in_namespaces<F>(
     test: impl FnOnce(Namespaces) -> F + Send + 'static,
-) -> Result<(), String>
+) -> Result<(), Failure>
 where
-    F: Future<Output = Result<(), String>> + Send + 'static,
+    F: Future<Output = Result<(), Failure>> + Send + 'static,
 {
     let namespaces = Namespaces::new().map_err(|error| format!("{error:#}"))?;
     // The runtime's threads inherit the namespace of the thread that creates them.

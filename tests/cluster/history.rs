@@ -12,6 +12,8 @@ use quorate::consistency::{Budget, Consistency, RegisterRequest, RegisterRespons
 use quorate_command::history::{self, End, Recorder};
 use quorate_histories::{Finding, Reading, picture, read};
 
+use crate::failure::{Failure, Violation};
+
 /// The value of a key, if it has one.
 pub type Value = Option<Bytes>;
 
@@ -113,7 +115,7 @@ impl History {
     }
 
     /// How much there was, or the part of a key's history that is not linearizable.
-    pub fn check(&self) -> Result<Totals, String> {
+    pub fn check(&self) -> Result<Totals, Failure> {
         self.recorder.flush().expect("a history can be written");
         let file = File::open(&self.path).expect("it was written");
         let history = read(BufReader::new(file), &Reading::default());
@@ -129,13 +131,13 @@ impl History {
             let key = judgement.object.unwrap_or_default();
             match judgement.finding {
                 Finding::Holds(_) => {}
-                Finding::Undecided => return Err(format!("{key} is undecided")),
+                Finding::Undecided => return Err(format!("{key} is undecided").into()),
                 Finding::Violated(operations) => {
-                    return Err(format!(
+                    return Err(Violation::InconsistentHistory.shown_by(format!(
                         "{key} is not linearizable:\n{}\nsee cargo models history {}",
                         picture::text(&operations),
                         self.path.display()
-                    ));
+                    )));
                 }
             }
         }

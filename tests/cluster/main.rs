@@ -6,6 +6,7 @@
 mod acknowledged;
 mod clients;
 mod disk;
+mod failure;
 mod faults;
 mod gate;
 mod history;
@@ -23,6 +24,11 @@ mod python;
 mod snapshots;
 mod steadiness;
 
+use failure::Violation::{
+    DeafLeaderStays, DeposedLeader, DoubleVote, EarlyAcknowledgement, InconsistentHistory,
+    LaggingFollower, LostWrite,
+};
+use failure::find;
 use libtest_mimic::{Arguments, Trial};
 use node::Bug;
 use quorate_command::namespaces::Namespaces;
@@ -66,14 +72,15 @@ fn main() {
             "no write is acknowledged before the disks of a majority have synced it",
             || Ok(acknowledged::check(Bug::None).map(drop)?),
         ),
+        Trial::test("that a write is acknowledged before is found out", || {
+            let writes = || acknowledged::check(Bug::TellsBeforeItIsDurable).map(drop);
+            Ok(find("early responses", &[EarlyAcknowledgement], writes)?)
+        }),
         Trial::test(
-            "that a write is acknowledged before is found out",
-            || match acknowledged::check(Bug::TellsBeforeItIsDurable) {
-                Ok(_) => Err("all were synced".into()),
-                Err(early) => {
-                    println!("{early}");
-                    Ok(())
-                }
+            "a cluster that never starts, a panic or another violation does not count as a found bug",
+            || {
+                faults::only_the_expected_violation_counts();
+                Ok(())
             },
         ),
         Trial::test(
@@ -107,34 +114,46 @@ fn main() {
             },
         ),
     ];
-    for (name, bug) in [
+    for (name, bug, expected) in [
         (
             "nodes that tell before it is durable are found out",
             Bug::TellsBeforeItIsDurable,
+            &[LostWrite, InconsistentHistory][..],
         ),
         (
             "nodes that lose their vote in a restart are found out",
             Bug::LosesItsVote,
+            &[DoubleVote],
         ),
         (
             "nodes that read without a quorum are found out",
             Bug::ReadsWithoutQuorum,
+            &[InconsistentHistory],
         ),
         (
             "nodes whose snapshots lack sessions are found out",
             Bug::SnapshotsLackSessions,
+            &[InconsistentHistory],
         ),
         (
             "nodes whose log ends at the snapshot that replaces it are found out",
             Bug::ReplacedLogsEndAtTheSnapshot,
+            &[LostWrite, InconsistentHistory],
         ),
-        ("nodes that never sync are found out", Bug::NeverSyncs),
+        (
+            "nodes that never sync are found out",
+            Bug::NeverSyncs,
+            &[LostWrite],
+        ),
         (
             "nodes that accept a replaced disk are found out",
             Bug::AcceptsAnyDisk,
+            &[InconsistentHistory],
         ),
     ] {
-        trials.push(Trial::test(name, move || Ok(faults::is_found(bug)?)));
+        trials.push(Trial::test(name, move || {
+            Ok(faults::is_found(bug, expected)?)
+        }));
     }
     trials.extend([
         Trial::test(
@@ -151,7 +170,7 @@ fn main() {
                     Bug::LacksExtensions,
                 ))
             };
-            Ok(faults::find("no pre-vote", deposes)?)
+            Ok(find("no pre-vote", &[DeposedLeader], deposes)?)
         }),
         Trial::test("a leader that hears nobody is replaced", || {
             Ok(faults::run(steadiness::a_deaf_leader_is_replaced(
@@ -161,7 +180,7 @@ fn main() {
         Trial::test("without check quorum it leads on", || {
             let leads_on =
                 || faults::run(steadiness::a_deaf_leader_is_replaced(Bug::LacksExtensions));
-            Ok(faults::find("no check quorum", leads_on)?)
+            Ok(find("no check quorum", &[DeafLeaderStays], leads_on)?)
         }),
         Trial::test(
             "a follower that lags catches up while clients write",
@@ -171,7 +190,7 @@ fn main() {
             "where each snapshot restarts a transfer it does not",
             || {
                 let lags = || faults::run(snapshots::a_follower_catches_up(Bug::RestartsTransfers));
-                Ok(faults::find("restarted transfers", lags)?)
+                Ok(find("restarted transfers", &[LaggingFollower], lags)?)
             },
         ),
     ]);
@@ -243,7 +262,9 @@ fn main() {
             for kind in *kinds {
                 let (kind, bug) = (*kind, *bug);
                 let what = format!("{kind:?}, {bug:?}");
-                faults::find(&what, || objects::withstand(kind, bug))?;
+                find(&what, bug.violations(kind), || {
+                    objects::withstand(kind, bug)
+                })?;
             }
             Ok(())
         });

@@ -19,6 +19,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::clients::Clients;
+use crate::failure::Failure;
 use crate::gate::Gate;
 use crate::place::CLUSTER;
 use crate::programs::{PATIENCE, quorate, serve};
@@ -241,7 +242,7 @@ async fn are_served(clients: &Clients) -> Result<(), String> {
 }
 
 /// One round. It ends with a read of every key, so a lost write makes the history nonlinearizable.
-pub async fn changes_under_faults() -> Result<(), String> {
+pub async fn changes_under_faults() -> Result<(), Failure> {
     let mut cluster = Cluster::start().await;
     let kept = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let clients = Clients::start(&cluster.addresses(), None, &kept.join("membership.ndjson"));
@@ -254,7 +255,7 @@ pub async fn changes_under_faults() -> Result<(), String> {
     check.arg(cluster.path("cluster.toml"));
     let output = tokio::process::Command::from(check).output().await.unwrap();
     if !output.status.success() {
-        return Err(format!("the members do not agree: {output:?}"));
+        return Err(format!("the members do not agree: {output:?}").into());
     }
     println!(
         "{} faults; {} operations answered, {} with an unknown outcome",

@@ -32,7 +32,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::Program;
-
+use crate::failure::{Failure, Violation};
 use crate::place::{CLUSTER, Place};
 use crate::processes::Processes;
 use crate::promises;
@@ -326,6 +326,23 @@ enum Fault {
 }
 
 impl Bug {
+    /// The violations that this bug causes in objects of this kind.
+    pub fn violations(self, kind: Kind) -> &'static [Violation] {
+        match (self, kind) {
+            (Self::None, _) => &[],
+            (_, Kind::MergedSets | Kind::MergedCounters) => &[Violation::LostWrite],
+            (Self::ReadsWithoutWriteBack, _) => &[Violation::InconsistentHistory],
+            // The primary mistakes a new write for a repeated one. It drops the write, or
+            // acknowledges it without applying it.
+            (Self::TicketsRestart, _) => &[Violation::IgnoredWrite, Violation::InconsistentHistory],
+            // A restarted node reuses the numbers of earlier writes, so replicas may also ignore
+            // its later writes permanently.
+            (Self::AcknowledgesBeforeTheSync | Self::ClockRestarts, _) => {
+                &[Violation::InconsistentHistory, Violation::Divergence]
+            }
+        }
+    }
+
     /// The faults that show this bug; all faults, if there is no bug.
     fn faults(self) -> [Fault; 6] {
         match self {
@@ -457,7 +474,7 @@ fn number_of(value: &Bytes) -> u64 {
 }
 
 /// Clients of registers work through all faults: what they have seen is judged for each.
-async fn registers_withstand(kind: Kind, bug: Bug) -> Result<(), String> {
+async fn registers_withstand(kind: Kind, bug: Bug) -> Result<(), Failure> {
     let mut processes = start(kind, bug).await;
     let (mut answered, mut unknown) = (0, 0);
     for (number, fault) in bug.faults().into_iter().enumerate() {
@@ -489,33 +506,35 @@ async fn registers_withstand(kind: Kind, bug: Bug) -> Result<(), String> {
         let ended = ended.count();
         answered += ended;
         unknown += operations.len() - ended;
-        check(kind, &history).map_err(|violation| format!("{fault:?}: {violation}"))?;
+        check(kind, &history).map_err(|failure| failure.during(fault))?;
         settles(kind, &processes, number)
             .await
-            .map_err(|why| format!("after {fault:?} {why}"))?;
+            .map_err(|failure| failure.during(fault))?;
     }
     println!("{kind:?}: {answered} operations answered, {unknown} whose outcome is unknown");
     match answered > unknown {
         true => Ok(()),
-        false => Err("clients were hardly served".into()),
+        false => Err("clients were hardly served".to_owned().into()),
     }
 }
 
 /// That a history keeps what is promised.
-fn check(kind: Kind, history: &History) -> Result<(), String> {
+fn check(kind: Kind, history: &History) -> Result<(), Failure> {
     let register = Register { initial: None };
     for model in kind.promises() {
         let verdicts = judge(model, &register, history.operations(), BUDGET);
         for verdict in verdicts.map_err(|error| error.to_string())?.into_values() {
             match verdict {
                 Verdict::Holds(_) => {}
-                Verdict::Undecided => return Err(format!("whether it is {model} is undecided")),
+                Verdict::Undecided => {
+                    return Err(format!("whether it is {model} is undecided").into());
+                }
                 Verdict::Violated(violation) => {
                     let mut told = format!("it is not {model}:");
                     for operation in violation.operations {
                         write!(told, "\n  {operation:?}").expect("memory");
                     }
-                    return Err(told);
+                    return Err(Violation::InconsistentHistory.shown_by(told));
                 }
             }
         }
@@ -524,19 +543,33 @@ fn check(kind: Kind, history: &History) -> Result<(), String> {
 }
 
 /// That what one node writes all see, each in its turn.
-async fn settles(kind: Kind, processes: &Processes, fault: usize) -> Result<(), String> {
+async fn settles(kind: Kind, processes: &Processes, fault: usize) -> Result<(), Failure> {
     let clients = clients::<Registers>(kind, processes, PATIENCE);
     for (node, writer) in clients.iter().enumerate() {
         let value = Bytes::from(format!("{fault}-{node}"));
         let written = writer.write("settled".into(), value.clone()).await;
-        written.map_err(|error| format!("node {node} does not write: {error}"))?;
+        if let Err(error) = written {
+            let message = format!("node {node} does not write: {error}");
+            let is_ignored = node > 0
+                && matches!(error, CallError::Unknown { .. })
+                && writer.read("settled".into()).await.is_ok()
+                && clients[0].write("settled".into(), value).await.is_ok();
+            return Err(match is_ignored {
+                true => Violation::IgnoredWrite.shown_by(message),
+                false => message.into(),
+            });
+        }
         for (reader, client) in clients.iter().enumerate() {
             let deadline = Instant::now() + PATIENCE;
-            while client.read("settled".into()).await.ok().flatten().as_ref() != Some(&value) {
-                if Instant::now() > deadline {
-                    return Err(format!(
-                        "node {reader} does not see what node {node} writes"
-                    ));
+            loop {
+                match client.read("settled".into()).await {
+                    Ok(Some(read)) if read == value => break,
+                    _ if Instant::now() <= deadline => {}
+                    Ok(read) => {
+                        let evidence = format!("node {reader} reads {read:?}, not {value:?}");
+                        return Err(Violation::Divergence.shown_by(evidence));
+                    }
+                    Err(error) => return Err(format!("node {reader} cannot read: {error}").into()),
                 }
                 sleep(PAUSE).await;
             }
@@ -551,7 +584,7 @@ async fn additions_withstand<O: Objects>(
     bug: Bug,
     addition: fn(u64) -> O::Write,
     count: fn(O::Value) -> u64,
-) -> Result<(), String> {
+) -> Result<(), Failure> {
     let mut processes = start(kind, bug).await;
     let (mut acknowledged, mut unknown) = (0, 0);
     for (number, fault) in (0..).zip(bug.faults()) {
@@ -590,9 +623,15 @@ async fn additions_withstand<O: Objects>(
                 break;
             }
             if Instant::now() > deadline {
-                return Err(format!(
-                    "after {fault:?} nodes show {seen:?} additions, of {least} to {most}"
-                ));
+                let message =
+                    format!("after {fault:?} nodes show {seen:?} additions, of {least} to {most}");
+                return Err(if seen.len() < clients.len() {
+                    message.into()
+                } else if seen.iter().all(|count| *count < least) {
+                    Violation::LostWrite.shown_by(message)
+                } else {
+                    Violation::Divergence.shown_by(message)
+                });
             }
             sleep(PAUSE).await;
         }
@@ -602,7 +641,7 @@ async fn additions_withstand<O: Objects>(
 }
 
 /// Nodes of this kind with this bug, and all faults.
-pub fn withstand(kind: Kind, bug: Bug) -> Result<(), String> {
+pub fn withstand(kind: Kind, bug: Bug) -> Result<(), Failure> {
     match kind {
         Kind::MergedSets => crate::faults::run(additions_withstand::<Sets>(
             kind,

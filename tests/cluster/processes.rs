@@ -22,7 +22,7 @@ use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
 use crate::Program;
-
+use crate::failure::{Failure, Violation};
 use crate::place::{CLUSTER, Place};
 use crate::programs::quorate;
 
@@ -43,6 +43,8 @@ pub struct Processes {
     to_last: Option<Entrance>,
     /// The credentials of clients, if the nodes require TLS.
     pub tls: Option<Tls>,
+    /// How long to wait for a leader or a write.
+    pub patience: Duration,
 }
 
 impl Drop for Processes {
@@ -83,6 +85,7 @@ impl Processes {
             nodes,
             to_last,
             tls: None,
+            patience: PATIENCE,
         }
     }
 
@@ -253,7 +256,7 @@ impl Processes {
     /// Who leads: of those who say so, the one of the latest term.
     pub async fn leader(&self) -> u16 {
         let client = self.client(Duration::from_millis(500));
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + self.patience;
         loop {
             let mut leaders = BTreeMap::new();
             for node in self.running.keys() {
@@ -273,10 +276,16 @@ impl Processes {
 
     /// Waits until something can be written.
     pub async fn serves(&self) {
-        let client = Arc::new(self.client(PATIENCE));
-        let mut session = client.session().await.expect("the cluster serves again");
+        self.try_write().await.unwrap();
+    }
+
+    /// Like [`Self::serves`], but returns a timeout as an error.
+    pub async fn try_write(&self) -> Result<(), String> {
+        let failed = |error| format!("the cluster does not serve: {error}");
+        let client = Arc::new(self.client(self.patience));
+        let mut session = client.session().await.map_err(failed)?;
         let done = session.put("serves".into(), "yes".into()).await;
-        done.expect("the cluster serves again");
+        done.map_err(failed)
     }
 
     /// How many bytes a node has traced.
@@ -291,7 +300,7 @@ impl Processes {
     }
 
     /// Whether in every term every node has voted for one only, by what they have traced.
-    pub fn check_votes(&self) -> Result<usize, String> {
+    pub fn check_votes(&self) -> Result<usize, Failure> {
         let mut votes: BTreeMap<(u16, u64), BTreeSet<u64>> = BTreeMap::new();
         for node in self.all() {
             for (to, term) in self.votes(node, 0) {
@@ -300,7 +309,8 @@ impl Processes {
         }
         match votes.iter().find(|(_, to)| to.len() > 1) {
             Some(((node, term), to)) => {
-                Err(format!("node {node} has voted for {to:?} in term {term}"))
+                let evidence = format!("node {node} has voted for {to:?} in term {term}");
+                Err(Violation::DoubleVote.shown_by(evidence))
             }
             None => Ok(votes.len()),
         }

@@ -5,15 +5,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use quorate_node::key_value::Client;
+use quorate_node::key_value::{Client, Status};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
+use crate::failure::{Failure, Violation};
 use crate::faults::NODES;
 use crate::node::Bug;
 use crate::place::CLUSTER;
 use crate::processes::Processes;
-use crate::steadiness::{ELECTION, once, start};
+use crate::steadiness::{ELECTION, once, once_or_violated, start};
 
 /// Clients that write, each one value after the other.
 const CLIENTS: usize = 8;
@@ -52,7 +53,7 @@ fn write(processes: &Processes, written: &Arc<AtomicU64>) -> JoinSet<()> {
 }
 
 /// A follower that was down while more was written than a snapshot has catches up on a slow link, while clients go on writing.
-pub async fn a_follower_catches_up(bug: Bug) -> Result<(), String> {
+pub async fn a_follower_catches_up(bug: Bug) -> Result<(), Failure> {
     // One snapshot follows the other, also where clients write slowly.
     let mut processes = start(bug, VALUE_BYTES as u64).await;
     let follower = (processes.leader().await + 1) % NODES;
@@ -67,10 +68,9 @@ pub async fn a_follower_catches_up(bug: Bug) -> Result<(), String> {
     // First by the snapshot, then by the log behind it.
     for _ in 0..2 {
         let leader = once(&processes, processes.leader().await, |_| true).await?;
-        once(&processes, follower, |status| {
-            status.commit >= leader.commit
-        })
-        .await?;
+        let has_caught_up = |status: &Status| status.commit >= leader.commit;
+        let lags = |status: &Status| status.leader.and(Some(Violation::LaggingFollower));
+        once_or_violated(&processes, follower, has_caught_up, lags).await?;
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use quorate_node::key_value::Status;
 use tokio::time::{Instant, sleep};
 
 use crate::Program;
+use crate::failure::{Failure, Violation};
 use crate::faults::{NODES, run_in_namespaces};
 use crate::node::{Arguments, Bug};
 use crate::processes::{Nodes, Processes};
@@ -47,20 +48,36 @@ pub async fn once(
     processes: &Processes,
     node: u16,
     is_true: impl Fn(&Status) -> bool,
-) -> Result<Status, String> {
+) -> Result<Status, Failure> {
+    once_or_violated(processes, node, is_true, |_| None).await
+}
+
+/// Like [`once`]. If the node still responds at the deadline, `diagnose` judges its last status.
+pub async fn once_or_violated(
+    processes: &Processes,
+    node: u16,
+    is_true: impl Fn(&Status) -> bool,
+    diagnose: impl Fn(&Status) -> Option<Violation>,
+) -> Result<Status, Failure> {
     let client = processes.client(ELECTION);
     let deadline = Instant::now() + PATIENCE;
     loop {
         match client.status(ProcessId(node)).await {
             Ok(status) if is_true(&status) => return Ok(status),
-            last if Instant::now() > deadline => return Err(format!("node {node}: {last:?}")),
+            last if Instant::now() > deadline => {
+                let message = format!("node {node}: {last:?}");
+                return Err(match last.as_ref().ok().and_then(diagnose) {
+                    Some(violation) => violation.shown_by(message),
+                    None => message.into(),
+                });
+            }
             _ => sleep(Duration::from_millis(10)).await,
         }
     }
 }
 
 /// Followers that are cut off or paused for longer than an election timeout depose nobody when they return.
-pub async fn absent_followers_depose_nobody(bug: Bug) -> Result<(), String> {
+pub async fn absent_followers_depose_nobody(bug: Bug) -> Result<(), Failure> {
     let processes = start(bug, SNAPSHOT_BYTES).await;
     let mut leader = processes.leader().await;
     let [cuts, pauses] = ABSENCES;
@@ -87,10 +104,10 @@ pub async fn absent_followers_depose_nobody(bug: Bug) -> Result<(), String> {
             |status: &Status| status.leader.is_some() && status.commit >= written.commit;
         let after = once(&processes, follower, is_up_to_date).await?;
         if (after.term, after.leader) != (before.term, before.leader) {
-            return Err(format!(
+            return Err(Violation::DeposedLeader.shown_by(format!(
                 "absence {} of node {follower}: before its return {before:?}, then {after:?}",
                 absence + 1
-            ));
+            )));
         }
         leader = after.leader.map_or(leader, |leader| leader.0);
     }
@@ -98,7 +115,7 @@ pub async fn absent_followers_depose_nobody(bug: Bug) -> Result<(), String> {
 }
 
 /// A leader that sends and hears nobody is replaced, and serves again as a follower once it hears the others.
-pub async fn a_deaf_leader_is_replaced(bug: Bug) -> Result<(), String> {
+pub async fn a_deaf_leader_is_replaced(bug: Bug) -> Result<(), Failure> {
     let processes = start(bug, SNAPSHOT_BYTES).await;
     let deaf = processes.leader().await;
     let others = [1, 2].map(|next| (deaf + next) % NODES);
@@ -106,7 +123,10 @@ pub async fn a_deaf_leader_is_replaced(bug: Bug) -> Result<(), String> {
         processes.link_to(other, deaf, Condition::Cut);
     }
     let replaced = |status: &Status| status.leader.is_some_and(|leader| leader.0 != deaf);
-    let led = once(&processes, others[0], replaced).await?;
+    let stays = |status: &Status| {
+        (status.leader == Some(ProcessId(deaf))).then_some(Violation::DeafLeaderStays)
+    };
+    let led = once_or_violated(&processes, others[0], replaced, stays).await?;
     let steps_down = |status: &Status| status.leader != Some(ProcessId(deaf));
     once(&processes, deaf, steps_down).await?;
     processes.serves().await;
@@ -119,7 +139,7 @@ pub async fn a_deaf_leader_is_replaced(bug: Bug) -> Result<(), String> {
 
 /// A leader that is alone at one side of a network is replaced although the packets of one direction arrive: those that `sender` sends are
 /// lost, and with them the acknowledgements of TCP. This thread is at the first side.
-async fn replace_alone(namespaces: Namespaces, sender: Side) -> Result<(), String> {
+async fn replace_alone(namespaces: Namespaces, sender: Side) -> Result<(), Failure> {
     let processes = Processes::across(&namespaces, nodes(Bug::None, SNAPSHOT_BYTES)).started();
     processes.serves().await;
     let alone = ProcessId(NODES - 1);
@@ -140,6 +160,6 @@ async fn replace_alone(namespaces: Namespaces, sender: Side) -> Result<(), Strin
 }
 
 /// The same, in network namespaces of its own.
-pub fn a_leader_is_replaced_if_packets_are_lost_from(sender: Side) -> Result<(), String> {
+pub fn a_leader_is_replaced_if_packets_are_lost_from(sender: Side) -> Result<(), Failure> {
     run_in_namespaces(move |namespaces| replace_alone(namespaces, sender))
 }
