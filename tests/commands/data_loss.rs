@@ -193,7 +193,8 @@ fn a_node_whose_directory_is_removed_acknowledges_no_further_write() {
     cluster.prints(0, ["put", "key", "kept"]);
     fs::remove_dir_all(cluster.node(0)).unwrap();
     let put = cluster.ask(["put", "key", "lost", "--timeout", "1"]);
-    assert!(!put.status.success(), "{put:?}");
+    // The outcome is unknown, or the node had stopped before the request.
+    assert!(matches!(put.status.code(), Some(3 | 4)), "{put:?}");
     let (status, error) = node.ends();
     assert_eq!(status.code(), Some(1), "{error}");
     assert!(

@@ -222,11 +222,16 @@ async fn a_payment_moves_money_and_one_of_too_much_does_not() {
             "{refused:?}"
         );
         assert_eq!(balances(&client).await, (70, 30));
-        assert!(client.transfer(Vec::new()).await.is_err());
         let twice = vec![change("alice", 1), change("alice", 1)];
-        assert!(client.transfer(twice).await.is_err());
         let overflow = vec![change("alice", i64::MAX)];
-        assert!(client.transfer(overflow).await.is_err());
+        for (changes, reason) in [
+            (Vec::new(), "at least one account"),
+            (twice, "no account twice"),
+            (overflow, "overflow"),
+        ] {
+            let error = client.transfer(changes).await.expect_err(reason);
+            assert!(error.why().contains(reason), "{error}");
+        }
         assert_eq!(nodes.in_doubt(), (true, String::new()));
     }
 }

@@ -103,7 +103,9 @@ fn the_single_server_bug_loses_entries_with_four_voters_but_not_with_three() {
         .expect("a mutant");
     let is_found = |flags| {
         let report = membership.check_mutant_in(&mutant, flags, &Settings::default());
-        report.expect("valid flags").found
+        let report = report.expect("valid flags");
+        assert!(report.found || report.complete, "{report:#?}");
+        report.found
     };
     assert!(is_found(""));
     assert!(!is_found("--voters 1,2,3 --goals 1,2/2,3 --early all"));

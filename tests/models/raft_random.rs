@@ -312,7 +312,16 @@ fn found(bug: &Mutant) -> Option<&'static str> {
     let mut runner = runner(0);
     let walks = (0..WALKS_FOR_A_BUG).map(|_| walks().new_tree(&mut runner).expect("a walk"));
     let mut walks = walks.map(|tree| tree.current());
-    walks.find_map(|walk| walk.go(bug.protocol(&walk.parameters)).err())
+    walks.find_map(|walk| {
+        let violated = walk.go(bug.protocol(&walk.parameters)).err()?;
+        let without_bug = walk.go(unmutated(&walk.parameters)).err();
+        assert_eq!(
+            without_bug, None,
+            "the walk also fails without {}",
+            bug.name
+        );
+        Some(violated)
+    })
 }
 
 #[test]

@@ -480,6 +480,17 @@ fn forgetting_spent_messages_of_raft_loses_no_state_and_no_step() {
     }
 }
 
+/// The property that one of these bugs must violate. Most give a spent message an effect.
+fn violated_by(bug: &str) -> &'static str {
+    match bug {
+        "the first server is a quorum" => raft_models::properties::ELECTION_SAFETY,
+        "an acceptor compares rounds, whoever's they are"
+        | "an acceptor assumes that no other proposer's Prepare overtakes its first Accept"
+        | "an acceptor accepts one round late" => paxos_models::properties::CHOSEN_ONCE,
+        _ => SPENT,
+    }
+}
+
 #[test]
 fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
     assert_eq!(
@@ -494,7 +505,7 @@ fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
         let wrong = || put.put_into(|wrong| by(wrong.unwrap_or(&raft::Published)));
         let found = found(|| raft_models::model(&parameters, wrong()));
         println!("{bug}: {}", found.join("; "));
-        assert!(!found.is_empty(), "{bug}");
+        assert!(found.contains(&violated_by(bug)), "{bug}: {found:?}");
     }
     let parameters = paxos_models::parameters::Parameters {
         acceptors: 2,
@@ -507,7 +518,7 @@ fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
         let wrong = || put.put_into(|wrong| by(wrong.unwrap_or(&paxos::Published)));
         let found = found(|| paxos_models::model(&parameters, wrong()));
         println!("{bug}: {}", found.join("; "));
-        assert!(!found.is_empty(), "{bug}");
+        assert!(found.contains(&violated_by(bug)), "{bug}: {found:?}");
     }
 }
 

@@ -433,7 +433,8 @@ async fn without_places_for_clients() -> (Node, SocketAddr, Connection) {
     };
     let (node, address) = alone(&settings).await;
     let client = dial(address, Speaker::Client).await.unwrap();
-    assert!(dial(address, Speaker::Client).await.is_err());
+    let second = dial(address, Speaker::Client).await.err();
+    assert!(matches!(second, Some(Error::Refused { .. })), "{second:?}");
     (node, address, client)
 }
 

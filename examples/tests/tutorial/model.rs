@@ -48,6 +48,9 @@ fn liveness_holds_only_if_partitions_heal_and_nodes_recover() {
     ] {
         let (status, printed) = check(flags);
         assert_eq!(status, Some(expected), "{flags}: {printed}");
+        // A panic or a safety violation has the same exit status.
+        let is_violated = printed.contains("All catch up: violated");
+        assert_eq!(is_violated, expected == 1, "{flags}: {printed}");
     }
 }
 

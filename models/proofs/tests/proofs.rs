@@ -239,11 +239,12 @@ fn random_runs(
 fn random_runs_take_every_action_and_keep_the_invariant() {
     let below = |sort, bound| (sort, (0..bound).collect());
     let majorities = |sort| (sort, MAJORITIES.to_vec());
-    for (text, sorts, guard) in [
+    for (text, sorts, guard, expected) in [
         (
             TWO_PHASE_COMMIT,
             vec![below("transaction", 3), below("participant", 1)],
             "every participant voted Yes",
+            "Validity: a process commits only if every participant voted Yes.",
         ),
         (
             PAXOS,
@@ -255,6 +256,7 @@ fn random_runs_take_every_action_and_keep_the_invariant() {
                 majorities("phase_2_quorum"),
             ],
             "only one value",
+            "Each ballot has at most one proposal.",
         ),
         (
             RAFT,
@@ -266,6 +268,7 @@ fn random_runs_take_every_action_and_keep_the_invariant() {
                 majorities("quorum"),
             ],
             "only one candidate",
+            "A server votes for at most one candidate in a term.",
         ),
     ] {
         let mut specification = parsed(text);
@@ -274,7 +277,7 @@ fn random_runs_take_every_action_and_keep_the_invariant() {
         assert_eq!(violated, BTreeSet::new());
         assert_eq!(specification.remove_guards(guard).len(), 1);
         let [_, violated] = random_runs(&specification, &sorts);
-        assert!(!violated.is_empty(), "without the guard on {guard}");
+        assert!(violated.contains(expected), "without {guard}: {violated:?}");
     }
 }
 
@@ -350,4 +353,8 @@ fn paxos_is_not_proved_without_intersecting_quorums() {
 fn a_timeout_is_a_failure() {
     let result = prove(&parsed(RAFT), &Solver::z3(Duration::from_millis(1)), 1);
     assert!(matches!(result, Err(Failure::Undecided(..))), "{result:?}");
+    // A missing or crashed solver leaves the proof undecided too.
+    let error = result.unwrap_err().to_string();
+    let answers = ["unknown", "timeout", "canceled"];
+    assert!(answers.iter().any(|it| error.contains(it)), "{error}");
 }

@@ -109,7 +109,8 @@ fn a_run_that_ends_elsewhere_is_no_witness_of_a_claim_about_states() {
     let never_four = Property::holds("never 4", Condition::always(|_, state: &u8| *state != 4));
     let at = |states: &[u8]| validate(&graph, &never_four, &[], &run(&graph, states, None));
     assert_eq!(at(&[0, 4]), Ok(()));
-    assert!(at(&[0, 1]).is_err());
+    let error = at(&[0, 1]).expect_err("state 1 is no violation");
+    assert!(error.contains("does not end in"), "{error}");
 }
 
 /// A model that is not what it was: the search and the replay see different steps.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use quorate::protocol::Protocol;
-use quorate_checker::{Condition, Fairness, Options, Property, Strength};
+use quorate_checker::{Answer, Condition, Fairness, Options, Property, Strength};
 use quorate_models::mutant::Mutated;
 use quorate_models::system::{
     Action, Environment, NetworkKind, System, SystemState, Timers, explore,
@@ -47,6 +47,7 @@ where
     let system = System::new(protocol, Mayor, environment);
     let exploration = explore(&system, &[everybody], fairness, &Options::default());
     assert!(exploration.exhausted());
+    assert_ne!(exploration.verdicts[0].answer, Answer::Undecided);
     exploration.verdicts[0].holds()
 }
 
@@ -83,6 +84,7 @@ fn what_may_be_asked_is_asked_if_requests_are_fair_and_need_not_be_if_they_are_n
         let claims = std::slice::from_ref(&asks);
         let exploration = explore(&system, claims, fairness, &Options::default());
         assert!(exploration.exhausted());
+        assert_ne!(exploration.verdicts[0].answer, Answer::Undecided);
         assert_eq!(exploration.verdicts[0].holds(), holds);
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::{Condition, Fairness, Options, Property};
+use quorate_checker::{Answer, Condition, Fairness, Options, Property};
 use quorate_models::system::{Action, Disk, Environment, NetworkKind, Timers, cuts, explore};
 use stateright::Model;
 
@@ -287,6 +287,7 @@ fn news_spread(heals: bool, fairness: &[Fairness<TheSystem>]) -> bool {
     let system = system(&[], environment);
     let exploration = explore(&system, &[everybody], fairness, &Options::default());
     assert!(exploration.exhausted());
+    assert_ne!(exploration.verdicts[0].answer, Answer::Undecided);
     exploration.verdicts[0].holds()
 }
 
