@@ -858,6 +858,7 @@ fn what_a_benchmark_records_is_a_linearizable_history_of_registers() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn each_service_can_be_measured_and_sends_and_forces_what_theory_says() {
     // Of work, of two shards: 2 each. Of a decree: Prepare, Promise, Accept, and Accepted from each of three nodes to
     // both others.

@@ -33,6 +33,7 @@ fn with_ports(arguments: &str, first: u16) -> String {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn the_documented_commands_of_quorate_work_in_their_order() {
     let mut count = 0;
     for (_, examples) in pages() {

@@ -300,6 +300,7 @@ async fn what_a_coordinator_has_committed_is_done_though_it_is_killed_before_any
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: .ci/nightly runs it"]
 async fn three_phase_commit_does_not_block_while_its_coordinator_is_down() {
     let mut nodes = Nodes::start("three-phase-commit").await;
     let client = begin(&nodes).await;
@@ -341,6 +342,7 @@ async fn parted(nodes: &Nodes, client: &Arc<Client>, told: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: .ci/nightly runs it"]
 async fn three_phase_commit_is_not_atomic_when_the_network_parts() {
     let nodes = Nodes::start("three-phase-commit").await;
     let client = begin(&nodes).await;
@@ -369,6 +371,7 @@ async fn two_phase_commit_is_atomic_when_the_network_parts_and_blocks_until_it_h
 
 /// Payments at random, while nodes are killed, one after the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: .ci/run runs it"]
 async fn no_money_is_made_or_lost_whichever_nodes_are_killed() {
     const ACCOUNTS: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
     let mut nodes = Nodes::start("two-phase-commit").await;

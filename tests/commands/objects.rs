@@ -180,6 +180,7 @@ enum Served {
 
 /// With network namespaces where they are allowed, and with proxies elsewhere.
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn a_cut_network_shows_of_each_kind_what_the_atlas_promises_and_who_is_served() {
     assert_cut_is_as_promised(&[]);
 }
@@ -266,6 +267,7 @@ fn assert_cut_is_as_promised(network: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn all_kinds_are_compared_in_one_run() {
     let measured = measured(&["--kinds", "--clients", "1", "--seconds", "0.3"]);
     // Messages of a write and of a read at a node, by the theory, with two other nodes.

@@ -134,6 +134,7 @@ fn a_cluster_restarts_a_node_after_its_program_was_replaced() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn a_client_of_a_leader_without_a_free_connection_slot_is_told_so() {
     let (cluster, mut nodes) = led_by_the_first(NEVER);
     drop(nodes.remove(0));
@@ -199,6 +200,7 @@ fn a_name_look_up_that_never_ends_does_not_defeat_the_timeout() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn every_scrape_has_the_hash_of_the_map_at_its_commit_index() {
     let cluster = Cluster::made(&[]);
     let _running = cluster.run();

@@ -131,6 +131,7 @@ fn a_benchmark_prints_only_progress_and_rows_that_name_the_protocol() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_benchmark_of_replacements_counts_the_election_that_replaces_the_leader() {
     let output = bench(&["--replacement", "--keys", "100"]);
     assert!(output.status.success(), "{output:?}");

@@ -9,19 +9,22 @@ use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Trial};
 use quorate::protocol::Protocol;
-use quorate::three_phase_commit::ThreePhaseCommit;
-use quorate::two_phase_commit::{Published, TwoPhaseCommit};
+use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::explorer::{About, Exhibit, Opened, Site, address_of_run};
 use quorate_checker::{Claimed, Condition, Options, Property, Run};
 use quorate_models::atomic_commit::agreement;
 use quorate_models::atomic_commit::application::Clients;
 use quorate_models::catalogue;
+use quorate_models::mutant::Mutated;
 use quorate_models::system::{
     Action, Application, Disk, NetworkKind, Processes, System, SystemState, explore,
 };
 use quorate_models::three_phase_commit;
+use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit as ThreePhaseCommit;
 use quorate_models::two_phase_commit::liveness::{self, IN_DOUBT_DECIDES};
-use quorate_models::two_phase_commit::mutants::{MUTANTS, Mutant};
+use quorate_models::two_phase_commit::mutants::{
+    MUTANTS, Mutant, MutatedTwoPhaseCommit as TwoPhaseCommit, unmutated,
+};
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self, Model};
 use serde_json::json;
@@ -34,8 +37,8 @@ mod page;
 
 use browser::{Browser, Result, Tools};
 
-type TheModel = Model<TwoPhaseCommit<Published>>;
-type TheState = SystemState<TwoPhaseCommit<Published>, Clients>;
+type TheModel = Model<TwoPhaseCommit>;
+type TheState = SystemState<TwoPhaseCommit, Clients>;
 
 fn main() -> ExitCode {
     let arguments = Arguments::from_args();
@@ -288,8 +291,8 @@ fn parted() -> Claimed<System<ThreePhaseCommit, Clients>> {
     let mut instances = three_phase_commit::parameters::instances().into_iter();
     let found = instances.find(|instance| instance.name == "partition");
     let parameters = found.expect("a named instance").parameters;
-    let protocol = ThreePhaseCommit::new(usize::from(parameters.participants));
-    three_phase_commit::model(&parameters, protocol.expect("there are participants"))
+    let protocol = three_phase_commit::protocol(&parameters, &Published as &dyn Rules);
+    three_phase_commit::model(&parameters, Mutated::of(protocol))
 }
 
 async fn shows_partition_and_suspicion(page: &Page<ThreePhaseCommit>) -> Result {
@@ -325,8 +328,7 @@ fn buffered() -> Parameters {
 }
 
 fn claimed(parameters: &Parameters) -> Claimed<TheModel> {
-    let protocol = two_phase_commit::protocol(parameters, Published);
-    two_phase_commit::model(parameters, protocol)
+    two_phase_commit::model(parameters, unmutated(parameters))
 }
 
 /// How many processes have told that the first transaction is committed.

@@ -69,10 +69,12 @@ fn main() -> ExitCode {
             "a picture shows who overlaps whom",
             a_picture_shows_who_overlaps_whom,
         ),
+        // Slow: .ci/nightly runs it.
         Trial::test(
             "all small histories show the lattice",
             small_histories_show_the_lattice,
-        ),
+        )
+        .with_ignored_flag(true),
     ];
     trials.extend(directories::trials());
     trials.extend(formats::trials());

@@ -209,6 +209,7 @@ fn paxos_in_actor_model(parameters: &paxos::parameters::Parameters) -> HashSet<C
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn system_and_actor_model_have_the_same_states_of_paxos() {
     let parameters = paxos_parameters(false);
     let system = paxos_in_system(&parameters);
@@ -288,6 +289,7 @@ fn system_and_actor_model_have_the_same_states_of_raft() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_comparison_of_raft_sees_a_difference() {
     let parameters = raft_parameters(2, 1, 1);
     let beating = raft::parameters::Parameters {

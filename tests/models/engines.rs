@@ -80,6 +80,7 @@ fn compare(sizes: std::ops::RangeInclusive<usize>) -> usize {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn three_searches_count_the_same_states_and_all_is_as_expected() {
     let compared = compare(0..=SMALL_MAX);
     assert!(compared > 70, "{compared} comparisons only");

@@ -60,6 +60,7 @@ const UNBOUNDED: [&str; 8] = [
 ];
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn canonical_form_commutes_with_every_step_of_long_walks() {
     for instance in UNBOUNDED {
         let Claimed {
@@ -76,6 +77,7 @@ fn canonical_form_commutes_with_every_step_of_long_walks() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn canonical_form_commutes_with_every_step_of_each_representative() {
     for instance in ["leader-asynchronous", "back-off-recovering"] {
         let Claimed {
@@ -160,6 +162,7 @@ fn the_livelock_of_duelling_proposers_goes_on_for_three_turns_of_the_model_itsel
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn each_assumption_of_fairness_is_needed() {
     let mut needed = HashSet::new();
     for (instance, claim) in [

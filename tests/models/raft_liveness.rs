@@ -51,6 +51,7 @@ const UNBOUNDED: [&str; 6] = [
 ];
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn canonical_form_commutes_with_every_step_of_long_walks() {
     for instance in UNBOUNDED {
         let Claimed {

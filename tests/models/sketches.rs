@@ -153,6 +153,7 @@ const VIOLATED: &[(&str, &[Violated])] = &[
 ];
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
     let sketches = catalogue::model("sketches").expect("a listed model");
     let flags = sketches.flags(Command::new("flags"));
@@ -205,6 +206,7 @@ fn the_page_on_consistency_says_what_each_sketch_violates_in_how_many_steps() {
 fn the_page_on_consistency_names_models_instances_and_mutants_that_there_are() {
     let words = PAGE.split([' ', '\n', '`', ')', ':', ',', ';']);
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    let listed: Vec<_> = MODELS.iter().flat_map(|model| model.instances()).collect();
     let (mut models, mut instances, mut mutants) = (0, 0, 0);
     for (at, word) in words.iter().enumerate() {
         let next = words.get(at + 1).copied().unwrap_or_default();
@@ -215,8 +217,10 @@ fn the_page_on_consistency_names_models_instances_and_mutants_that_there_are() {
             }
             "--instance" => {
                 instances += 1;
-                let mut all = MODELS.iter().flat_map(|model| model.instances());
-                assert!(all.any(|instance| instance.instance == next), "{next}");
+                assert!(
+                    listed.iter().any(|instance| instance.instance == next),
+                    "{next}"
+                );
             }
             "--mutant" => {
                 mutants += 1;

@@ -1,14 +1,16 @@
 //! What a person sees when the network parts under three-phase commit: the run, who suspects whom, and the picture.
 
-use quorate::three_phase_commit::Published;
+use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::Options;
+use quorate_models::mutant::Mutated;
 use quorate_models::system::explore;
+use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit;
 use quorate_models::three_phase_commit::parameters::instances;
 use quorate_models::three_phase_commit::properties::AGREEMENT_PARTED;
 use quorate_models::three_phase_commit::{Model, model, protocol};
 use stateright::{Model as _, Path};
 
-type TheModel = Model<quorate::three_phase_commit::ThreePhaseCommit>;
+type TheModel = Model<MutatedThreePhaseCommit>;
 
 /// The shortest run in which the processes on the two sides of a cut decide differently, told line by line.
 const TOLD: &str = include_str!("golden/three_phase_commit_partition.txt");
@@ -20,7 +22,8 @@ fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_t
     let mut instances = instances().into_iter();
     let instance = instances.find(|instance| instance.name == "partition");
     let parameters = instance.expect("a named instance").parameters;
-    let claimed = model(&parameters, protocol(&parameters, Published));
+    let protocol = Mutated::of(protocol(&parameters, &Published as &dyn Rules));
+    let claimed = model(&parameters, protocol);
     let system: &TheModel = &claimed.model;
     let options = Options {
         stop_at: Some(AGREEMENT_PARTED),

@@ -60,6 +60,7 @@ fn names(fairness: &[Fairness<TheModel>]) -> Vec<&'static str> {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn with_real_loss_each_claim_needs_every_assumption() {
     for instance in ["lossy", "lossy-bag", "lossy-cooperative", "stabilising"] {
         let parameters = parameters(instance);

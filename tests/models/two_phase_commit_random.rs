@@ -232,6 +232,7 @@ fn what_is_remembered_of_a_step_is_what_happens_when_it_is_taken_for_the_first_t
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn two_systems_of_one_model_agree_whatever_they_have_met_before() {
     looking_around(|walk, model, state| {
         let other = walk.model(&Published);

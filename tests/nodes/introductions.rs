@@ -197,6 +197,7 @@ fn an_acknowledged_write_survives_a_lost_disk_though_its_node_is_started_as_a_ne
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn it_does_not_if_nodes_run_once_a_majority_knows_each_other() {
     let checker = Clusters { introduced: 2 }.checker().spawn_bfs().join();
     let lost = checker.discovery("a majority has the write");

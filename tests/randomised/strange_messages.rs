@@ -9,7 +9,7 @@ use quorate::atomic_commit::{self, COORDINATOR, TransactionId};
 use quorate::ledger::{self, Change, Ledger};
 use quorate::paxos::{self, Paxos, Quorums};
 use quorate::protocol::{Effect, EffectList, Input, ProcessId, Protocol};
-use quorate::raft::{self, ClientId, Limits, Origin, Proposal, Raft, StateMachine};
+use quorate::raft::{self, ClientId, Limits, Origin, Proposal, Raft};
 use quorate::registers::Registers;
 use quorate::replication::log_based::{self, LogBased};
 use quorate::replication::primary_backup::{self, PrimaryBackup, Reads, Replication};

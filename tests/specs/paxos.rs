@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use quorate::paxos::{
-    Acceptor, Ballot, Durable, Learner, Message, Output, Paxos, Progress, Proposer, Published,
-    Record, State, Timer, Vote,
+    Acceptor, Ballot, Durable, Learner, Message, Output, Progress, Proposer, Record, State, Timer,
+    Vote,
 };
 use quorate::protocol::{Pending, ProcessId, ProcessSet, Release};
 use quorate_checker::{Condition, Fairness, Property};
@@ -20,7 +20,7 @@ use quorate_models::paxos::properties::{
     AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN_ONCE, HIGHER_BALLOTS, LEARNED_IS_CHOSEN,
     ONE_VALUE_A_BALLOT, RECOVERY_READS_BACK, VALIDITY, chosen, properties,
 };
-use quorate_models::paxos::{self, model, protocol};
+use quorate_models::paxos::{self, model};
 use quorate_models::system::{
     Action, Disk, Envelope, Environment, NetworkKind, System, SystemState,
 };

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use quorate::protocol::{Pending, ProcessId, ProcessSet, Release};
 use quorate::raft::{
     Applied, Durable, ENTRY_BYTES, Entries, Entry, Follower, Index, Leader, Log, Message, Output,
-    Position, Progress, Proposal, Published, Raft, Record, Refusal, Register, Request, Role,
-    Sending, Sessions, State, Term, Timer, Transfer,
+    Position, Progress, Proposal, Record, Refusal, Register, Request, Role, Sending, Sessions,
+    State, Term, Timer, Transfer,
 };
 use quorate_checker::{Fairness, Property};
 use quorate_models::framework::{Framework, RequestOrder};
@@ -23,7 +23,7 @@ use quorate_models::raft::properties::{
     LOG_MATCHING, LOG_TERMS_GROW, RECOVERY_READS_BACK, REPLICAS_AGREE, STATE_MACHINE_SAFETY,
     TERMS_GROW, properties,
 };
-use quorate_models::raft::{self, model, protocol};
+use quorate_models::raft::{self, model};
 use quorate_models::system::{
     Action, Disk, Envelope, Environment, NetworkKind, System, SystemState, Timers,
 };

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use quorate::protocol::{Pending, ProcessId, Release};
 use quorate::three_phase_commit::{
     COORDINATOR, Durable, Message, Progress, Published, Record, Remembered, Round, Rules, Standing,
-    State, ThreePhaseCommit, Timer, TransactionId, Undecided,
+    State, Timer, TransactionId, Undecided,
 };
 use quorate_checker::{Condition, Fairness, Property};
 use quorate_models::atomic_commit::ALL_COMMIT;

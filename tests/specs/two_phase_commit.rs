@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::protocol::{Pending, ProcessId, Release};
 use quorate::two_phase_commit::{
-    COORDINATOR, Coordinator, Durable, Message, Participant, Progress, Published, Record, State,
-    Status, Timer, TransactionId, TwoPhaseCommit,
+    COORDINATOR, Coordinator, Durable, Message, Participant, Progress, Record, State, Status,
+    Timer, TransactionId,
 };
 use quorate_checker::{Fairness, Property};
 use quorate_models::atomic_commit::ALL_COMMIT;
@@ -22,7 +22,7 @@ use quorate_models::two_phase_commit::liveness::{
 };
 use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::Parameters;
-use quorate_models::two_phase_commit::{self, model, protocol};
+use quorate_models::two_phase_commit::{self, model};
 
 use super::atomic_commit::{
     each, facts, invariants, name, output, participants as participants_of, process_ids,

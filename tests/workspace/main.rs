@@ -1,1 +1,4 @@
-//! x
+//! The layout of the workspace.
+
+mod layers;
+mod slower_suites;

@@ -99,6 +99,7 @@ impl<P: AnyRegisters> Application<P> for Clients {
         match predicate {
             "write-at-0" => writes && steps::is_at(action, 0),
             "write-at-1" => writes && steps::is_at(action, 1),
+            "retry" => writes && action.process() == self.asked_again,
             "read" => matches!(operation, Some(replication::Operation::Read)),
             "read-timeout" => matches!(steps::fired(action), Some(Timer::Read(_))),
             "decision" => steps::sent(events).any(|sent| {

@@ -30,6 +30,7 @@ fn every_cell_of_a_matrix_has_a_tier_or_a_reason_and_names_only_listed_instances
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_deep_run_reports_cells_that_reach_the_limit_apart_and_passes() {
     let deep = "check state-based --deep --stop-at-states 3000 --shard 1/9";
     let output = run(deep);

@@ -9,6 +9,7 @@ use crate::examples::{QUORATE, in_directory, pages};
 const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-models");
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn the_documented_commands_of_the_checker_work() {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let mut count = 0;

@@ -82,6 +82,7 @@ fn an_unfinished_search_never_shows_holds() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn reports_fit_the_terminal_and_keep_numbers_whole() {
     for columns in [40, 60, 80] {
         for command in [

@@ -104,6 +104,7 @@ fn state(cluster: &Cluster) -> [String; 3] {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn every_raft_command_is_denied_to_every_wrong_credential_and_changes_nothing() {
     let (cluster, _running) = start("--nodes 1");
     cluster.does("put key old --identity writer");
@@ -135,6 +136,7 @@ fn every_raft_command_is_denied_to_every_wrong_credential_and_changes_nothing() 
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn every_other_protocol_denies_every_wrong_credential_and_changes_nothing() {
     for (protocol, write, read, result) in [
         ("two-phase-commit", "deposit a 1", "balance a", "1\n"),

@@ -109,6 +109,7 @@ fn without_the_timer_to_send_it_again_what_is_lost_is_never_heard() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_classes_of_fairness_are_as_fine_as_they_say() {
     for network in [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo] {
         let environment = Environment {

@@ -3,8 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use quorate::protocol::{Protocol, DiskState, Driver, Effect, Input, Outside, ProcessId};
-use quorate::raft::{self, Batch, ClientId, Entries, Entry, Index, Limits, Origin, Position, Proposal, Raft, Register, Role, Term, Ticket, Timer};
+use quorate::protocol::{DiskState, Driver, Effect, Input, Outside, ProcessId, Protocol};
+use quorate::raft::{
+    self, Batch, ClientId, Entries, Entry, Index, Limits, Origin, Position, Proposal, Raft,
+    Register, Role, Term, Ticket, Timer,
+};
 
 use super::transcript::Transcript;
 

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use clap::{ArgMatches, Args, Command};
-use serde::Serialize;
+use clap::{ArgMatches, Command};
 use serde_json::Value;
 
 use super::check::AnyModel;

@@ -3,6 +3,7 @@
 use std::cell::LazyCell;
 use std::collections::HashMap;
 
+use quorate::protocol::ProcessId;
 use quorate_checker::features::{Sign, occur_together};
 
 use super::judge::action_key;
@@ -21,7 +22,8 @@ pub fn are_shown_together(
     signs: &[Sign],
     states_max: usize,
 ) -> Option<bool> {
-    // The events of a step depend on the action and on the state of the process that takes it.
+    // The events of a step depend on the action and on the state of the process that takes it,
+    // even if that state does not change: a Raft server grants or denies a pre-vote in this way.
     let mut known = HashMap::new();
     let model = claimed(subject).model;
     let environment = &subject.system().tables.environment;
@@ -43,13 +45,26 @@ pub fn are_shown_together(
             .copied()
             .zip(parts(to).0.iter().copied());
         let changed = processes.find(|(before, after)| before != after);
+        let before = acting_process(*action).map(|id| parts(from).0[id.index()]);
         let of_process = *known
-            .entry((action_key(*action), changed))
+            .entry((action_key(*action), before, changed))
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
     // A search that skipped steps does not show that there is no such run.
     found.filter(|is_found| *is_found || !environment.stabilises)
+}
+
+fn acting_process(action: Action) -> Option<ProcessId> {
+    match action {
+        Action::Deliver(message) => Some(message.to),
+        Action::Timeout(id, _)
+        | Action::Submit(id, _)
+        | Action::Flush(id)
+        | Action::Crash(id, _)
+        | Action::Recover(id) => Some(id),
+        Action::Drop(_) | Action::Partition(_) | Action::Heal | Action::Stabilise => None,
+    }
 }
 
 fn of_process(

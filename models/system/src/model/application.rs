@@ -5,7 +5,6 @@ use std::hash::Hash;
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::shown::{Fact, Value};
-use stateright::Model;
 
 use super::SystemState;
 use crate::environment::Environment;

@@ -1,7 +1,6 @@
 //! [`System`]: the typed model of processes, their environment and an application.
 
 use std::fmt::{self, Debug};
-use std::hash::Hash;
 
 use quorate::protocol::{Permutation, ProcessId, Protocol};
 use stateright::{Model, Path};
