@@ -11,7 +11,7 @@ use clap::ArgMatches;
 
 use crate::explorer::server::{Front, ServerSettings};
 use crate::explorer::{ServeError, Site};
-use crate::families::entry::{Entry, Subject, find, no_flags};
+use crate::families::entry::{Subject, find, no_flags};
 use crate::families::instances::DEFAULT;
 use crate::families::selection::Selection;
 use crate::reports::address::RunNumbers;

@@ -5,7 +5,6 @@
 //! [`Frame::End`], so `merge` needs no run and detects a job that was killed.
 
 use std::fmt::{self, Display};
-use std::hash::Hasher;
 use std::ops::Range;
 use std::str::FromStr;
 

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser};
 use clap::{Arg, ArgAction, Command, value_parser};
 use clap_complete::Shell;
-use itertools::Itertools;
 
 use super::line::{CommandLine, Format};
 use super::shard::Shard;

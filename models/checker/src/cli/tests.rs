@@ -8,7 +8,7 @@ use stateright::Model;
 
 use super::*;
 use crate::families::check::{AnyModel, any_model};
-use crate::families::entry::ActorMutant;
+use crate::families::entry::{ActorMutant, Entry};
 use crate::families::family::Family;
 use crate::families::instances::Instance;
 use crate::properties::{Claimed, Condition, Property};

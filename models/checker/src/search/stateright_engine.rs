@@ -38,7 +38,7 @@ pub enum StaterightSearch {
 ///
 /// # Panics
 ///
-/// If there are more than [`PROPERTIES_MAX`](super::PROPERTIES_MAX) properties over states.
+/// If there are more than [`PROPERTIES_MAX`](crate::PROPERTIES_MAX) properties over states.
 pub fn check_with_stateright<M>(
     model: M,
     properties: &[Property<M>],

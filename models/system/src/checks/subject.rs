@@ -7,7 +7,6 @@ use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::report::RunReport;
 use quorate_checker::stepper::{is_witness, is_witness_step};
 use quorate_checker::{Exploration, Fairness, Options, Panic, Property, Run, Settings, Verdict};
-use stateright::Model;
 
 use crate::ids::inquiry::Violation;
 use crate::ids::model::{
