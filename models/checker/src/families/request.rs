@@ -70,6 +70,8 @@ pub struct Report {
     /// The verdicts and counts.
     pub check: CheckReport,
     end: End,
+    /// The length of the counterexample to the target. Its description may repeat the cycle.
+    steps: Option<usize>,
     walks_taken: Option<u64>,
 }
 
@@ -81,9 +83,11 @@ impl Report {
         describe: impl Fn(&M, &Run<M>) -> RunReport,
     ) -> Self {
         let (named, engine) = (request.named.clone(), request.engine);
+        let run = (request.target).and_then(|name| exploration.verdict(name)?.counterexample());
         Self {
             check: report_of_parts(named, engine, parts, exploration, request.target, describe),
             end: exploration.end,
+            steps: run.map(|run| run.steps.len()),
             walks_taken: None,
         }
     }
@@ -111,7 +115,7 @@ impl Report {
             // A violated reachability property has no counterexample.
             found: holds == Some(false),
             panic: self.check.panic,
-            steps: counterexample.as_ref().map(|run| run.steps.len()),
+            steps: self.steps,
             seconds: self.check.seconds,
             summary: mutant.summary,
             complete: matches!(self.end, End::Exhausted | End::Found),
