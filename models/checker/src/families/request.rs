@@ -107,6 +107,8 @@ impl Report {
         let (holds, counterexample, reason, address) = verdict
             .map(|it| (it.holds, it.counterexample, it.reason, it.address))
             .unwrap_or_default();
+        // A verdict that is added after the search, such as a reduction's, has only a description.
+        let described_steps = counterexample.as_ref().map(|run| run.steps.len());
         MutantReport {
             model: mutant.model,
             mutant: mutant.mutant,
@@ -115,7 +117,7 @@ impl Report {
             // A violated reachability property has no counterexample.
             found: holds == Some(false),
             panic: self.check.panic,
-            steps: self.steps,
+            steps: self.steps.or(described_steps),
             seconds: self.check.seconds,
             summary: mutant.summary,
             complete: matches!(self.end, End::Exhausted | End::Found),
