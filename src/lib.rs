@@ -66,6 +66,7 @@
 //! | [`cluster`] | An in-memory cluster for examples and tests |
 //! | [`paxos`] | Single-decree Paxos |
 //! | [`raft`] | Raft, which replicates a state machine |
+//! | [`roster`] | The members of a Raft cluster: addresses, disks, admission and changes |
 //! | [`two_phase_commit`] | Two-phase commit with presumed abort |
 //! | [`three_phase_commit`] | Three-phase commit with its termination protocol |
 //! | [`atomic_commit`] | The requests and outputs that both commit protocols share |
@@ -89,5 +90,6 @@ pub mod protocol;
 pub mod raft;
 pub mod registers;
 pub mod replication;
+pub mod roster;
 pub mod three_phase_commit;
 pub mod two_phase_commit;

@@ -25,9 +25,12 @@
 
 mod backoff;
 mod cleaner;
+mod compatibility;
 pub mod deployment;
 pub mod key_value;
 pub mod ledger;
+mod locks;
+mod network_error;
 mod pending;
 pub mod registers;
 pub mod replication;

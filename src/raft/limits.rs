@@ -35,10 +35,12 @@ impl Limits {
             && in_flight.sum::<usize>() < self.in_flight_bytes_max
     }
 
-    /// The limit, if there is one, under which no command could ever be committed, or no session be used.
+    /// The limit, if there is one, under which no command, read or session could ever succeed.
     pub(super) fn without_room(&self) -> Option<&'static str> {
         let limits = [
             ("in_flight_messages_max", self.in_flight_messages_max == 0),
+            ("in_flight_bytes_max", self.in_flight_bytes_max == 0),
+            ("reads_max", self.reads_max == 0),
             ("uncommitted_max", self.uncommitted_max == 0),
             ("uncommitted_bytes_max", self.uncommitted_bytes_max == 0),
             ("sessions_max", self.sessions_max == 0),

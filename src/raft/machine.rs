@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use core::fmt::Debug;
 use core::hash::Hash;
 
-use super::Membership;
+use super::{Entry, Membership};
 use crate::protocol::Data;
 
 /// A state machine: equal commands in equal order give equal states and replies, on every server. The default is its
@@ -96,9 +96,23 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
         None
     }
 
+    /// Whether a command changes the membership, or anything else that is kept about the members.
+    /// A learner is not promoted while it lacks such a command.
+    fn concerns_members(command: &Self::Command) -> bool {
+        Self::membership_in(command).is_some()
+    }
+
     /// The command that holds this membership and nothing else. `None` if members never change.
     fn membership_command(membership: Membership) -> Option<Self::Command> {
         let _ = membership;
         None
+    }
+}
+
+/// The size of an entry in a message, in bytes, roughly.
+pub(super) fn size<M: StateMachine>(entry: &Entry<M::Command>) -> usize {
+    match entry {
+        Entry::NoOp | Entry::OpenSession { .. } => size_of::<u64>(),
+        Entry::Command { command, .. } => M::size(command),
     }
 }

@@ -65,6 +65,7 @@ mod log;
 mod machine;
 mod membership;
 mod messages;
+mod or_membership;
 mod reads;
 mod reconfiguration;
 mod records;
@@ -87,7 +88,9 @@ pub use log::{Batch, Entries, Entry, Log, Position};
 pub use machine::StateMachine;
 pub use membership::{ChangeError, Members, Membership, Stage};
 pub use messages::Message;
+pub use or_membership::OrMembership;
 pub use reads::PendingReads;
+pub(crate) use reconfiguration::concern_members;
 pub use records::{Durable, Record};
 pub use register::{ENTRY_BYTES, Register};
 pub use requests::{Output, Refusal, Request};
@@ -96,7 +99,7 @@ pub use sessions::{ClientId, Origin, Outcome, Proposal, SESSIONS_MAX, Session, S
 pub use snapshot::{Installing, SentSnapshot};
 pub use state::{Applied, Chunk, Follower, Leader, Progress, Role, Sending, Snapshot, State};
 pub use transfer::Transfer;
-pub use with_members::{OrMembership, WithMembers};
+pub use with_members::{Encoding, MemberState, WithMembers};
 
 /// A term: numbered from 1; 0 before the first.
 pub type Term = u64;
@@ -202,7 +205,8 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
     }
 
     /// Promotes a learner once it lacks at most this many committed entries. The default is 0,
-    /// which a learner may never reach while clients keep writing.
+    /// which a learner may never reach while clients keep writing. [`Rules::may_lag`] also limits
+    /// the size and the kind of these entries.
     #[must_use]
     pub fn with_lag_max(self, lag_max: u64) -> Self {
         Self { lag_max, ..self }
@@ -219,6 +223,21 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         Self {
             has_minimum_timeout: true,
             ..self
+        }
+    }
+
+    /// This protocol with the same settings, by other rules.
+    pub fn by_rules<Other: Rules>(self, rules: Other) -> Raft<M, Other> {
+        Raft {
+            servers: self.servers,
+            ids: self.ids,
+            first_voters: self.first_voters,
+            lag_max: self.lag_max,
+            has_minimum_timeout: self.has_minimum_timeout,
+            limits: self.limits,
+            extensions: self.extensions,
+            rules,
+            machine: PhantomData,
         }
     }
 

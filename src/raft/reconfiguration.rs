@@ -20,10 +20,11 @@
 use alloc::vec;
 use alloc::vec::Vec;
 
+use super::machine::size;
 use super::roles::{LeaderStep, ServerStep};
 use super::{
-    Entry, Members, Membership, Message, Progress, Proposal, Refusal, Request, Rules, Stage,
-    StateMachine,
+    Entry, Index, Log, Members, Membership, Message, Progress, Proposal, Refusal, Request, Rules,
+    Stage, StateMachine,
 };
 use crate::protocol::ProcessId;
 
@@ -33,6 +34,20 @@ pub(super) fn change_in<M: StateMachine>(proposal: &Proposal<M::Command>) -> Opt
         Proposal::Command { command, .. } => M::membership_in(command),
         Proposal::OpenSession { .. } => None,
     }
+}
+
+/// Whether an entry after one index, up to another, concerns the members.
+pub(crate) fn concern_members<M: StateMachine>(
+    log: &Log<M::Command>,
+    after: Index,
+    through: Index,
+) -> bool {
+    let mut entries = log
+        .range(after + 1, through)
+        .flat_map(|(.., entries)| entries);
+    entries.any(
+        |entry| matches!(entry, Entry::Command { command, .. } if M::concerns_members(command)),
+    )
 }
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
@@ -63,11 +78,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         if leader.transfer.is_some() || !rules.continues_change(members, is_new_leader) {
             return;
         }
-        let is_caught_up = |learner: ProcessId| {
-            let matched = leader.progress.get(learner).map_or(0, |its| its.matched);
-            learner == self.me
-                || rules.is_caught_up(matched, *self.state.commit, self.protocol.lag_max)
-        };
+        let is_caught_up = |learner: ProcessId| learner == self.me || self.is_caught_up(learner);
         let latest = members.latest;
         match latest.stage {
             Stage::CatchingUp if latest.learners().iter().all(is_caught_up) => {
@@ -76,6 +87,28 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             Stage::Joint => self.append_membership(latest.finished()),
             Stage::CatchingUp | Stage::Stable => {}
         }
+    }
+
+    /// Whether a learner lacks so little that it may become a voter.
+    fn is_caught_up(&self, learner: ProcessId) -> bool {
+        let (rules, commit) = (&self.protocol.rules, *self.state.commit);
+        let progress = self.state.role.progress.get(learner);
+        let matched = progress.map_or(0, |its| its.matched);
+        // The limit on the number of entries also limits the work of `may_lack_entries_after`.
+        rules.is_caught_up(matched, commit, 0)
+            || rules.is_caught_up(matched, commit, self.protocol.lag_max)
+                && self.may_lack_entries_after(matched)
+    }
+
+    fn may_lack_entries_after(&self, matched: Index) -> bool {
+        let (log, commit) = (&*self.state.log, *self.state.commit);
+        // A learner that needs the snapshot may lack any amount of data.
+        log.begin().index <= matched
+            && self.protocol.rules.may_lag(
+                log.bytes(matched, commit, size::<M>),
+                self.protocol.limits.message_bytes_max,
+                concern_members::<M>(log, matched, commit),
+            )
     }
 
     /// Appends a configuration entry, which takes effect at once.

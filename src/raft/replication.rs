@@ -23,6 +23,7 @@
 
 use alloc::vec::Vec;
 
+use super::machine::size;
 use super::reconfiguration::change_in;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
@@ -326,13 +327,5 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
             round,
         };
         self.send(leader, message);
-    }
-}
-
-/// The size of an entry in a message, in bytes, roughly.
-pub(super) fn size<M: StateMachine>(entry: &Entry<M::Command>) -> usize {
-    match entry {
-        Entry::NoOp | Entry::OpenSession { .. } => size_of::<u64>(),
-        Entry::Command { command, .. } => M::size(command),
     }
 }

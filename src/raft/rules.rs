@@ -226,6 +226,13 @@ pub trait Rules: Send + Sync {
         matched > 0 && commit.saturating_sub(matched) <= lag_max
     }
 
+    /// Whether a learner may be promoted although it lacks committed entries of this total size:
+    /// if they fit into one message, and none of them concerns the members. The learner has then
+    /// stored everything that was committed before it was added.
+    fn may_lag(&self, bytes: usize, message_bytes_max: usize, concern_members: bool) -> bool {
+        bytes <= message_bytes_max && !concern_members
+    }
+
     /// The membership that follows once no learner has to catch up (§6): the joint one. A direct
     /// switch would let the old and the new voters form disjoint majorities.
     fn after_catch_up(&self, membership: Membership) -> Membership {

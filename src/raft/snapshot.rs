@@ -38,7 +38,7 @@ use alloc::vec::Vec;
 
 use derive_where::derive_where;
 
-use super::replication::size;
+use super::machine::size;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
     Applied, Chunk, Index, Log, Message, Output, Position, Record, Rules, Sending, Session,

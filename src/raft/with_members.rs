@@ -1,13 +1,14 @@
 //! A wrapper that lets the cluster of any state machine change its members.
 
 use alloc::vec::Vec;
-use core::fmt::{self, Debug};
-
-use serde::{Deserialize, Serialize};
+use core::fmt::Debug;
+use core::hash::Hash;
 
 use super::{Membership, StateMachine};
+use crate::protocol::Data;
 
-/// The state machine `M`, and the last membership that was applied.
+/// The state machine `M`, and the last membership that was applied. With another [`MemberState`]
+/// `S`, such as [`Changes`](crate::roster::Changes), it also keeps other facts about the members.
 ///
 /// To change the members, propose the result of [`Membership::change_to`] to the leader, alone and
 /// without a session. [`State::members`](super::State::members) shows the progress. The leader
@@ -36,100 +37,153 @@ use super::{Membership, StateMachine};
 /// ```
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 #[non_exhaustive]
-pub struct WithMembers<M> {
+pub struct WithMembers<M, S = Option<Membership>> {
     /// The wrapped state machine.
     pub machine: M,
-    /// `None` until the first change.
-    pub membership: Option<Membership>,
+    /// The default, such as `None`, until the first change.
+    pub membership: S,
 }
 
-/// A command, reply or snapshot chunk of [`WithMembers`].
-#[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum OrMembership<T> {
-    /// A value of the wrapped state machine.
-    Machine(T),
-    /// A membership.
-    Membership(Membership),
+/// The replicated facts about a cluster's members. The default is a cluster that has not changed.
+pub trait MemberState: Clone + Debug + Default + Eq + Hash + 'static {
+    /// A change of these facts. Every [`Membership`] is one.
+    type Update: From<Membership>;
+
+    /// Applies a committed update.
+    fn apply(&mut self, update: Self::Update);
+
+    /// The last membership that was applied.
+    fn membership(&self) -> Option<Membership>;
+
+    /// The membership in an update, if the update is a configuration entry.
+    fn membership_in(update: &Self::Update) -> Option<Membership>;
 }
 
-impl<T: Debug> Debug for OrMembership<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Machine(value) => value.fmt(f),
-            Self::Membership(membership) => membership.fmt(f),
-        }
+impl MemberState for Option<Membership> {
+    type Update = Membership;
+
+    fn apply(&mut self, update: Membership) {
+        *self = Some(update);
+    }
+
+    fn membership(&self) -> Option<Membership> {
+        *self
+    }
+
+    fn membership_in(update: &Membership) -> Option<Membership> {
+        Some(*update)
     }
 }
 
-impl<M: StateMachine> StateMachine for WithMembers<M> {
-    type Command = OrMembership<M::Command>;
+/// How a [`MemberState`] shares commands, replies and snapshots with the state machine `M`. An
+/// encoding makes no decisions. In each `Result`, `Ok` belongs to `M` and `Err` to the members.
+pub trait Encoding<M: StateMachine>: MemberState {
+    /// A command of `M`, or an update.
+    type Command: Data;
+    /// A reply of `M`, or the reply to an update.
+    type Reply: Data;
+    /// A chunk of `M`, or the member state.
+    type Chunk: Data;
+
+    /// Whether the member state is the last chunk of a snapshot. Otherwise it is the first.
+    const ENDS_SNAPSHOT: bool;
+
+    /// The contents of a command.
+    fn decode_command(command: &Self::Command) -> Result<&M::Command, Self::Update>;
+
+    /// The command that holds an update.
+    fn encode_update(update: Self::Update) -> Self::Command;
+
+    /// The reply that holds a reply of `M`, or acknowledges an update.
+    fn encode_reply(reply: Result<M::Reply, &Self::Update>) -> Self::Reply;
+
+    /// The contents of a chunk.
+    fn decode_chunk(chunk: &Self::Chunk) -> Result<&M::Chunk, Self>;
+
+    /// The chunk that holds a chunk of `M`.
+    fn encode_chunk(chunk: M::Chunk) -> Self::Chunk;
+
+    /// The chunk that holds this state, in a snapshot of `machine`. Never called for the default.
+    fn encode_state(&self, machine: &M) -> Self::Chunk;
+
+    /// See [`StateMachine::size`].
+    fn size(command: &Self::Command) -> usize;
+
+    /// See [`StateMachine::chunk_size`].
+    fn chunk_size(chunk: &Self::Chunk) -> usize;
+}
+
+impl<M: StateMachine, S: Encoding<M>> StateMachine for WithMembers<M, S> {
+    type Command = S::Command;
     type Query = M::Query;
-    type Reply = OrMembership<M::Reply>;
-    type Chunk = OrMembership<M::Chunk>;
+    type Reply = S::Reply;
+    type Chunk = S::Chunk;
 
     const CHANGES_MEMBERS: bool = true;
 
-    fn apply(&mut self, command: &Self::Command) -> Self::Reply {
-        match command {
-            OrMembership::Machine(command) => OrMembership::Machine(self.machine.apply(command)),
-            OrMembership::Membership(membership) => {
-                OrMembership::Membership(*self.membership.insert(*membership))
+    #[inline]
+    fn apply(&mut self, command: &S::Command) -> S::Reply {
+        match S::decode_command(command) {
+            Ok(command) => S::encode_reply(Ok(self.machine.apply(command))),
+            Err(update) => {
+                let reply = S::encode_reply(Err(&update));
+                self.membership.apply(update);
+                reply
             }
         }
     }
 
-    fn query(&self, query: &M::Query) -> Self::Reply {
-        OrMembership::Machine(self.machine.query(query))
+    fn query(&self, query: &M::Query) -> S::Reply {
+        S::encode_reply(Ok(self.machine.query(query)))
     }
 
-    fn snapshot(&self) -> Vec<Self::Chunk> {
-        let membership = self.membership.map(OrMembership::Membership);
-        let chunks = (self.machine.snapshot().into_iter()).map(OrMembership::Machine);
-        membership.into_iter().chain(chunks).collect()
+    fn snapshot(&self) -> Vec<S::Chunk> {
+        let chunks = self.machine.snapshot().into_iter().map(S::encode_chunk);
+        let has_changed = self.membership != S::default();
+        let state = has_changed.then(|| self.membership.encode_state(&self.machine));
+        match S::ENDS_SNAPSHOT {
+            true => chunks.chain(state).collect(),
+            false => state.into_iter().chain(chunks).collect(),
+        }
     }
 
-    fn restore(chunks: &[Self::Chunk]) -> Option<Self> {
-        let (membership, chunks) = match chunks {
-            [OrMembership::Membership(membership), rest @ ..] => (Some(*membership), rest),
-            all => (None, all),
+    fn restore(chunks: &[S::Chunk]) -> Option<Self> {
+        let outermost = match S::ENDS_SNAPSHOT {
+            true => chunks.split_last(),
+            false => chunks.split_first(),
         };
-        let chunks = chunks.iter().map(|chunk| match chunk {
-            OrMembership::Machine(chunk) => Some(chunk.clone()),
-            OrMembership::Membership(_) => None,
-        });
+        let (membership, chunks) = outermost
+            .and_then(|(chunk, rest)| Some((S::decode_chunk(chunk).err()?, rest)))
+            .unwrap_or((S::default(), chunks));
+        let chunks = (chunks.iter()).map(|chunk| S::decode_chunk(chunk).ok().cloned());
         Some(Self {
             machine: M::restore(&chunks.collect::<Option<Vec<_>>>()?)?,
             membership,
         })
     }
 
-    fn size(command: &Self::Command) -> usize {
-        match command {
-            OrMembership::Machine(command) => M::size(command),
-            OrMembership::Membership(_) => size_of::<Membership>(),
-        }
+    fn size(command: &S::Command) -> usize {
+        S::size(command)
     }
 
-    fn chunk_size(chunk: &Self::Chunk) -> usize {
-        match chunk {
-            OrMembership::Machine(chunk) => M::chunk_size(chunk),
-            OrMembership::Membership(_) => size_of::<Membership>(),
-        }
+    fn chunk_size(chunk: &S::Chunk) -> usize {
+        S::chunk_size(chunk)
     }
 
     fn membership(&self) -> Option<Membership> {
-        self.membership
+        self.membership.membership()
     }
 
-    fn membership_in(command: &Self::Command) -> Option<Membership> {
-        match command {
-            OrMembership::Machine(_) => None,
-            OrMembership::Membership(membership) => Some(*membership),
-        }
+    #[inline]
+    fn membership_in(command: &S::Command) -> Option<Membership> {
+        S::membership_in(&S::decode_command(command).err()?)
     }
 
-    fn membership_command(membership: Membership) -> Option<Self::Command> {
-        Some(OrMembership::Membership(membership))
+    fn concerns_members(command: &S::Command) -> bool {
+        S::decode_command(command).is_err()
+    }
+
+    fn membership_command(membership: Membership) -> Option<S::Command> {
+        Some(S::encode_update(membership.into()))
     }
 }

@@ -9,14 +9,13 @@
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use twox_hash::XxHash3_64;
 
-use super::{Answer, Chunk, Map, Refusal};
+use super::{Chunk, Map};
 use crate::storage::{self, Batch, Store};
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::raft::{self, Durable, Index, Position, Sessions, Snapshot, State, StateMachine};
@@ -80,9 +79,7 @@ pub enum BackupError {
 impl Backup {
     /// The applied state of a server of this cluster.
     pub(super) fn of(cluster: String, state: &State<Map>) -> Self {
-        let BackupSource {
-            summary, chunks, ..
-        } = BackupSource::new(0, state);
+        let (summary, chunks) = contents(state);
         Self {
             cluster,
             summary,
@@ -191,66 +188,15 @@ impl Backup {
     }
 }
 
-/// The time after which a backup is dropped, if the client requests no further part.
-const DROPPED_AFTER: Duration = Duration::from_secs(60);
-/// The time after which another backup may take its place.
-const REPLACED_AFTER: Duration = Duration::from_secs(3);
-
-/// The map as it was at one index. It shares its pages with the map, which copies those that it changes.
-#[derive(Debug)]
-pub(super) struct BackupSource {
-    /// The number of the backup, which the client has drawn.
-    pub(super) number: u64,
-    summary: Summary,
-    chunks: Vec<Chunk>,
-    /// The time of the last request.
-    requested: Instant,
-    /// Whether the client has requested the last part.
-    is_complete: bool,
-}
-
-impl BackupSource {
-    pub(super) fn new(number: u64, state: &State<Map>) -> Self {
-        let map = &state.applied.machine;
-        Self {
-            number,
-            summary: Summary {
-                index: state.commit,
-                keys: map.len() as u64,
-                hash: map.pairs_hash(),
-            },
-            chunks: map.pair_chunks(),
-            requested: Instant::now(),
-            is_complete: false,
-        }
-    }
-
-    /// Whether the client has gone.
-    pub(super) fn is_abandoned(&self) -> bool {
-        self.requested.elapsed() > DROPPED_AFTER
-    }
-
-    /// Whether no other backup may take its place yet.
-    pub(super) fn is_busy(&self) -> bool {
-        !self.is_complete && self.requested.elapsed() < REPLACED_AFTER
-    }
-
-    /// The answer to a client that begins the backup.
-    pub(super) fn begun(&self) -> Answer {
-        Answer::Backup {
-            summary: self.summary,
-            parts: self.chunks.len() as u64,
-        }
-    }
-
-    pub(super) fn part(&mut self, part: u64) -> Result<Answer, Refusal> {
-        self.requested = Instant::now();
-        self.is_complete |= part.saturating_add(1) >= self.chunks.len() as u64;
-        let chunk = usize::try_from(part)
-            .ok()
-            .and_then(|part| self.chunks.get(part));
-        chunk.cloned().map(Answer::Part).ok_or(Refusal::NoBackup)
-    }
+/// The map of a state. The chunks share their pages with it.
+pub(super) fn contents(state: &State<Map>) -> (Summary, Vec<Chunk>) {
+    let map = &state.applied.machine;
+    let summary = Summary {
+        index: state.commit,
+        keys: map.len() as u64,
+        hash: map.pairs_hash(),
+    };
+    (summary, map.pair_chunks())
 }
 
 fn write_part(file: &mut impl Write, part: &impl Serialize) -> Result<(), BackupError> {

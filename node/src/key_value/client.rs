@@ -9,16 +9,17 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use tokio::time::Instant;
 
-use super::extension::{Call, Change, Overview, Response};
+use super::extension::{Call, Overview, Response};
 use super::operations::{Answer, Operation, Refusal, Status};
 use super::routing::Router;
-use super::{Backup, Chunk, Command, Query, Reply};
+use super::{Backup, Change, Chunk, Command, Query, Reply};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::pending::FULL;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, NoAnswer, Roster, Speaker};
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
+use quorate::roster::Disks;
 
 /// How long one node is given to answer at first, before another is asked.
 const TURN: Duration = Duration::from_millis(500);
@@ -83,6 +84,14 @@ impl Client {
     #[must_use]
     pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
         self.router.calls = self.router.calls.with_tls(tls);
+        self
+    }
+
+    /// Refuses nodes that name other disks than these for the cluster's first nodes. A roster has
+    /// the same effect.
+    #[must_use]
+    pub fn with_disks(self, disks: Disks) -> Self {
+        self.router.calls.expect_disks(disks);
         self
     }
 

@@ -5,48 +5,10 @@ use std::collections::BTreeMap;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
+use quorate::roster::{Change, Roster};
 use serde::{Deserialize, Serialize};
 
 use super::{Answer, Command, Operation, Query, Refusal};
-use crate::storage::Incarnation;
-use crate::transport::{Address, Roster};
-
-/// A change of the members. Requesting a change again has no further effect.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum Change {
-    /// Adds a learner, which becomes a voter once it has joined and caught up.
-    Add {
-        /// The address of the new member.
-        address: Address,
-    },
-    /// Removes a voter. Removing a learner cancels the change that added it.
-    Remove {
-        /// The member.
-        node: ProcessId,
-    },
-    /// Adds a learner, and removes a voter at the moment at which the learner is promoted.
-    Replace {
-        /// The voter.
-        node: ProcessId,
-        /// The address of the new member. `None` is the address of the voter.
-        address: Option<Address>,
-    },
-    /// Changes the address of a member.
-    SetAddress {
-        /// The member.
-        node: ProcessId,
-        /// Its new address.
-        address: Address,
-    },
-    /// Binds a new member permanently to its store. The member must not run before that.
-    Join {
-        /// The learner.
-        node: ProcessId,
-        /// The incarnation of its store.
-        disk: Incarnation,
-    },
-}
 
 /// The leader's view of the members.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]

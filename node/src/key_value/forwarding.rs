@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::roster::Disks;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -25,9 +26,11 @@ pub(super) struct Forwarder {
 }
 
 impl Forwarder {
-    pub(super) fn new(cluster: &str, tls: Option<Tls>) -> Self {
+    pub(super) fn new(cluster: &str, disks: Disks, tls: Option<Tls>) -> Self {
+        let calls = Calls::new(cluster, PROTOCOL, Vec::<Address>::new()).with_tls(tls);
+        calls.expect_disks(disks);
         Self {
-            calls: Arc::new(Calls::new(cluster, PROTOCOL, Vec::<Address>::new()).with_tls(tls)),
+            calls: Arc::new(calls),
             slots: Arc::new(Semaphore::new(PENDING_MAX)),
         }
     }

@@ -6,28 +6,26 @@ use std::time::{Duration, Instant};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{
-    ConfigurationError, Durable, Limits, Message, Output, Proposal, Raft, Record, Request, Role,
-    Sending, State, Timer,
+    ConfigurationError, Durable, Entry, Limits, Message, Output, Proposal, Raft, Record, Request,
+    Role, Sending, State, StateMachine, Timer,
 };
+use quorate::roster::{Conditions, Coordinator, Decision, Objection, Standard};
 
 use super::access::authorise_call;
-use super::changes::Update;
 use super::extension::{Call, MemberRequest, Overview, Progress, Response};
 use super::forwarding::Forwarder;
-use super::planning::{Objection, Planner, Step};
-use super::{Change, KeyValue, Map, Operation, Protocol, Refusal};
+use super::{Change, Command, KeyValue, Map, Operation, Protocol, Refusal};
 use crate::runtime::Service;
 use crate::storage::{self, Version1Log};
 use crate::tls::Tls;
-use crate::transport::{self, Address, Caller, Outbox, Peers, Program, Roster};
+use crate::transport::{self, Address, Caller, Outbox, Peers, Roster};
 
 /// The most committed entries that a learner may lack when it is promoted.
 const LAG_MAX: u64 = 1 << 10;
 /// How long a leader waits for members to come up or go down before it refuses a change.
 const SETTLING: Duration = Duration::from_secs(1);
 
-/// [`KeyValue`] with membership changes. Run it with [`MemberService::protocol`] and
-/// [`Node::run_with_peers`](crate::runtime::Node::run_with_peers).
+/// [`KeyValue`] with membership changes. [`assemble`](super::assemble) builds a node with it.
 #[derive(Debug)]
 pub struct MemberService {
     store: KeyValue,
@@ -38,13 +36,15 @@ pub struct MemberService {
     /// The members that are still at those addresses. Clients without a roster know no others.
     listed: ProcessSet,
     forwarder: Forwarder,
-    /// The update that is proposed at the end of this iteration of the event loop.
-    proposal: Option<Update>,
+    coordinator: Coordinator<Caller>,
+    /// Whether the coordinator has decided in this iteration of the event loop. It would repeat a
+    /// proposal that Raft has refused forever.
+    has_decided: bool,
     /// Whether the store is known to be marked as one that may hold updates.
     is_marked: bool,
     /// The time of each peer's latest message.
     heard: BTreeMap<ProcessId, Instant>,
-    /// Since when a change has been waiting for that.
+    /// Since when a change has been waiting for members to come up or go down.
     settling_since: Option<Instant>,
 }
 
@@ -62,11 +62,12 @@ impl MemberService {
         Self {
             store,
             listed: listed(&roster, &file),
+            forwarder: Forwarder::new(cluster, roster.first_disks(), tls),
             roster,
             peers,
             file,
-            forwarder: Forwarder::new(cluster, tls),
-            proposal: None,
+            coordinator: Coordinator::default(),
+            has_decided: false,
             is_marked: false,
             heard: BTreeMap::new(),
             settling_since: None,
@@ -91,8 +92,8 @@ impl MemberService {
     /// Publishes the roster of the applied state, and adopts one that the transport has learned.
     fn update_roster(&mut self, state: &State<Map>) {
         let changes = state.applied.machine.changes();
-        if let Some(changes) = changes.filter(|changes| changes.count > self.roster.version) {
-            (self.peers).learn(Arc::new(changes.roster(self.roster.first)));
+        if changes.version() > self.roster.version {
+            self.peers.on_applied(changes);
         }
         let roster = self.peers.roster();
         if roster.version != self.roster.version {
@@ -119,7 +120,7 @@ impl MemberService {
         let heard = self.heard.iter();
         let heard = heard.filter(|(_, at)| at.elapsed() <= silence_max);
         let heard: ProcessSet = heard.map(|(peer, _)| *peer).collect();
-        let mut up = heard.both(self.peers.connected(Program::Current));
+        let mut up = heard.both(self.peers.up());
         up.insert(self.peers.me);
         up
     }
@@ -172,36 +173,55 @@ impl MemberService {
         }))
     }
 
-    /// Takes the next step of a change, once all earlier updates are committed and applied.
-    fn change(&mut self, state: &State<Map>, change: Change) -> Response {
-        let Role::Leader(leader) = &state.role else {
-            return self.redirect(state);
-        };
-        let mut uncommitted = state.log.range(state.commit + 1, state.log.last().index);
-        if state.commit < leader.first
-            || self.proposal.is_some()
-            || uncommitted.any(|(_, _, entries)| entries.iter().any(Update::is_in))
-        {
-            return Response::Pending;
+    fn on_change(&mut self, state: &State<Map>, change: Change, caller: Caller) {
+        if !matches!(state.role, Role::Leader(_)) {
+            return caller.answer(self.redirect(state));
         }
-        let planner = Planner {
-            roster: &self.roster,
-            up: self.up(),
-            outdated: self.peers.connected(Program::Outdated),
-            allows_remote: self.peers.allows_remote,
-            has_fixed_listener: self.peers.listens_at.is_none(),
-        };
-        let since = self.settling_since.take().unwrap_or_else(Instant::now);
-        match planner.next_step(change) {
-            Ok(Step::Done(node)) => Response::Accepted(node),
-            Ok(Step::Propose(update)) => {
-                self.proposal = Some(update);
-                Response::Pending
+        if let Some(waiting) = self.coordinator.on_request(&Standard, change, caller) {
+            waiting.answer(Response::Pending);
+        }
+    }
+
+    /// Carries out the coordinator's next decision. Returns the command that it proposes.
+    fn coordinate(&mut self, state: &State<Map>) -> Option<Command> {
+        let mut coordinator = std::mem::take(&mut self.coordinator);
+        let decision = self
+            .peers
+            .peering_if(coordinator.caller().is_some())
+            .and_then(|peering| {
+                coordinator.decide(&Standard, state, &peering, || self.conditions())
+            });
+        self.coordinator = coordinator;
+        match decision? {
+            Decision::Propose(update) => {
+                self.settling_since = None;
+                self.mark_store();
+                return Some(Map::command(update));
             }
-            Ok(Step::Wait) => Response::Pending,
-            Err(Objection::NoQuorum { .. } | Objection::StillUp(..))
-                if since.elapsed() < SETTLING =>
-            {
+            Decision::Respond(caller, result) => caller.answer(self.response(result)),
+            Decision::Redirect(caller) => {
+                let leader = state.leader(self.peers.me);
+                caller.answer(Response::Refusal(Refusal::Deposed { leader }));
+            }
+            decision => unreachable!("{decision:?} is not a decision of this version"),
+        }
+        None
+    }
+
+    fn conditions(&self) -> Conditions {
+        let mut conditions = Conditions::default();
+        conditions.up = self.up();
+        conditions.outdated = self.peers.outdated();
+        conditions.allows_remote = self.peers.allows_remote;
+        conditions.has_fixed_listener = self.peers.listens_at.is_none();
+        conditions
+    }
+
+    fn response(&mut self, result: Result<ProcessId, Objection>) -> Response {
+        let since = self.settling_since.take().unwrap_or_else(Instant::now);
+        match result {
+            Ok(node) => Response::Accepted(node),
+            Err(objection) if objection.is_transient() && since.elapsed() < SETTLING => {
                 self.settling_since = Some(since);
                 Response::Pending
             }
@@ -213,6 +233,10 @@ impl MemberService {
         let leader = state.leader(self.peers.me);
         Response::Refusal(Refusal::NotLeader { leader })
     }
+}
+
+fn is_update(entry: &Entry<Command>) -> bool {
+    matches!(entry, Entry::Command { command, .. } if Map::concerns_members(command))
 }
 
 fn listed(roster: &Roster, file: &[Address]) -> ProcessSet {
@@ -244,7 +268,7 @@ impl Service<Protocol> for MemberService {
                 self.store.serve(state, caller, operation, Some(members));
             }
             (_, Call::Overview) => caller.answer(self.overview(state)),
-            (_, Call::Change(change)) => caller.answer(self.change(state, change)),
+            (_, Call::Change(change)) => self.on_change(state, change, caller),
         }
     }
 
@@ -252,7 +276,7 @@ impl Service<Protocol> for MemberService {
         self.heard.insert(from, Instant::now());
         if !self.is_marked
             && let Message::AppendEntries { entries, .. } = message
-            && (entries.batches()).any(|batch| batch.iter().any(Update::is_in))
+            && (entries.batches()).any(|batch| batch.iter().any(is_update))
         {
             self.mark_store();
         }
@@ -263,9 +287,10 @@ impl Service<Protocol> for MemberService {
         // This precedes the write of the records that this iteration has produced.
         self.update_roster(state);
         let mut requests = self.inner().submit(state);
-        if let Some(update) = self.proposal.take() {
-            self.mark_store();
-            let (origin, command) = (None, update.command());
+        if !std::mem::replace(&mut self.has_decided, true)
+            && let Some(command) = self.coordinate(state)
+        {
+            let origin = None;
             requests.push(Request::Propose(vec![Proposal::Command {
                 origin,
                 command,
@@ -279,6 +304,7 @@ impl Service<Protocol> for MemberService {
     }
 
     fn turned(&mut self, state: &State<Map>) {
+        self.has_decided = false;
         self.inner().turned(state);
     }
 
@@ -310,10 +336,12 @@ impl Service<Protocol> for MemberService {
         self.inner().duration(timer)
     }
 
-    /// A follower's heartbeat timer is the minimum election timeout (thesis §4.2.3).
+    /// A follower's heartbeat timer is the minimum election timeout (thesis §4.2.3). A new node
+    /// does not campaign while its peers may still contradict it.
     fn duration_in(&mut self, state: &State<Map>, timer: &Timer) -> Duration {
         match (timer, &state.role) {
             (Timer::Heartbeat, Role::Follower(_)) => self.store.settings().election,
+            (Timer::Election, _) => self.peers.probation_left() + self.duration(timer),
             _ => self.duration(timer),
         }
     }

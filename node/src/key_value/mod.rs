@@ -7,6 +7,7 @@
 //! Writes are applied once, however often they are asked, within a [`Session`]. Reads are linearizable.
 //!
 //! [`MemberService`] wraps [`KeyValue`] for a cluster that can [change](Client::change) its members.
+//! [`assemble`] builds a node with that service.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -14,31 +15,42 @@ use serde::{Deserialize, Serialize};
 use quorate::raft::Raft;
 
 mod access;
+mod assembly;
 mod backup;
-mod changes;
+mod backups;
 mod client;
+mod compaction;
 mod extension;
 mod forwarding;
 mod map;
 mod member_service;
+mod metrics;
 mod migration;
 mod operations;
 mod packed;
 mod page;
-mod planning;
+mod pairs;
 mod reclaim;
 mod recovery;
 mod routing;
 mod service;
+mod settings;
+mod status;
+mod transfers;
+mod waiting;
 
+pub use assembly::{MemberSettings, assemble};
 pub use backup::{Backup, BackupError, Summary};
 pub use client::{Client, Session};
-pub use extension::{Change, MemberRequest, Overview, Progress};
-pub use map::{Chunk, Map};
+pub use extension::{MemberRequest, Overview, Progress};
+pub use map::Map;
 pub use member_service::MemberService;
 pub use operations::{Answer, Operation, Refusal, Role, Status};
+pub use pairs::Chunk;
+pub use quorate::roster::Change;
 pub use recovery::Survivor;
-pub use service::{KeyValue, KeyValueSettings};
+pub use service::KeyValue;
+pub use settings::KeyValueSettings;
 
 /// The protocol that the nodes run.
 pub type Protocol = Raft<Map>;

@@ -1,7 +1,7 @@
 //! A client's connections to the members of a cluster, which it discovers as they change.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use quorate::protocol::ProcessId;
 use serde::{Serialize, Serializer};
@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use super::PROTOCOL;
 use super::extension::{Call, Request, Response};
+use crate::locks::lock;
 use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 
 #[derive(Debug)]
@@ -54,7 +55,7 @@ impl Router {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.known)
     }
 
     /// Adopts a roster if it is newer. Returns whether the client now has at least its version.
@@ -64,6 +65,7 @@ impl Router {
             for (node, member) in roster.current() {
                 self.calls.set_address(node, member.address.clone());
             }
+            self.calls.expect_disks(roster.first_disks());
             known.version = roster.version;
             known.members = roster.current().map(|(node, _)| node).collect();
         }

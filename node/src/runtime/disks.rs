@@ -6,7 +6,7 @@ use tokio::net::TcpListener;
 
 use crate::storage::{Disks, Error, Store};
 use crate::tls::Tls;
-use crate::transport::{Address, Hello, Speaker, TransportSettings, introduce_with_tls};
+use crate::transport::{Address, Checks, Hello, Speaker, TransportSettings, introduce_with};
 use quorate::protocol::ProcessId;
 
 /// The disks of all nodes, as the node `me` has kept them. A new node is introduced to the others first, for which all must be up.
@@ -39,6 +39,22 @@ pub async fn disks_with_tls(
     settings: &TransportSettings,
     tls: Option<&Tls>,
 ) -> Result<Disks, Error> {
+    let checks = Checks {
+        tls: tls.cloned(),
+        ..Checks::default()
+    };
+    disks_with(store, me, hello, listener, peers, settings, &checks).await
+}
+
+pub(super) async fn disks_with(
+    store: &Store,
+    me: ProcessId,
+    hello: &Hello,
+    listener: &TcpListener,
+    peers: &BTreeMap<ProcessId, Address>,
+    settings: &TransportSettings,
+    checks: &Checks,
+) -> Result<Disks, Error> {
     if let Some(known) = store.disks()? {
         let nodes = peers.len() + 1;
         if known.len() != nodes {
@@ -60,5 +76,5 @@ pub async fn disks_with_tls(
         ..hello.clone()
     };
     let keep = |disks: &Disks| store.keep_disks(me, disks);
-    introduce_with_tls(hello, listener, peers, settings, tls, keep).await
+    introduce_with(hello, listener, peers, settings, checks, keep).await
 }

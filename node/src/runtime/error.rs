@@ -3,6 +3,8 @@
 use std::io;
 use std::sync::Arc;
 
+use quorate::protocol::ProcessId;
+use quorate::raft::ConfigurationError;
 use thiserror::Error;
 
 use crate::storage;
@@ -20,6 +22,21 @@ pub enum Error {
     /// The thread that writes has panicked.
     #[error("the thread that writes to the disk has panicked")]
     WriterPanicked,
+    /// A setting makes no sense.
+    #[error(transparent)]
+    Configuration(#[from] ConfigurationError),
+    /// A running peer names another store for this node, which has no evidence against that.
+    #[error(
+        "node {} runs in a cluster of the same name, in which node {} has a different store",
+        .peer.0,
+        .node.0
+    )]
+    Contradicted {
+        /// This node.
+        node: ProcessId,
+        /// The peer.
+        peer: ProcessId,
+    },
 }
 
 impl From<storage::Error> for Error {

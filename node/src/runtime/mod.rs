@@ -20,6 +20,7 @@ use crate::storage::{self, Version1Log};
 use crate::transport::Outbox;
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 
+mod assembly;
 mod disks;
 mod error;
 mod log;
@@ -30,6 +31,7 @@ mod readiness;
 mod timers;
 mod trace;
 
+pub use assembly::{Assembly, Site};
 pub use disks::{disks, disks_with_tls};
 pub use error::Error;
 pub use node::{Node, NodeSettings};

@@ -1,6 +1,7 @@
 //! A node's one thread of control.
 
 use std::collections::BTreeMap;
+use std::future::pending;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -14,8 +15,11 @@ use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Readiness, Service, Trace};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
 use crate::tls::Tls;
-use crate::transport::{Address, Hello, Inboxes, Peers, ReplyTo, Transport, TransportSettings};
+use crate::transport::{
+    Address, Checks, Hello, Inboxes, Peers, ReplyTo, Transport, TransportSettings,
+};
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
+use quorate::raft::ConfigurationError;
 
 /// Batches that wait for the disk, each the work of a turn.
 const BATCHES_MAX: usize = 1 << 8;
@@ -54,6 +58,23 @@ impl Default for NodeSettings {
             log_bytes_max: 64 << 20,
             lazy_max: Duration::from_millis(20),
             backlog_max: 256 << 20,
+        }
+    }
+}
+
+impl NodeSettings {
+    /// Refuses a limit under which the node could receive nothing.
+    fn check(&self) -> Result<(), ConfigurationError> {
+        let limits = [
+            ("inbox_max", self.inbox_max),
+            ("turn_max", self.turn_max),
+            ("frame_max", self.transport.frame_max),
+            ("outbox_max", self.transport.outbox_max),
+            ("greetings_max", self.transport.greetings_max),
+        ];
+        match limits.into_iter().find(|(_, value)| *value == 0) {
+            Some((limit, _)) => Err(ConfigurationError::NothingFits { limit }),
+            None => Ok(()),
         }
     }
 }
@@ -142,10 +163,31 @@ where
         peers: Option<Peers>,
         tls: Option<Tls>,
     ) -> Result<(), Error> {
-        let integrity = self.store.integrity();
+        let checks = Checks {
+            members: peers,
+            tls,
+            agreement: None,
+        };
+        self.run_with(stop, readiness, checks).await
+    }
+
+    pub(super) async fn run_with(
+        self,
+        stop: CancellationToken,
+        readiness: &Readiness,
+        checks: Checks,
+    ) -> Result<(), Error> {
+        let (integrity, node, members) = (self.store.integrity(), self.me, checks.members.clone());
+        let contradiction = async {
+            match &members {
+                Some(members) => members.until_contradicted().await,
+                None => pending().await,
+            }
+        };
         let result = tokio::select! {
             biased;
-            result = self.recover_and_run(stop, readiness, peers, tls) => result,
+            peer = contradiction => Err(Error::Contradicted { node, peer }),
+            result = self.recover_and_run(stop, readiness, checks) => result,
             error = integrity.failure() => Err(error.into()),
         };
         readiness.set(false);
@@ -157,9 +199,9 @@ where
         mut self,
         stop: CancellationToken,
         readiness: &Readiness,
-        peers: Option<Peers>,
-        tls: Option<Tls>,
+        checks: Checks,
     ) -> Result<(), Error> {
+        self.settings.check()?;
         let service = &self.service;
         if (self.store).migrate::<P>(self.me, |log| service.migrate(log))? {
             tracing::info!(version = storage::VERSION, "migrated the records");
@@ -185,8 +227,7 @@ where
             &self.hello,
             self.listener,
             &self.peers,
-            peers.as_ref(),
-            tls.as_ref(),
+            &checks,
             &self.settings.transport,
             inboxes,
         );
@@ -216,7 +257,7 @@ where
             obsolete: Vec::new(),
             replaced_by: None,
             shrinks: false,
-            peers,
+            peers: checks.members,
             process,
             surroundings,
             writer: Writer::new(self.store, BATCHES_MAX),

@@ -78,7 +78,7 @@ pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> Option<Progre
 }
 
 fn seed(incarnation: &Incarnation) -> u64 {
-    XxHash3_64::oneshot(incarnation.0.as_bytes())
+    XxHash3_64::oneshot(incarnation.name().as_bytes())
 }
 
 fn encode(progress: Progress, seed: u64) -> [u8; BYTES] {

@@ -62,9 +62,12 @@ mod mark;
 mod migration;
 mod reader;
 mod record;
+mod roster;
 mod settings;
 mod space;
 mod writer;
+
+pub use quorate::roster::{Disks, Incarnation};
 
 pub use batch::Batch;
 pub use blobs::{Blob, BlobId, Blobs};
@@ -130,22 +133,8 @@ pub struct Identity {
     pub protocol: String,
 }
 
-/// The incarnation of a store: drawn at random when the store is created, so that a replaced disk is not taken for the one before.
-#[derive(Clone, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
-pub struct Incarnation(String);
-
-/// The incarnations of a cluster's stores, by node.
-pub type Disks = BTreeMap<ProcessId, Incarnation>;
-
-impl Incarnation {
-    /// A value that no store has, for entries of a hello that stand for no node.
-    pub(crate) fn none() -> Self {
-        Self(String::new())
-    }
-
-    fn draw() -> Self {
-        Self(format!("{:016x}", fastrand::u64(..)))
-    }
+fn draw_incarnation() -> Incarnation {
+    Incarnation::new(format!("{:016x}", fastrand::u64(..)))
 }
 
 /// The condition in which a store was found when it was opened.
@@ -277,7 +266,7 @@ impl Store {
             let mut table = transaction.open_table(IDENTITY)?;
             table.insert(FORMAT_KEY, &FORMAT.to_le_bytes()[..])?;
             insert(&mut table, IDENTITY_KEY, identity)?;
-            insert(&mut table, INCARNATION_KEY, &Incarnation::draw())?;
+            insert(&mut table, INCARNATION_KEY, &draw_incarnation())?;
             transaction.open_table(RECORDS)?;
             blobs::create_tables(&transaction)?;
         }
@@ -386,7 +375,7 @@ impl Store {
             table.insert(OPENED_KEY, &self.opened.to_le_bytes()[..])?;
             // A store of an earlier version has none.
             if table.get(INCARNATION_KEY)?.is_none() {
-                insert(&mut table, INCARNATION_KEY, &Incarnation::draw())?;
+                insert(&mut table, INCARNATION_KEY, &draw_incarnation())?;
             }
             table.remove(CLOSED_KEY)?.is_some()
         };
@@ -429,11 +418,6 @@ impl Store {
             return Err(Error::OtherDisks);
         }
         self.write_identity(DISKS_KEY, disks)
-    }
-
-    /// The value that [`Batch::keep_roster`] has last stored.
-    pub(crate) fn roster<T: DeserializeOwned>(&self) -> Result<Option<T>, Error> {
-        self.read_identity(ROSTER_KEY)
     }
 
     fn write_identity(&self, key: &str, value: &impl Serialize) -> Result<(), Error> {

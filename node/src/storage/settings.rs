@@ -30,6 +30,18 @@ impl Store {
         Ok(())
     }
 
+    /// Replaces the values that the store has kept for these settings. The operator has accepted
+    /// that data written under the old values may not meet the guarantees of the new ones.
+    ///
+    /// # Errors
+    ///
+    /// If the disk fails.
+    pub fn replace_settings(&self, given: &FixedSettings) -> Result<(), Error> {
+        let mut kept: FixedSettings = self.read_identity(SETTINGS_KEY)?.unwrap_or_default();
+        kept.extend(given.clone());
+        self.write_identity(SETTINGS_KEY, &kept)
+    }
+
     /// Keeps settings permanently, beside those that the store has kept before.
     ///
     /// # Errors

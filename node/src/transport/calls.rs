@@ -13,18 +13,15 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::error::DENIED;
 use super::{
     Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, frame, lock,
 };
 use crate::backoff::Clue;
-use crate::storage::Disks;
+use crate::compatibility::{DENIAL, DENIED, WRONG_STORE};
 use crate::tls::{ClientRole, Principal, Tls};
 use quorate::protocol::ProcessId;
+use quorate::roster::{Disks, Rules, Standard};
 use thiserror::Error;
-
-/// The number of a response that denies a request. The request's number and the reason follow.
-const DENIAL: u64 = u64::MAX;
 
 /// A request, and by which number whoever asks knows the response.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -138,7 +135,11 @@ impl NoAnswer {
 impl Display for NoAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotConnected(error) if self.is_denied() => write!(f, "{error}"),
+            Self::NotConnected(error)
+                if matches!(**error, Error::Denied { .. } | Error::WrongStore { .. }) =>
+            {
+                write!(f, "{error}")
+            }
             Self::NotConnected(error) => write!(f, "cannot connect: {error}"),
             Self::Broken => write!(f, "the connection was lost before a response arrived"),
             Self::Silent => write!(f, "timed out waiting for a response"),
@@ -192,6 +193,12 @@ impl CallError {
         matches!(self, Self::NotDone { why } if why.starts_with(DENIED))
     }
 
+    /// Whether the request was not sent, because the node runs on a store of another cluster that
+    /// has the same name.
+    pub fn is_wrong_store(&self) -> bool {
+        matches!(self, Self::NotDone { why } if why.starts_with(WRONG_STORE))
+    }
+
     /// Why the last attempt failed.
     pub fn why(&self) -> &str {
         match self {
@@ -214,6 +221,8 @@ pub struct Calls<A> {
     nodes: Vec<Address>,
     /// The addresses that were learned later. They override `nodes`.
     learned: Mutex<HashMap<ProcessId, Address>>,
+    /// The disks of the cluster's first nodes, as far as the client knows them.
+    disks: Mutex<Disks>,
     settings: TransportSettings,
     tls: Option<Tls>,
     connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
@@ -228,6 +237,8 @@ type Dial<A> = BoxFuture<'static, Result<Arc<Calling<A>>, Arc<Error>>>;
 pub(crate) struct Calling<A> {
     /// Whether the node keeps a [`Roster`](super::Roster).
     pub(crate) has_rosters: bool,
+    /// The disks in the node's hello.
+    disks: Disks,
     outbox: Arc<Outbox>,
     numbers: AtomicU64,
     /// The pending requests by number; `None` once the connection has ended.
@@ -253,6 +264,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             },
             nodes: nodes.into_iter().map(Into::into).collect(),
             learned: Mutex::default(),
+            disks: Mutex::default(),
             dialling: Mutex::default(),
             settings: TransportSettings::default(),
             tls: None,
@@ -286,6 +298,11 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         lock(&self.learned).insert(node, address);
     }
 
+    /// Refuses nodes that name other disks than these from now on.
+    pub(crate) fn expect_disks(&self, disks: Disks) {
+        lock(&self.disks).extend(disks);
+    }
+
     /// The shared connection of a client, or a new one of an operator.
     pub(crate) async fn connection(
         &self,
@@ -293,12 +310,16 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         node: ProcessId,
         deadline: Instant,
     ) -> Result<Arc<Calling<A>>, NoAnswer> {
-        if speaker != Speaker::Client {
-            return connected(deadline, self.dial(node, speaker)).await;
-        }
-        match self.known(node) {
-            Some(connection) => Ok(connection),
-            None => connected(deadline, self.connect(node)).await,
+        let connection = match self.known(node) {
+            _ if speaker != Speaker::Client => {
+                connected(deadline, self.dial(node, speaker)).await?
+            }
+            Some(connection) => connection,
+            None => connected(deadline, self.connect(node)).await?,
+        };
+        match Standard.trusts(&lock(&self.disks), &connection.disks) {
+            true => Ok(connection),
+            false => Err(NoAnswer::NotConnected(Error::WrongStore { node }.into())),
         }
     }
 
@@ -445,6 +466,8 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             let (outbox, waiting) = (Arc::clone(&outbox), Arc::clone(&waiting));
             async move {
                 let end = tokio::select! {
+                    biased;
+                    error = receiver.until_invalid() => error,
                     error = sender.send_all(&outbox) => error,
                     error = hand_out(receiver, &waiting) => error,
                 };
@@ -456,6 +479,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
         tokio::spawn(stop.clone().run_until_cancelled_owned(exchange));
         Self {
             has_rosters: hello.has_rosters(),
+            disks: hello.disks,
             outbox,
             numbers: AtomicU64::new(0),
             waiting,

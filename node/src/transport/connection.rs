@@ -5,16 +5,17 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::hello::{Answer, HELLO_MAX, NAME, first, read};
-use super::peers::Greeting;
+use super::hello::{Answer, HELLO_MAX, first, read};
 use super::room::FREE;
 use super::stream::{self, Halves, Reader, Writer};
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
+use crate::compatibility::NAME;
 use crate::tls::{Authenticated, Principal, Tls, explain};
 
 /// A connection, by which both sides have said who they are.
@@ -45,9 +46,9 @@ pub struct Receiver {
 pub struct Sender(Box<dyn Writer>);
 
 /// The first frame that a node sends after its hello.
-pub(super) enum Opening<Message> {
+pub(super) enum Opening<Greeting, Message> {
     Greeting(Greeting),
-    /// The node does not support membership changes.
+    /// The node's program sends no greeting.
     Message(Message),
 }
 
@@ -91,10 +92,10 @@ impl Connection {
         within(settings.hello_timeout, dial).await.map_err(explain)
     }
 
-    /// Answers whoever has dialled, unless `check` refuses it. `check` returns the answer.
+    /// Answers whoever has dialled, unless `check` refuses it. `check` must
+    /// [compare](Hello::check) the hellos, and returns the answer.
     pub(super) async fn answer(
         stream: TcpStream,
-        hello: &Hello,
         settings: &TransportSettings,
         tls: Option<&Tls>,
         check: impl Fn(&Hello, Option<&Principal>) -> Result<Hello, Error>,
@@ -107,7 +108,6 @@ impl Connection {
                 receiver.other = other.map(Arc::new);
                 let found = found?;
                 check_speaker(&found, receiver.principal())?;
-                hello.check(&found)?;
                 Ok((check(&found, receiver.principal())?, found))
             });
             let answer: Answer = match &found {
@@ -118,6 +118,21 @@ impl Connection {
             Ok(Self::new(found?.1, (receiver, sender), settings))
         };
         within(settings.hello_timeout, answer).await
+    }
+
+    /// Sends a greeting as the dialling side, and returns the response. `None` if the other side
+    /// closes the connection instead, because its program knows no such greeting.
+    pub(super) async fn exchange<G: Serialize + DeserializeOwned>(
+        &mut self,
+        greeting: &G,
+        settings: &TransportSettings,
+    ) -> Result<Option<G>, Error> {
+        self.sender.greet(greeting).await?;
+        match within(settings.hello_timeout, self.receiver.opening()).await? {
+            Some(Opening::Greeting(response)) => Ok(Some(response)),
+            Some(Opening::Message(())) => Err(Error::Foreign),
+            None => Ok(None),
+        }
     }
 
     fn new(
@@ -179,9 +194,9 @@ impl Receiver {
     }
 
     /// Like [`Receiver::next`], for the first frame of a peer.
-    pub(super) async fn opening<T: DeserializeOwned>(
+    pub(super) async fn opening<G: DeserializeOwned, T: DeserializeOwned>(
         &mut self,
-    ) -> Result<Option<Opening<T>>, Error> {
+    ) -> Result<Option<Opening<G, T>>, Error> {
         let decode = |frame: &[u8]| match frame.strip_prefix(NAME) {
             Some(greeting) => frame::decode(greeting).map(Opening::Greeting),
             None => frame::decode(frame).map(Opening::Message),
@@ -263,8 +278,8 @@ impl Sender {
         self.0.flush().await
     }
 
-    /// Sends a greeting. It begins with bytes with which no message of Raft begins.
-    pub(super) async fn greet(&mut self, greeting: &Greeting) -> Result<(), Error> {
+    /// Sends a greeting, which [`NAME`] distinguishes from a message.
+    pub(super) async fn greet(&mut self, greeting: &impl Serialize) -> Result<(), Error> {
         let name = <[u8; NAME.len()]>::try_from(NAME).expect("the lengths are equal");
         let mut bytes = Vec::new();
         frame::put(&mut bytes, &(name, greeting), usize::MAX)?;

@@ -3,24 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
-use crate::storage::{Disks, Incarnation};
+use crate::compatibility::{HAS_ROSTERS, NAME, VERSION};
 use quorate::protocol::ProcessId;
-
-/// The version of what follows. Others are refused. Since 2 an entry of Raft's log that opens a session carries the limit by
-/// which sessions end. Since 3 a hello names the nodes' disks. Since 4 a status has the alarm of a disk that is nearly full, and there are backups.
-/// Since 5 sessions belong to clients with ids, and operators have places of their own.
-/// Since 6 a server of Raft has a message of its own for a leader whose term is stale. Since 7 the status of every service has the disk's alarm.
-pub const VERSION: u16 = 7;
-
-/// The first bytes of the first frame after its length, in every version.
-pub(super) const NAME: &[u8] = b"quorate";
+use quorate::roster::{Disks, Incarnation, Rules, Standard};
 
 /// Bytes of the longest first frame.
 pub(super) const HELLO_MAX: usize = 1 << 12;
-
-/// A node that keeps a [`Roster`](super::Roster) adds this id to the disks in its hello to a
-/// client. Older clients ignore the disks, but would reject any other addition.
-const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 
 /// The identity of a speaker: cluster, protocol, node or client.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -85,20 +73,28 @@ impl Hello {
         {
             return Err(Error::OtherSize { found, expected });
         }
-        let mut disks = self.disks.iter();
-        let other = disks.find(|(node, disk)| {
-            let there = found.disks.get(node);
-            there.is_some_and(|there| there != *disk)
-        });
-        match other {
-            Some((node, _)) => Err(Error::OtherDisk { node: *node }),
-            None => Ok(()),
+        if Standard.trusts(&self.disks, &found.disks) {
+            return Ok(());
         }
+        let mut nodes = self
+            .speaker
+            .node()
+            .into_iter()
+            .chain(self.disks.keys().copied());
+        let node = nodes.find(|node| self.disagrees_about(*node, found));
+        let node = node.expect("the disks of some node differ");
+        Err(Error::OtherDisk { node })
+    }
+
+    fn disagrees_about(&self, node: ProcessId, other: &Self) -> bool {
+        let disks = self.disks.get(&node).zip(other.disks.get(&node));
+        disks.is_some_and(|(here, there)| here != there)
     }
 
     /// This hello, as a node that keeps a roster says it to a client.
     pub(super) fn with_rosters(mut self) -> Self {
-        self.disks.insert(HAS_ROSTERS, Incarnation::none());
+        self.disks
+            .insert(HAS_ROSTERS, Incarnation::new(String::new()));
         self
     }
 

@@ -26,9 +26,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::listener::accept;
 use super::slots::{Slots, host, occupy};
-use super::{Address, Connection, Error, Hello, Limit, Speaker, TransportSettings, lock};
+use super::{Address, Checks, Connection, Error, Hello, Limit, Speaker, TransportSettings, lock};
 use crate::storage::Disks;
-use crate::tls::{Principal, Tls};
+use crate::tls::Principal;
 
 /// The disks that a new node knows.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
@@ -89,15 +89,15 @@ pub async fn introduce<E>(
     settings: &TransportSettings,
     keep: impl Fn(&Disks) -> Result<(), E>,
 ) -> Result<Disks, E> {
-    introduce_with_tls(hello, listener, peers, settings, None, keep).await
+    introduce_with(hello, listener, peers, settings, &Checks::default(), keep).await
 }
 
-pub(crate) async fn introduce_with_tls<E>(
+pub(crate) async fn introduce_with<E>(
     hello: Hello,
     listener: &TcpListener,
     peers: &BTreeMap<ProcessId, Address>,
     settings: &TransportSettings,
-    tls: Option<&Tls>,
+    checks: &Checks,
     keep: impl Fn(&Disks) -> Result<(), E>,
 ) -> Result<Disks, E> {
     let mut introduction = Introduction::new(hello.disks.clone(), peers.len() + 1);
@@ -107,7 +107,7 @@ pub(crate) async fn introduce_with_tls<E>(
     let meet_all = async {
         loop {
             for (peer, address) in peers {
-                match meet(*peer, address, &hello(), settings, tls).await {
+                match meet(*peer, address, &hello(), settings, checks).await {
                     Ok(answer) => {
                         introduction.on_accepted(*peer, &answer);
                         lock(&not_met).remove(peer);
@@ -135,7 +135,7 @@ pub(crate) async fn introduce_with_tls<E>(
         }
     };
     tokio::select! {
-        never = answer_all(listener, &hello, &not_met, peers, settings, tls) => match never {},
+        never = answer_all(listener, &hello, &not_met, peers, settings, checks) => match never {},
         disks = meet_all => disks,
     }
 }
@@ -146,18 +146,24 @@ async fn meet(
     address: &Address,
     hello: &Hello,
     settings: &TransportSettings,
-    tls: Option<&Tls>,
+    checks: &Checks,
 ) -> Result<Hello, Error> {
-    let answer = Connection::dial_with_tls(address, hello, settings, tls)
-        .await?
-        .hello;
-    match answer.speaker.node() {
-        Some(found) if found == peer => Ok(answer),
-        found => Err(Error::OtherNode {
-            found,
-            expected: peer,
-        }),
+    let tls = checks.tls.as_ref();
+    let mut connection = Connection::dial_with_tls(address, hello, settings, tls).await?;
+    let found = connection.hello.speaker.node();
+    if found != Some(peer) {
+        let expected = peer;
+        return Err(Error::OtherNode { found, expected });
     }
+    if let Some(agreement) = &checks.agreement {
+        match connection.exchange(&agreement.settings, settings).await {
+            Ok(Some(other)) => agreement.check(peer, &other)?,
+            // A program that compares no settings closes the connection without reading them.
+            Ok(None) | Err(Error::Network(_)) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(connection.hello)
 }
 
 /// Answers other nodes for ever, and refuses clients. `not_met` has the reasons why peers were not met.
@@ -167,9 +173,9 @@ async fn answer_all(
     not_met: &Mutex<BTreeMap<ProcessId, String>>,
     peers: &BTreeMap<ProcessId, Address>,
     settings: &TransportSettings,
-    tls: Option<&Tls>,
+    checks: &Checks,
 ) -> Infallible {
-    let check = |found: &Hello, _: Option<&Principal>| match found.speaker {
+    let respond_to = |speaker: Speaker| match speaker {
         Speaker::Node(node) | Speaker::NewNode(node) if !peers.contains_key(&node) => {
             Err(Error::Stranger { node })
         }
@@ -185,6 +191,23 @@ async fn answer_all(
         }
         Speaker::NewNode(_) => Ok(hello()),
     };
+    let check = |found: &Hello, _: Option<&Principal>| {
+        hello().check(found)?;
+        respond_to(found.speaker)
+    };
+    let answer = async |stream| {
+        let mut connection =
+            Connection::answer(stream, settings, checks.tls.as_ref(), check).await?;
+        let Connection {
+            hello,
+            receiver,
+            sender,
+        } = &mut connection;
+        match checks.agreement.as_ref().zip(hello.speaker.node()) {
+            Some((agreement, peer)) => agreement.respond::<()>(peer, receiver, sender).await,
+            None => Ok(None),
+        }
+    };
     let mut slots = Slots::new(settings.greetings_max);
     let (mut answers, failures) = (FuturesUnordered::new(), Limit::default());
     loop {
@@ -192,9 +215,7 @@ async fn answer_all(
             (stream, from) = accept(listener, &failures) => {
                 let token = CancellationToken::new();
                 slots.add(host(from), from, token.clone());
-                answers.push(occupy(token, async move {
-                    Connection::answer(stream, &hello(), settings, tls, check).await
-                }));
+                answers.push(occupy(token, answer(stream)));
             }
             Some(()) = answers.next() => {}
         }

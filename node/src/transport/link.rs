@@ -1,62 +1,63 @@
 //! What goes to one peer: dialled again, whenever it must be.
 
+use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::connection::{Opening, within};
+use super::peers::Direction;
 use super::{
-    Address, Connection, Counters, Error, Hello, Outbox, Peers, Program, Roster, Speaker,
-    TransportSettings, count,
+    Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Program,
+    Speaker, TransportSettings, count,
 };
-use crate::tls::Tls;
 use quorate::protocol::ProcessId;
+use quorate::roster::Route;
+
+type Connected = Result<(Connection, Program), Error>;
 
 /// The connection to one peer. It is dialled again whenever it breaks.
 pub(super) struct Link {
     pub(super) hello: Hello,
     pub(super) peer: ProcessId,
-    /// `None` if the members are fixed.
-    pub(super) peers: Option<Peers>,
-    pub(super) tls: Option<Tls>,
+    pub(super) checks: Checks,
     pub(super) outbox: Arc<Outbox>,
     pub(super) counters: Arc<Counters>,
     pub(super) settings: TransportSettings,
 }
 
 impl Link {
-    /// Keeps the connection up whenever the roster has the peer as a member that has joined.
+    /// Keeps the connection up whenever the peer is to be dialled, on its current route.
     pub(super) async fn follow(self, peers: Peers) {
-        let is_reachable = |roster: &Roster| {
-            let has_joined = roster.member(self.peer).is_some_and(|it| it.disk.is_some());
-            has_joined && !roster.is_displaced(self.peer)
-        };
         loop {
-            let roster = peers.until(is_reachable).await;
+            let (address, route) = peers.until_dialled(self.peer).await;
             tokio::select! {
-                () = peers.until_gone(self.peer) => {}
-                _ = peers.until(|roster| roster.is_displaced(self.peer)) => {}
-                () = self.keep_up(&roster.members[&self.peer].address) => {}
+                biased;
+                () = peers.until_ended(&route) => {}
+                () = self.keep_up(&address, Some((&peers, &route))) => {}
             }
             self.outbox.close();
-            peers.set_connected(self.peer, None);
         }
     }
 
-    /// Sends what is in the outbox, for ever.
-    pub(super) async fn keep_up(&self, address: &Address) {
+    /// Sends the contents of the outbox, forever. `member` is `None` if the members are fixed.
+    pub(super) async fn keep_up(&self, address: &Address, member: Option<(&Peers, &Route)>) {
         let peer = self.peer.0;
         let mut wait = self.settings.redial_min;
         let mut told = String::new();
         loop {
-            let error = match self.connect(address).await {
+            let connected = match (member, &self.checks.agreement) {
+                (Some((peers, route)), _) => self.greet(address, peers, route).await,
+                (None, Some(agreement)) => self.compare(address, agreement).await,
+                (None, None) => self.dial_without_greeting(address).await,
+            };
+            let error = match connected {
                 Ok((connection, program)) => {
                     count(&self.counters.dialled);
                     tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
                     self.outbox.open();
-                    let error = self.send(connection, program).await;
+                    let error = self.send(connection, program, member).await;
                     self.outbox.close();
                     error
                 }
@@ -74,47 +75,65 @@ impl Link {
     }
 
     /// Sends until the connection breaks, or the peer's program is no longer supported.
-    async fn send(&self, connection: Connection, program: Program) -> Error {
+    async fn send(
+        &self,
+        connection: Connection,
+        program: Program,
+        member: Option<(&Peers, &Route)>,
+    ) -> Error {
         let sending = send_until_it_breaks(connection, &self.outbox);
-        let Some(peers) = &self.peers else {
+        let Some((peers, route)) = member else {
             return sending.await;
         };
-        peers.set_connected(self.peer, Some(program));
-        let error = tokio::select! {
+        let _open = peers.register(route.clone(), Direction::Outbound(program));
+        tokio::select! {
             biased;
             error = peers.until_unsupported(self.peer, program) => error,
             error = sending => error,
-        };
-        peers.set_connected(self.peer, None);
-        error
+        }
     }
 
-    /// Dials, and exchanges greetings if the members can change.
-    async fn connect(&self, address: &Address) -> Result<(Connection, Program), Error> {
-        let Some(peers) = &self.peers else {
-            return Ok((self.dial(address).await?, Program::Outdated));
-        };
+    /// Dials a member, and exchanges rosters.
+    async fn greet(&self, address: &Address, peers: &Peers, route: &Route) -> Connected {
         if !address.is_local() && !peers.allows_remote {
             let address = address.clone();
             return Err(Error::NotLoopback { address });
         }
         let mut connection = self.dial(address).await?;
-        connection.sender.greet(&peers.greeting()).await?;
-        let response = connection.receiver.opening::<()>();
-        match within(self.settings.hello_timeout, response).await? {
-            Some(Opening::Greeting(greeting)) => {
-                Ok((connection, peers.admit(self.peer, Some(greeting))?))
-            }
-            Some(Opening::Message(())) => Err(Error::Foreign),
-            None => {
-                let connection = self.dial(address).await?;
-                Ok((connection, peers.admit(self.peer, None)?))
-            }
+        let greeting = connection
+            .exchange(&peers.greeting(), &self.settings)
+            .await?;
+        if greeting.is_none() {
+            connection = self.dial(address).await?;
         }
+        let program = peers.admit(self.peer, greeting)?;
+        if !peers.keeps(route) {
+            // The greeting has moved one of the two nodes, and `follow` dials again.
+            return pending().await;
+        }
+        Ok((connection, program))
+    }
+
+    /// Dials a fixed peer, and compares settings.
+    async fn compare(&self, address: &Address, agreement: &Agreement) -> Connected {
+        let mut connection = self.dial(address).await?;
+        let Some(other) = connection
+            .exchange(&agreement.settings, &self.settings)
+            .await?
+        else {
+            return self.dial_without_greeting(address).await;
+        };
+        agreement.check(self.peer, &other)?;
+        agreement.warn_of_differences(self.peer, &other);
+        Ok((connection, Program::Current))
+    }
+
+    async fn dial_without_greeting(&self, address: &Address) -> Connected {
+        Ok((self.dial(address).await?, Program::Outdated))
     }
 
     async fn dial(&self, address: &Address) -> Result<Connection, Error> {
-        let tls = self.tls.as_ref();
+        let tls = self.checks.tls.as_ref();
         let connection =
             Connection::dial_with_tls(address, &self.hello, &self.settings, tls).await?;
         match connection.hello.speaker {

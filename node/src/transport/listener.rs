@@ -15,13 +15,15 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::connection::Opening;
+use super::peers::Direction;
 use super::room::FREE;
 use super::slots::{Slots, host, occupy};
+use super::stream::look_up;
 use super::{
-    Address, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Peers, Receiver, ReplyTo,
-    Room, Roster, Sender, Speaker, TransportSettings, count, lock,
+    Address, Checks, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Peers, Receiver,
+    ReplyTo, Room, Sender, Speaker, TransportSettings, count, lock,
 };
-use crate::tls::{Principal, Tls};
+use crate::tls::Principal;
 use quorate::protocol::ProcessId;
 
 /// How long to wait when the system cannot accept a connection: it may lack files.
@@ -46,12 +48,32 @@ pub async fn bind(address: &Address, allows_remote: bool) -> Result<TcpListener,
         let address = address.clone();
         return Err(Error::NotLoopback { address });
     }
-    let found = address.look_up().await?;
+    let found = look_up(address).await?;
     if !address.is_local() && found.iter().all(|found| found.ip().is_loopback()) {
         let address = address.clone();
         return Err(Error::OnlyHere { address });
     }
     Ok(TcpListener::bind(&found[..]).await?)
+}
+
+/// Waits until the node has another address than `bound`, and can listen there.
+async fn bind_when_moved(peers: &Peers, bound: &Address) -> (TcpListener, Address) {
+    let mut reported = None;
+    loop {
+        let address = peers.until_moved_from(bound).await;
+        match bind(&address, peers.allows_remote).await {
+            Ok(listener) => return (listener, address),
+            Err(error) if reported.as_ref() != Some(&address) => tracing::error!(
+                %address,
+                %error,
+                "cannot listen on this node's new address: start the node there, or correct the \
+                 address with `quorate member set-address`"
+            ),
+            Err(_) => {}
+        }
+        reported = Some(address);
+        sleep(AFTER_REFUSAL).await;
+    }
 }
 
 /// Waits for the next connection that the system can accept.
@@ -77,13 +99,12 @@ pub(super) struct Reception<Message, Request> {
     pub(super) hello: Hello,
     /// The connections of each peer. They take no places of clients.
     pub(super) peers: BTreeMap<ProcessId, Mutex<Slots<()>>>,
-    /// `None` if the members are fixed. Otherwise `peers` has every possible id.
-    pub(super) members: Option<Peers>,
+    /// If the members can change, `peers` has every possible id.
+    pub(super) checks: Checks,
     /// The connections of operators. They take no places of clients either.
     pub(super) operators: Mutex<Slots<Option<String>>>,
     /// The share of each identity that has connections as a client.
     pub(super) identities: Mutex<HashMap<String, Arc<Semaphore>>>,
-    pub(super) tls: Option<Tls>,
     /// The places for clients.
     pub(super) clients: Arc<Semaphore>,
     /// The room for their long requests and answers.
@@ -105,33 +126,17 @@ where
 {
     /// Receives whoever dials, for ever.
     pub(super) async fn receive_all(self: Arc<Self>, mut listener: TcpListener) {
-        let Some((peers, mut address)) =
-            (self.members.as_ref()).and_then(|peers| Some((peers, peers.listens_at.clone()?)))
+        let members = self.checks.members.as_ref();
+        let Some((peers, mut address)) = members.and_then(|it| Some((it, it.listens_at.clone()?)))
         else {
             return self.receive_at(&listener).await;
         };
         loop {
-            let has_moved = |roster: &Roster| {
-                let me = roster.member(peers.me);
-                me.is_some_and(|me| me.address != address)
-            };
-            let roster = tokio::select! {
-                roster = peers.until(has_moved) => roster,
+            (listener, address) = tokio::select! {
+                moved = bind_when_moved(peers, &address) => moved,
                 () = self.receive_at(&listener) => return,
             };
-            address = roster.members[&peers.me].address.clone();
-            match bind(&address, peers.allows_remote).await {
-                Ok(moved) => {
-                    listener = moved;
-                    tracing::info!(%address, "listening on the new address");
-                }
-                Err(error) => tracing::error!(
-                    %address,
-                    %error,
-                    "cannot listen on this node's new address: start the node there, or correct \
-                     the address with `quorate member set-address`"
-                ),
-            }
+            tracing::info!(%address, "listening on the new address");
         }
     }
 
@@ -143,7 +148,7 @@ where
                 let greeting = self.spawn(Arc::clone(self).greet(stream, from));
                 self.keep(&mut greetings, host(from), from, greeting);
             }
-            if self.tls.is_some() {
+            if self.checks.tls.is_some() {
                 yield_now().await;
             }
         }
@@ -188,7 +193,7 @@ where
     /// Keeps a removed node from calling as a client. As a peer, it still gets the roster that
     /// tells it of its removal.
     fn check_not_removed(&self, principal: Option<&Principal>) -> Result<(), Error> {
-        match (principal, &self.members) {
+        match (principal, &self.checks.members) {
             (Some(&Principal::Node(node)), Some(peers)) if peers.roster().is_removed(node) => {
                 Err(Error::denied(Error::Removed { node }))
             }
@@ -220,7 +225,7 @@ where
     /// Answers a hello, and starts the task for what follows.
     async fn greet(self: Arc<Self>, stream: TcpStream, from: SocketAddr) {
         let place = OnceLock::new();
-        let check = |found: &Hello, principal: Option<&Principal>| match found.speaker {
+        let respond_to = |found: &Hello, principal: Option<&Principal>| match found.speaker {
             Speaker::Node(node) | Speaker::NewNode(node) if !self.peers.contains_key(&node) => {
                 Err(Error::Stranger { node })
             }
@@ -234,12 +239,16 @@ where
                 Ok(self.hello_to_client())
             }
         };
-        let tls = self.tls.as_ref();
+        let check = |found: &Hello, principal: Option<&Principal>| {
+            self.check_hello(found)?;
+            respond_to(found, principal)
+        };
+        let tls = self.checks.tls.as_ref();
         let Connection {
             hello,
-            receiver,
+            mut receiver,
             mut sender,
-        } = match Connection::answer(stream, &self.hello, &self.settings, tls, check).await {
+        } = match Connection::answer(stream, &self.settings, tls, check).await {
             Ok(connection) => connection,
             // A TCP probe connects, and closes or resets the connection without a hello.
             Err(Error::Closed) => return self.end(from, Ok(())),
@@ -263,8 +272,13 @@ where
                 });
                 self.keep(&mut lock(&self.peers[&peer]), (), from, task);
             }
-            // A new node needs the answer to its hello, and sends no messages.
-            Speaker::NewNode(_) => {}
+            // A new node compares hellos and settings, and sends no messages.
+            Speaker::NewNode(peer) => {
+                if let Some(agreement) = &self.checks.agreement {
+                    let compared = agreement.respond::<()>(peer, &mut receiver, &mut sender);
+                    self.end(from, compared.await.map(drop));
+                }
+            }
             Speaker::Client | Speaker::Operator => {
                 let identity = receiver.principal().map(Principal::to_string);
                 let task = self.spawn(async move {
@@ -279,8 +293,19 @@ where
         }
     }
 
+    /// Compares hellos, and notes if a running peer names another disk for this node.
+    fn check_hello(&self, found: &Hello) -> Result<(), Error> {
+        self.hello.check(found).inspect_err(|error| {
+            if let (Some(peers), Speaker::Node(peer)) = (&self.checks.members, found.speaker)
+                && matches!(error, Error::OtherDisk { node } if *node == peers.me)
+            {
+                peers.on_contradiction(peer);
+            }
+        })
+    }
+
     fn hello_to_client(&self) -> Hello {
-        match self.members {
+        match self.checks.members {
             Some(_) => self.hello.clone().with_rosters(),
             None => self.hello.clone(),
         }
@@ -293,25 +318,37 @@ where
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
-        let Some(peers) = &self.members else {
-            return self.receive_messages(peer, None, receiver).await;
+        let Some(peers) = &self.checks.members else {
+            let first = match &self.checks.agreement {
+                Some(agreement) => agreement.respond(peer, &mut receiver, sender).await?,
+                None => None,
+            };
+            return self.receive_messages(peer, first, receiver).await;
         };
-        let (greeting, first) = match receiver.opening().await? {
-            Some(Opening::Greeting(greeting)) => {
-                // Even a peer that is refused gets the roster, which tells it the reason.
-                sender.greet(&peers.greeting()).await?;
-                (Some(greeting), None)
-            }
+        let (greeting, mut first) = match receiver.opening().await? {
+            Some(Opening::Greeting(greeting)) => (Some(greeting), None),
             Some(Opening::Message(message)) => (None, Some(message)),
             None => return Ok(()),
         };
-        let program = peers.admit(peer, greeting)?;
+        let admitted = peers.admit(peer, greeting);
+        let route = peers.route(peer);
+        if first.is_none() {
+            sender.greet(&peers.greeting()).await?;
+        }
+        let program = admitted?;
+        let receive = async {
+            if first.is_none() {
+                first = receiver.next().await?;
+            }
+            let _open = peers.register(route.clone(), Direction::Inbound);
+            self.receive_messages(peer, first, receiver).await
+        };
         tokio::select! {
             biased;
             error = peers.until_unsupported(peer, program) => Err(error),
-            // The peer dials again, and learns of its removal or its new address.
-            () = peers.until_gone(peer) => Ok(()),
-            ended = self.receive_messages(peer, first, receiver) => ended,
+            // The peer dials again, and learns of the removal or the new address.
+            () = peers.until_ended(&route) => Ok(()),
+            ended = receive => ended,
         }
     }
 

@@ -19,7 +19,7 @@
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use derive_where::derive_where;
@@ -31,12 +31,12 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
+pub(crate) use crate::locks::lock;
 use crate::tls::Tls;
 
-mod address;
+mod agreement;
 mod calls;
 mod connection;
-mod error;
 mod frame;
 mod hello;
 mod introduction;
@@ -46,22 +46,22 @@ mod listener;
 mod outbox;
 mod peers;
 mod room;
-mod roster;
 mod slots;
 mod stream;
 
-pub use address::{Address, NotAnAddress};
+pub use crate::compatibility::VERSION;
+pub use crate::network_error::Error;
+pub use agreement::Agreement;
 pub use calls::{CallError, Caller, Calls, NoAnswer, Request, Response};
 pub use connection::{Connection, Receiver, Sender};
-pub use error::Error;
-pub use hello::{Hello, Speaker, VERSION};
-pub(crate) use introduction::introduce_with_tls;
+pub use hello::{Hello, Speaker};
+pub(crate) use introduction::introduce_with;
 pub use introduction::{Introduction, introduce};
 pub use listener::bind;
 pub use outbox::Outbox;
 pub use peers::Peers;
 pub(crate) use peers::Program;
-pub use roster::{Member, Roster};
+pub use quorate::roster::{Address, Member, NotAnAddress, Roster};
 
 use limit::Limit;
 use room::Room;
@@ -177,9 +177,14 @@ pub struct Counters {
     pub dialled: AtomicU64,
 }
 
-/// Locks what stays in order even if a thread panics.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+/// What a node checks about the other side of a connection, beyond its hello.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Checks {
+    /// `None` if the members are fixed.
+    pub(crate) members: Option<Peers>,
+    pub(crate) tls: Option<Tls>,
+    /// Applies only if the members are fixed.
+    pub(crate) agreement: Option<Agreement>,
 }
 
 fn count(counter: &AtomicU64) {
@@ -207,16 +212,22 @@ impl Transport {
         Message: DeserializeOwned + Send + 'static,
         Request: DeserializeOwned + Send + 'static,
     {
-        Self::start_with(hello, listener, peers, None, None, settings, inboxes)
+        Self::start_with(
+            hello,
+            listener,
+            peers,
+            &Checks::default(),
+            settings,
+            inboxes,
+        )
     }
 
-    /// Like [`Transport::start`]. If there are `members`, their roster replaces the `fixed` peers.
+    /// Like [`Transport::start`]. If `checks` has members, their roster replaces the `fixed` peers.
     pub(crate) fn start_with<Message, Request>(
         hello: &Hello,
         listener: TcpListener,
         fixed: &BTreeMap<ProcessId, Address>,
-        members: Option<&Peers>,
-        tls: Option<&Tls>,
+        checks: &Checks,
         settings: &TransportSettings,
         inboxes: Inboxes<Message, Request>,
     ) -> Self
@@ -224,6 +235,7 @@ impl Transport {
         Message: DeserializeOwned + Send + 'static,
         Request: DeserializeOwned + Send + 'static,
     {
+        let members = checks.members.as_ref();
         let peers: Vec<ProcessId> = match members {
             Some(members) => {
                 let ids = (0..).map(ProcessId).take(ProcessSet::PROCESSES_MAX);
@@ -240,8 +252,7 @@ impl Transport {
             let link = link::Link {
                 hello: hello.clone(),
                 peer,
-                peers: members.cloned(),
-                tls: tls.cloned(),
+                checks: checks.clone(),
                 outbox,
                 counters: Arc::clone(&counters),
                 settings: settings.clone(),
@@ -253,7 +264,7 @@ impl Transport {
                 }
                 None => {
                     let address = fixed[&peer].clone();
-                    let keep_up = async move { link.keep_up(&address).await };
+                    let keep_up = async move { link.keep_up(&address, None).await };
                     tokio::spawn(stop.run_until_cancelled_owned(keep_up))
                 }
             };
@@ -262,8 +273,7 @@ impl Transport {
         let reception = listener::Reception {
             hello: hello.clone(),
             peers: peers.iter().map(|peer| (*peer, of_peer())).collect(),
-            members: members.cloned(),
-            tls: tls.cloned(),
+            checks: checks.clone(),
             operators: Mutex::new(Slots::new(listener::OPERATORS_MAX)),
             identities: Mutex::default(),
             clients: Arc::new(Semaphore::new(

@@ -1,36 +1,22 @@
-//! The peers of a node whose cluster can change its members.
-//!
-//! After the hello, the two nodes of a connection exchange a [`Greeting`], and each adopts the
-//! newer [`Roster`]. A follower that has missed any number of changes therefore accepts the current
-//! leader, and can dial it. A removed or moved node learns of that in the same way.
-//!
-//! A program without membership changes closes the connection when it receives a greeting, and is
-//! dialled again without one. Such a program would take configuration entries for data, so its
-//! connections end with the first change.
+//! The [`Peering`] of a running node, shared by its tasks, and the connections that are open.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
+use quorate::roster::{
+    Changes, Greeting, Incarnation, Peering, Rejection, Relocation, Route, Rules, Standard,
+};
+use tokio::sync::{SetOnce, watch};
 use tokio::time::sleep;
 
 use super::{Address, Error, Roster, lock};
-use crate::storage::Incarnation;
 
 /// How long a removed node keeps its connections. A removed leader still has to announce the commit
 /// index and name its successor.
 const FAREWELL: Duration = Duration::from_millis(500);
-
-/// The frame that each of two nodes sends after the hello.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Greeting {
-    disk: Incarnation,
-    roster: Arc<Roster>,
-}
 
 /// Whether the program of a peer supports membership changes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -39,39 +25,76 @@ pub(crate) enum Program {
     Outdated,
 }
 
+/// Which side has dialled a connection.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Direction {
+    Outbound(Program),
+    Inbound,
+}
+
 /// A node's latest [`Roster`], which its transport, its service and its runtime share.
 #[derive(Clone, Debug)]
 pub struct Peers {
     pub(crate) me: ProcessId,
-    disk: Incarnation,
     pub(crate) allows_remote: bool,
     /// The address of the listener, if the listener is to follow the roster.
     pub(crate) listens_at: Option<Address>,
+    /// The version of the roster with that address. The listener ignores older ones.
+    listens_since: u64,
+    /// The time until which the node is new.
+    probation: Option<Instant>,
     shared: Arc<Shared>,
 }
 
 #[derive(Debug)]
 struct Shared {
-    roster: watch::Sender<Arc<Roster>>,
+    peering: watch::Sender<Peering>,
     /// Whether the next write to the store must include the roster.
     is_unsaved: AtomicBool,
-    /// The peers to which this node has dialled a connection that is still open.
-    connected: Mutex<BTreeMap<ProcessId, Program>>,
+    /// The open connections, by number.
+    connections: Mutex<BTreeMap<u64, (Route, Direction)>>,
+    numbers: AtomicU64,
+    /// The peer to which this node has yielded.
+    contradiction: SetOnce<ProcessId>,
+}
+
+/// Keeps a connection registered as open.
+pub(super) struct Registration<'a> {
+    shared: &'a Shared,
+    number: u64,
+}
+
+impl Drop for Registration<'_> {
+    fn drop(&mut self) {
+        lock(&self.shared.connections).remove(&self.number);
+    }
 }
 
 impl Peers {
     /// The peers of the node `me`, which runs on `disk`. Only loopback addresses are dialled.
     pub fn new(me: ProcessId, disk: Incarnation, roster: Roster) -> Self {
+        Self::relocating(me, disk, roster, None)
+    }
+
+    pub(crate) fn relocating(
+        me: ProcessId,
+        disk: Incarnation,
+        roster: Roster,
+        relocation: Option<Relocation>,
+    ) -> Self {
         let shared = Shared {
             is_unsaved: AtomicBool::new(roster.version > 0),
-            roster: watch::Sender::new(Arc::new(roster)),
-            connected: Mutex::default(),
+            peering: watch::Sender::new(Peering::new(me, disk, Arc::new(roster), relocation)),
+            connections: Mutex::default(),
+            numbers: AtomicU64::new(0),
+            contradiction: SetOnce::new(),
         };
         Self {
             me,
-            disk,
             allows_remote: false,
             listens_at: None,
+            listens_since: 0,
+            probation: None,
             shared: Arc::new(shared),
         }
     }
@@ -88,22 +111,43 @@ impl Peers {
     /// Makes the node move its listener from this address when the roster has another one for it.
     #[must_use]
     pub fn with_listener_at(self, address: Address) -> Self {
+        self.with_listener_since(address, 0)
+    }
+
+    pub(crate) fn with_listener_since(self, address: Address, version: u64) -> Self {
         Self {
             listens_at: Some(address),
+            listens_since: version,
             ..self
         }
     }
 
+    /// Treats the node as new for this long: it stops if a peer names another disk for it.
+    pub(crate) fn with_probation(self, duration: Duration) -> Self {
+        let probation = Some(Instant::now() + duration);
+        Self { probation, ..self }
+    }
+
+    pub(crate) fn probation_left(&self) -> Duration {
+        let left = |end: Instant| end.saturating_duration_since(Instant::now());
+        self.probation.map_or(Duration::ZERO, left)
+    }
+
     /// The latest roster.
     pub fn roster(&self) -> Arc<Roster> {
-        Arc::clone(&self.shared.roster.borrow())
+        Arc::clone(self.shared.peering.borrow().roster())
+    }
+
+    /// A copy of the node's view, if the caller has a request or a relocation is pending.
+    pub(crate) fn peering_if(&self, has_request: bool) -> Option<Peering> {
+        let peering = self.shared.peering.borrow();
+        (has_request || peering.relocation().is_some()).then(|| peering.clone())
     }
 
     /// Waits until the roster meets a condition, and returns that roster.
     pub async fn until(&self, condition: impl Fn(&Roster) -> bool) -> Arc<Roster> {
-        let mut changes = self.shared.roster.subscribe();
-        let roster = changes.wait_for(|roster| condition(roster)).await;
-        Arc::clone(&roster.expect("`self` holds the sender"))
+        let roster = |it: &Peering| condition(it.roster()).then(|| Arc::clone(it.roster()));
+        self.until_some(roster).await
     }
 
     /// Waits until a node has been removed, and has had the time to send its last messages.
@@ -112,16 +156,37 @@ impl Peers {
         sleep(FAREWELL).await;
     }
 
-    /// Adopts a roster if it is newer.
-    pub(crate) fn learn(&self, roster: Arc<Roster>) {
-        self.shared.roster.send_if_modified(|known| {
-            let is_newer = roster.version > known.version;
+    /// Waits until no relocation is pending. Returns the version of the roster that shows that.
+    pub async fn until_relocated(&self) -> u64 {
+        let version = |it: &Peering| it.relocation().is_none().then(|| it.roster().version);
+        self.until_some(version).await
+    }
+
+    async fn until_some<T>(&self, result: impl Fn(&Peering) -> Option<T>) -> T {
+        let mut changes = self.shared.peering.subscribe();
+        loop {
+            if let Some(result) = result(&changes.borrow_and_update()) {
+                return result;
+            }
+            changes.changed().await.expect("`self` holds the sender");
+        }
+    }
+
+    /// Changes the view. If that yields a newer roster, wakes the waiting tasks and has it stored.
+    fn update(&self, change: impl FnOnce(&mut Peering)) {
+        self.shared.peering.send_if_modified(|peering| {
+            let before = peering.roster().version;
+            change(peering);
+            let is_newer = peering.roster().version != before;
             if is_newer {
-                *known = roster;
                 self.save();
             }
             is_newer
         });
+    }
+
+    pub(crate) fn on_applied(&self, changes: &Changes) {
+        self.update(|peering| peering.on_applied(changes));
     }
 
     /// Has the roster stored with the next records, which also marks the store's format.
@@ -131,29 +196,45 @@ impl Peers {
 
     pub(crate) fn take_unsaved(&self) -> Option<Arc<Roster>> {
         let is_unsaved = self.shared.is_unsaved.swap(false, Ordering::Relaxed);
-        is_unsaved.then(|| self.roster())
+        is_unsaved.then(|| Arc::clone(self.shared.peering.borrow().committed()))
     }
 
-    /// The connected peers that run this program.
-    pub(crate) fn connected(&self, program: Program) -> ProcessSet {
-        let connected = lock(&self.shared.connected);
-        let peers = connected.iter().filter(|(_, its)| **its == program);
-        peers.map(|(peer, _)| *peer).collect()
+    pub(super) fn register(&self, route: Route, direction: Direction) -> Registration<'_> {
+        let shared = &*self.shared;
+        let number = shared.numbers.fetch_add(1, Ordering::Relaxed);
+        lock(&shared.connections).insert(number, (route, direction));
+        Registration { shared, number }
     }
 
-    pub(super) fn set_connected(&self, peer: ProcessId, program: Option<Program>) {
-        let mut connected = lock(&self.shared.connected);
-        match program {
-            Some(program) => connected.insert(peer, program),
-            None => connected.remove(&peer),
-        };
+    fn routes(&self, direction: Direction) -> Vec<Route> {
+        let connections = lock(&self.shared.connections);
+        let connections = connections.values().filter(|(_, its)| *its == direction);
+        connections.map(|(route, _)| route.clone()).collect()
+    }
+
+    /// This node, and the peers that are connected in both directions and support changes.
+    pub(crate) fn up(&self) -> ProcessSet {
+        let outbound = self.routes(Direction::Outbound(Program::Current));
+        let inbound = self.routes(Direction::Inbound);
+        (self.shared.peering.borrow()).up(&Standard, &outbound, &inbound)
+    }
+
+    /// The connected peers that do not support changes.
+    pub(crate) fn outdated(&self) -> ProcessSet {
+        let routes = self.routes(Direction::Outbound(Program::Outdated));
+        routes.iter().map(|route| route.peer).collect()
     }
 
     pub(super) fn greeting(&self) -> Greeting {
-        Greeting {
-            disk: self.disk.clone(),
-            roster: self.roster(),
-        }
+        self.shared.peering.borrow().greeting()
+    }
+
+    pub(super) fn route(&self, peer: ProcessId) -> Route {
+        self.shared.peering.borrow().route(peer)
+    }
+
+    pub(super) fn keeps(&self, route: &Route) -> bool {
+        self.shared.peering.borrow().keeps(&Standard, route)
     }
 
     /// Learns from a peer's greeting, if it has sent one, and checks that the peer is a member.
@@ -162,23 +243,32 @@ impl Peers {
         node: ProcessId,
         greeting: Option<Greeting>,
     ) -> Result<Program, Error> {
-        // A removed node may still hold a valid certificate, and could readmit itself by a roster.
-        if self.roster().is_removed(node) {
-            return Err(Error::Removed { node });
+        let program = match greeting {
+            Some(_) => Program::Current,
+            None => Program::Outdated,
+        };
+        let mut admitted = Ok(());
+        self.update(|peering| admitted = peering.admit(&Standard, node, greeting));
+        match admitted {
+            Ok(()) => Ok(program),
+            Err(Rejection::Removed) => Err(Error::Removed { node }),
+            Err(Rejection::OutdatedProgram) => Err(Error::OutdatedProgram { node }),
+            Err(Rejection::OtherDisk) => Err(Error::OtherDisk { node }),
+            Err(_) => Err(Error::Stranger { node }),
         }
-        let disk = greeting.map(|greeting| {
-            self.learn(greeting.roster);
-            greeting.disk
-        });
-        let roster = self.roster();
-        match roster.member(node) {
-            None if roster.is_removed(node) => Err(Error::Removed { node }),
-            None => Err(Error::Stranger { node }),
-            Some(_) if disk.is_none() && roster.version == 0 => Ok(Program::Outdated),
-            Some(_) if disk.is_none() => Err(Error::OutdatedProgram { node }),
-            Some(member) if member.disk == disk => Ok(Program::Current),
-            Some(_) => Err(Error::OtherDisk { node }),
+    }
+
+    /// A running peer has named another disk for this node.
+    pub(super) fn on_contradiction(&self, peer: ProcessId) {
+        if Standard.yields(&self.roster(), !self.probation_left().is_zero()) {
+            // The first such peer is the one to report.
+            let _ = self.shared.contradiction.set(peer);
         }
+    }
+
+    /// Waits until this node must stop, and returns the peer that has contradicted it.
+    pub(crate) async fn until_contradicted(&self) -> ProcessId {
+        *self.shared.contradiction.wait().await
     }
 
     /// Waits until the connections with a program must end because the members have changed.
@@ -188,15 +278,27 @@ impl Peers {
         Error::OutdatedProgram { node }
     }
 
-    /// Waits until a peer has another address than it has now, or has been removed.
-    pub(super) fn until_gone(&self, node: ProcessId) -> impl Future<Output = ()> {
-        let address = move |roster: &Roster| Some(roster.members.get(&node)?.address.clone());
-        let before = address(&self.roster());
-        async move {
-            tokio::select! {
-                _ = self.until(|roster| address(roster) != before) => {}
-                () = self.until_removed(node) => {}
-            }
+    /// Waits until a peer is to be dialled.
+    pub(super) async fn until_dialled(&self, peer: ProcessId) -> (Address, Route) {
+        self.until_some(|it| Some((it.address_to_dial(&Standard, peer)?.clone(), it.route(peer))))
+            .await
+    }
+
+    /// Waits until a connection must end, because one end has moved or the peer was removed.
+    pub(super) async fn until_ended(&self, route: &Route) {
+        tokio::select! {
+            () = self.until_some(|it| (!it.keeps(&Standard, route)).then_some(())) => {}
+            () = self.until_removed(route.peer) => {}
         }
+    }
+
+    /// Waits until this node has another address than `bound`, and returns it.
+    pub(super) async fn until_moved_from(&self, bound: &Address) -> Address {
+        let moved = |peering: &Peering| {
+            let (roster, me) = (peering.roster(), peering.roster().member(self.me)?);
+            let has_moved = roster.version >= self.listens_since && me.address != *bound;
+            has_moved.then(|| me.address.clone())
+        };
+        self.until_some(moved).await
     }
 }

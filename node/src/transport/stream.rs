@@ -1,12 +1,13 @@
 //! The byte stream beneath a connection's frames: TCP, with or without TLS.
 
 use std::fmt::Debug;
-use std::io::Cursor;
+use std::io::{self, Cursor};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, split};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
 
 use super::hello::{Answer, first};
 use super::{Address, Error, TransportSettings};
@@ -23,12 +24,21 @@ pub(super) type Halves = (Box<dyn Reader>, Box<dyn Writer>);
 /// The other side's certificate, or `None` for plain text.
 type Credential = Option<Authenticated>;
 
+/// The IP addresses of a host.
+pub(super) async fn look_up(address: &Address) -> io::Result<Vec<SocketAddr>> {
+    let found: Vec<_> = lookup_host(address.to_string()).await?.collect();
+    match found.is_empty() {
+        true => Err(io::ErrorKind::NotFound.into()),
+        false => Ok(found),
+    }
+}
+
 pub(super) async fn dial(
     address: &Address,
     settings: &TransportSettings,
     tls: Option<&Tls>,
 ) -> Result<(Halves, Credential), Error> {
-    let stream = TcpStream::connect(&address.look_up().await?[..]).await?;
+    let stream = TcpStream::connect(&look_up(address).await?[..]).await?;
     configure(&stream, settings)?;
     match tls.filter(|tls| tls.mode() != Mode::Accept) {
         Some(tls) => {

@@ -193,6 +193,14 @@ fn a_limit_under_which_nothing_could_happen_is_refused() {
             ..limits()
         },
         Limits {
+            in_flight_bytes_max: 0,
+            ..limits()
+        },
+        Limits {
+            reads_max: 0,
+            ..limits()
+        },
+        Limits {
             uncommitted_max: 0,
             ..limits()
         },

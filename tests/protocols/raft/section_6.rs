@@ -6,9 +6,9 @@ use std::num::NonZeroU16;
 use quorate::cluster::{Cluster, Weights};
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{
-    ChangeError, ClientId, ConfigurationError, Extensions, Limits, Members, Membership, Message,
-    OrMembership, Origin, Output, Position, Proposal, Raft, Refusal, Register, Request, Role,
-    Stage, State, Timer, WithMembers,
+    ChangeError, ClientId, ConfigurationError, ENTRY_BYTES, Extensions, Limits, Members,
+    Membership, Message, OrMembership, Origin, Output, Position, Proposal, Raft, Refusal, Register,
+    Request, Role, Stage, State, Timer, WithMembers,
 };
 
 type Machine = WithMembers<Register>;
@@ -116,6 +116,45 @@ fn the_first_voters_must_be_some_of_the_servers() {
         let error = raft.with_voters(voters).unwrap_err();
         assert_eq!(error, ConfigurationError::NotServers { servers: 3 });
     }
+}
+
+/// How many committed entries a learner lacks when it is promoted. A message holds two entries.
+/// Server 0 commits `before` commands before it adds the learner, and `after` commands afterwards.
+fn lag_at_promotion(before: u8, after: u8) -> u64 {
+    let limits = Limits {
+        message_bytes_max: 2 * ENTRY_BYTES,
+        ..Limits::default()
+    };
+    let first = set(&[0]);
+    let raft = Raft::new(2, limits).unwrap().with_voters(first).unwrap();
+    let cluster = Cluster::without_disks(raft.with_lag_max(1024), 0);
+    let mut servers = Servers { cluster, first };
+    servers.expire(0, Timer::Election);
+    let write = |servers: &mut Servers, commands| {
+        for command in 0..commands {
+            assert_eq!(servers.propose(0, OrMembership::Machine(command)), None);
+        }
+    };
+    write(&mut servers, before);
+    servers.change(0, &[0, 1]);
+    write(&mut servers, after);
+    while servers.members(0).latest.stage == Stage::CatchingUp {
+        assert!(servers.cluster.deliver_next());
+    }
+    let Role::Leader(leader) = &servers.state(0).role else {
+        panic!("server 0 leads");
+    };
+    servers.state(0).commit - leader.progress[ProcessId(1)].matched
+}
+
+#[test]
+fn a_learner_is_promoted_only_with_everything_that_was_committed_before_it_was_added() {
+    assert_eq!(lag_at_promotion(40, 0), 0);
+}
+
+#[test]
+fn a_learner_is_promoted_once_one_message_holds_the_entries_that_it_lacks() {
+    assert_eq!(lag_at_promotion(0, 40), 2);
 }
 
 #[test]

@@ -1,13 +1,13 @@
 //! Where a node listens: a machine, by its number or its name, and a port.
 
-use std::fmt::{self, Display};
-use std::io;
-use std::net::SocketAddr;
-use std::str::FromStr;
+use alloc::borrow::ToOwned;
+use alloc::string::{String, ToString};
+use core::fmt::{self, Display};
+use core::net::SocketAddr;
+use core::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
-use tokio::net::lookup_host;
 
 /// An address: `127.0.0.1:4100`, `[::1]:4100` or `node-1.example:4100`. A name is looked up each time that it is needed, for the machine may have got
 /// another number.
@@ -46,19 +46,10 @@ impl Address {
     }
 
     /// Whether two nodes cannot listen on these addresses. `localhost` may be any loopback address.
-    pub(crate) fn collides_with(&self, other: &Self) -> bool {
+    pub fn collides_with(&self, other: &Self) -> bool {
         let is_alias = |one: &Self, other: &Self| one.host == "localhost" && other.is_local();
         self.port == other.port
             && (self.host == other.host || is_alias(self, other) || is_alias(other, self))
-    }
-
-    /// The addresses by number.
-    pub(super) async fn look_up(&self) -> io::Result<Vec<SocketAddr>> {
-        let found: Vec<_> = lookup_host(self.to_string()).await?.collect();
-        match found.is_empty() {
-            true => Err(io::ErrorKind::NotFound.into()),
-            false => Ok(found),
-        }
     }
 }
 

@@ -3,30 +3,33 @@
 //! The decision depends on the committed roster, and on no memory of earlier requests. Any leader
 //! can therefore continue a change that was interrupted.
 
-use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::raft::Stage;
-use thiserror::Error;
+use super::{Address, Change, Incarnation, Member, Objection, Roster, Rules, Update};
+use crate::protocol::{ProcessId, ProcessSet};
+use crate::raft::Stage;
 
-use super::Change;
-use super::changes::Update;
-use crate::storage::Incarnation;
-use crate::transport::{Address, Member, Roster};
-
-/// The facts on which a leader decides.
-#[derive(Debug)]
-pub(super) struct Planner<'a> {
-    pub(super) roster: &'a Roster,
-    /// The members that are up and support changes, including the leader.
-    pub(super) up: ProcessSet,
-    /// The members that are up and do not support changes.
-    pub(super) outdated: ProcessSet,
-    pub(super) allows_remote: bool,
+/// What a leader knows beyond its log.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Conditions {
+    /// The members that are [up](super::Peering::up), including the leader.
+    pub up: ProcessSet,
+    /// The members that are connected and do not support changes.
+    pub outdated: ProcessSet,
+    /// Whether members may have addresses that are not [local](Address::is_local).
+    pub allows_remote: bool,
     /// Whether the leader's listener stays where it is when its address changes.
-    pub(super) has_fixed_listener: bool,
+    pub has_fixed_listener: bool,
 }
 
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) struct Planner<'a, R> {
+    pub(super) rules: &'a R,
+    pub(super) roster: &'a Roster,
+    pub(super) conditions: Conditions,
+}
+
+#[derive(Debug)]
+pub(super) enum Next {
     /// The change is committed for this member.
     Done(ProcessId),
     Propose(Update),
@@ -34,74 +37,16 @@ pub(super) enum Step {
     Wait,
 }
 
-#[derive(Debug, Error)]
-pub(super) enum Objection {
-    #[error("node {0} is not a member: see `quorate member list`")]
-    Unknown(u16),
-    #[error("node {0} was removed from the cluster, and ids are never reused")]
-    Removed(u16),
-    #[error("node {0} is the last voter, and a cluster needs at least one")]
-    LastVoter(u16),
-    #[error(
-        "node {0} is still catching up, and only one change runs at a time: wait for it, or \
-         cancel it with `quorate member remove {0}`"
-    )]
-    UnderWay(u16),
-    #[error(
-        "the change would leave no live quorum: {up} of {voters} voters would be up, and \
-         {} are needed. Start, replace or remove the members that are down first: {down:?}",
-        voters / 2 + 1
-    )]
-    NoQuorum {
-        up: usize,
-        voters: usize,
-        down: Vec<u16>,
-    },
-    #[error("node {0} runs a version that cannot change members: upgrade it first")]
-    OutdatedProgram(u16),
-    #[error(
-        "{0} is the address of node {1}: choose another address, or run `quorate member replace \
-         {1}` if that node has lost its data"
-    )]
-    AddressInUse(Address, u16),
-    #[error("{0} has port 0, which peers cannot dial: choose a port")]
-    NoPort(Address),
-    #[error(
-        "node {0} cannot move, because without it no majority is up that could correct a wrong \
-         address: run `quorate member replace {0} --address ADDRESS` instead"
-    )]
-    Indispensable(u16),
-    #[error("node {0} is still up at {1}: stop it, or give its replacement another --address")]
-    StillUp(u16, Address),
-    #[error(
-        "{0} can be reached from other machines, but traffic is neither encrypted nor \
-         authenticated: use a loopback address, or require TLS or set allow-remote = true on all \
-         nodes"
-    )]
-    Remote(Address),
-    #[error(
-        "the cluster has used all {} node ids, and ids are never reused: stop it, and create a \
-         new cluster from one data directory with `quorate recover`",
-        ProcessSet::PROCESSES_MAX
-    )]
-    NoIds,
-    #[error(
-        "node {0} has run on a different store, and may have forgotten votes and writes: use its \
-         original directory, or run `quorate member replace {0}`"
-    )]
-    OtherDisk(u16),
-}
-
-type Plan = Result<Step, Objection>;
+type Plan = Result<Next, Objection>;
 
 fn only(node: ProcessId) -> ProcessSet {
     ProcessSet::from_iter([node])
 }
 
-impl Planner<'_> {
+impl<R: Rules> Planner<'_, R> {
     pub(super) fn next_step(&self, change: Change) -> Plan {
         if self.roster.membership.stage == Stage::Joint {
-            return Ok(Step::Wait);
+            return Ok(Next::Wait);
         }
         match change {
             Change::Add { address } => self.add(address),
@@ -116,7 +61,7 @@ impl Planner<'_> {
         let added = self.roster.membership.next.without(self.roster.first);
         let mut members = self.roster.current();
         match members.find(|(node, member)| added.contains(*node) && member.address == address) {
-            Some((node, _)) => Ok(Step::Done(node)),
+            Some((node, _)) => Ok(Next::Done(node)),
             None => self.add_learner(address, None),
         }
     }
@@ -127,11 +72,17 @@ impl Planner<'_> {
         };
         let mut members = self.roster.current();
         if let Some((successor, _)) = members.find(|(_, member)| is_successor(member)) {
-            return Ok(Step::Done(successor));
+            return Ok(Next::Done(successor));
         }
         let old = &self.member(node)?.address;
         let address = address.unwrap_or_else(|| old.clone());
-        if address.collides_with(old) && self.up.either(self.outdated).contains(node) {
+        if address.collides_with(old)
+            && self
+                .conditions
+                .up
+                .either(self.conditions.outdated)
+                .contains(node)
+        {
             return Err(Objection::StillUp(node.0, address));
         }
         self.add_learner(address, Some(node))
@@ -148,7 +99,7 @@ impl Planner<'_> {
         let next = staying.either(only(node));
         self.check_programs(staying)?;
         // The learner is promoted only when it is up.
-        check_quorum(next, self.up.either(only(node)))?;
+        self.check_quorum(next, self.conditions.up.either(only(node)))?;
         let learner = Member {
             address,
             disk: None,
@@ -163,7 +114,7 @@ impl Planner<'_> {
     fn remove(&self, node: ProcessId) -> Plan {
         let membership = self.roster.membership;
         if self.roster.is_removed(node) {
-            return Ok(Step::Done(node));
+            return Ok(Next::Done(node));
         }
         let member = self.member(node)?;
         if membership.learners().contains(node) {
@@ -175,7 +126,7 @@ impl Planner<'_> {
             return Err(Objection::LastVoter(node.0));
         }
         self.check_programs(next)?;
-        check_quorum(next, self.up)?;
+        self.check_quorum(next, self.conditions.up)?;
         Ok(match self.roster.version {
             // The first update copies all addresses from the cluster file into the log.
             0 => self.record(node, member.clone()),
@@ -186,37 +137,49 @@ impl Planner<'_> {
     fn set_address(&self, node: ProcessId, address: Address) -> Plan {
         let (mut member, voters) = (self.member(node)?.clone(), self.roster.membership.voters);
         if member.address == address {
-            return Ok(Step::Done(node));
+            return Ok(Next::Done(node));
         }
         self.check_address(&address, None)?;
         self.check_programs(voters)?;
-        let stays_reachable = voters == only(node) && self.has_fixed_listener;
-        if !stays_reachable && check_quorum(voters, self.up.without(only(node))).is_err() {
+        if !self.may_move(node) {
             return Err(Objection::Indispensable(node.0));
         }
         member.address = address;
         Ok(self.record(node, member))
     }
 
+    /// Whether the cluster could still correct the node's new address, should that be wrong.
+    fn may_move(&self, node: ProcessId) -> bool {
+        let membership = self.roster.membership;
+        if membership.servers() == only(node) && self.conditions.has_fixed_listener {
+            return true;
+        }
+        // A learner that has not joined is promoted only after the leader has reached it.
+        let learners = membership.learners().iter();
+        let unjoined = learners.filter(|it| self.roster.disk(*it).is_none());
+        let remaining = self.conditions.up.without(only(node));
+        (self.rules).may_move(membership, remaining.either(unjoined.collect()))
+    }
+
     fn join(&self, node: ProcessId, disk: Incarnation) -> Plan {
         let mut member = self.member(node)?.clone();
         match member.disk.replace(disk.clone()) {
-            None => Ok(self.record(node, member)),
-            Some(known) if known == disk => Ok(Step::Done(node)),
-            Some(_) => Err(Objection::OtherDisk(node.0)),
+            Some(known) if known == disk => Ok(Next::Done(node)),
+            known if self.rules.may_join(known.as_ref()) => Ok(self.record(node, member)),
+            _ => Err(Objection::OtherDisk(node.0)),
         }
     }
 
-    fn record(&self, node: ProcessId, member: Member) -> Step {
+    fn record(&self, node: ProcessId, member: Member) -> Next {
         let mut members = self.roster.members.clone();
         members.insert(node, member);
-        Step::Propose(Update::Members(members))
+        Next::Propose(Update::Members(members))
     }
 
-    fn change_to(&self, next: ProcessSet) -> Step {
+    fn change_to(&self, next: ProcessSet) -> Next {
         let membership = self.roster.membership.change_to(next);
         let membership = membership.expect("the stage, the voters and the id were checked");
-        Step::Propose(Update::Membership(membership))
+        Next::Propose(Update::Membership(membership))
     }
 
     fn member(&self, node: ProcessId) -> Result<&Member, Objection> {
@@ -232,7 +195,7 @@ impl Planner<'_> {
     }
 
     fn check_programs(&self, members: ProcessSet) -> Result<(), Objection> {
-        let outdated = self.outdated.both(members).iter().next();
+        let outdated = self.conditions.outdated.both(members).iter().next();
         outdated.map_or(Ok(()), |node| Err(Objection::OutdatedProgram(node.0)))
     }
 
@@ -245,7 +208,7 @@ impl Planner<'_> {
         if address.port() == 0 {
             return Err(Objection::NoPort(address.clone()));
         }
-        if !address.is_local() && !self.allows_remote {
+        if !address.is_local() && !self.conditions.allows_remote {
             return Err(Objection::Remote(address.clone()));
         }
         let mut members = self.roster.current();
@@ -256,15 +219,15 @@ impl Planner<'_> {
             None => Ok(()),
         }
     }
-}
 
-fn check_quorum(voters: ProcessSet, up: ProcessSet) -> Result<(), Objection> {
-    match voters.both(up).len() > voters.len() / 2 {
-        true => Ok(()),
-        false => Err(Objection::NoQuorum {
-            up: voters.both(up).len(),
-            voters: voters.len(),
-            down: voters.without(up).iter().map(|node| node.0).collect(),
-        }),
+    fn check_quorum(&self, voters: ProcessSet, up: ProcessSet) -> Result<(), Objection> {
+        match self.rules.may_change_to(voters, up) {
+            true => Ok(()),
+            false => Err(Objection::NoQuorum {
+                up: voters.both(up).len(),
+                voters: voters.len(),
+                down: voters.without(up).iter().map(|node| node.0).collect(),
+            }),
+        }
     }
 }

@@ -1,16 +1,51 @@
 //! The members of a cluster, with their addresses and disks.
 
-use std::collections::BTreeMap;
+use alloc::collections::BTreeMap;
+use alloc::string::String;
 
-use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::raft::Membership;
+use auto_impl::auto_impl;
 use serde::{Deserialize, Serialize};
 
 use super::Address;
-use crate::storage::{self, Disks, Incarnation, Store};
+use crate::protocol::{ProcessId, ProcessSet};
+use crate::raft::Membership;
+
+/// The identity of a store. It is drawn at random when the store is created, so that a replaced
+/// disk cannot pass for the original.
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+pub struct Incarnation(String);
+
+impl Incarnation {
+    /// An incarnation with this name, which no other store of the cluster may ever have.
+    pub fn new(name: String) -> Self {
+        Self(name)
+    }
+
+    /// The name.
+    pub fn name(&self) -> &str {
+        &self.0
+    }
+}
+
+/// The incarnations of a cluster's stores, by node.
+pub type Disks = BTreeMap<ProcessId, Incarnation>;
+
+/// A store that keeps the latest roster of its node.
+#[auto_impl(&, &mut, Box, Rc, Arc)]
+pub trait RosterStore {
+    /// Why the store cannot be read.
+    type Error;
+
+    /// The roster that was written last.
+    ///
+    /// # Errors
+    ///
+    /// If the store cannot be read.
+    fn last_roster(&self) -> Result<Option<Roster>, Self::Error>;
+}
 
 /// A node that is or was a member of a cluster.
-#[derive(Clone, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Member {
     /// The address that peers and clients dial.
@@ -26,7 +61,7 @@ pub struct Member {
 /// Committed states are totally ordered, so any node or client may adopt a roster with a higher
 /// version from any other. Rosters decide only who connects to whom. Raft takes its quorums from
 /// the log.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Roster {
     /// The number of entries that have changed the roster. Version 0 comes from the cluster file.
@@ -70,8 +105,8 @@ impl Roster {
     /// # Errors
     ///
     /// If the store cannot be read.
-    pub fn stored(store: &Store) -> Result<Option<Self>, storage::Error> {
-        Ok(store.roster::<Self>()?.filter(|roster| roster.version > 0))
+    pub fn stored<S: RosterStore>(store: &S) -> Result<Option<Self>, S::Error> {
+        Ok(store.last_roster()?.filter(|roster| roster.version > 0))
     }
 
     /// The voters and the learners, in the order of their ids.
@@ -84,6 +119,16 @@ impl Roster {
     pub fn member(&self, node: ProcessId) -> Option<&Member> {
         let is_current = self.membership.servers().contains(node);
         self.members.get(&node).filter(|_| is_current)
+    }
+
+    /// The address of a current or former member.
+    pub fn address(&self, node: ProcessId) -> Option<&Address> {
+        Some(&self.members.get(&node)?.address)
+    }
+
+    /// The disk of a current or former member that has joined.
+    pub fn disk(&self, node: ProcessId) -> Option<&Incarnation> {
+        self.members.get(&node)?.disk.as_ref()
     }
 
     /// Whether the node was a member, and can never be one again.
@@ -99,9 +144,9 @@ impl Roster {
         })
     }
 
-    /// The disks of the first nodes. Every member names these in its [`Hello`](super::Hello).
+    /// The disks of the first nodes. Every member names these in its hello.
     pub fn first_disks(&self) -> Disks {
-        let disk = |node| Some((node, self.members.get(&node)?.disk.clone()?));
+        let disk = |node| Some((node, self.disk(node)?.clone()));
         self.first.iter().filter_map(disk).collect()
     }
 }

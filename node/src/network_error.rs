@@ -3,12 +3,11 @@
 use std::fmt::Display;
 use std::io;
 
-use super::{Address, VERSION};
 use quorate::protocol::ProcessId;
+use quorate::roster::Address;
 use thiserror::Error;
 
-/// The beginning of a denial's text, on the wire and in a [`CallError`](super::CallError).
-pub(super) const DENIED: &str = "access denied: ";
+use crate::compatibility::{DENIED, VERSION, WRONG_STORE};
 
 /// Why a connection is closed, or nothing is sent by it.
 #[derive(Debug, Error)]
@@ -115,6 +114,26 @@ pub enum Error {
         /// The node.
         node: ProcessId,
     },
+    /// A node names other disks than those that the client knows for its cluster.
+    #[error(
+        "{WRONG_STORE}node {} belongs to another cluster of the same name. If it was started on an \
+         empty directory, stop it and run `quorate member replace {}`. If the whole cluster was \
+         created again, use its cluster file, and delete the old cluster.members.json",
+        .node.0,
+        .node.0
+    )]
+    WrongStore {
+        /// The node.
+        node: ProcessId,
+    },
+    /// The settings of the two nodes are unsafe together.
+    #[error("unsafe difference from the settings of node {}: {why}", .node.0)]
+    OtherSettings {
+        /// The other node.
+        node: ProcessId,
+        /// The difference, and how to resolve it.
+        why: String,
+    },
     /// The other side belongs to a cluster with another number of nodes.
     #[error(
         "the peer's cluster has {found} nodes, not {expected}: use the same cluster file on all \
@@ -198,7 +217,7 @@ impl Error {
     }
 
     /// The error for a refusal that a node has sent.
-    pub(super) fn refusal(why: String) -> Self {
+    pub(crate) fn refusal(why: String) -> Self {
         match why.strip_prefix(DENIED) {
             Some(why) => Self::denied(why),
             None => Self::Refused { why },

@@ -1,0 +1,97 @@
+//! Builds a node of the key-value store.
+
+use std::time::Duration;
+
+use quorate::raft::Limits;
+use quorate::roster::{Address, Relocation, Roster};
+
+use super::{KeyValue, KeyValueSettings, MemberService, Protocol};
+use crate::runtime::{Assembly, Error, NodeSettings, Site};
+use crate::storage::DiskSpace;
+use crate::transport::Peers;
+
+/// The time that a peer is given to complete a handshake after it has begun to dial a new node.
+const HANDSHAKE: Duration = Duration::from_millis(200);
+
+/// The settings of a node of the key-value store.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct MemberSettings {
+    /// Timeouts and compaction.
+    pub service: KeyValueSettings,
+    /// Raft's flow control.
+    pub limits: Limits,
+    /// The free space of the node's disk.
+    pub disk: DiskSpace,
+    /// For a node that is not one of the first: a roster in which it has joined.
+    pub joined: Option<Roster>,
+    /// New addresses of the members that may not be committed yet.
+    pub relocation: Option<Relocation>,
+    /// Whether members may have addresses that are not [local](Address::is_local).
+    pub allows_remote: bool,
+    /// The address of the listener, and the version of the roster that has it. The listener follows
+    /// later rosters. With `None`, it stays where it is.
+    pub listens_at: Option<(Address, u64)>,
+}
+
+impl Default for MemberSettings {
+    fn default() -> Self {
+        Self {
+            service: KeyValueSettings::default(),
+            limits: Limits {
+                // A burst of writes alone must not make a leader ignore its followers.
+                uncommitted_bytes_max: NodeSettings::default().backlog_max / 4,
+                // A follower that catches up may receive and apply all of this in one iteration of
+                // its event loop.
+                in_flight_bytes_max: 4 << 20,
+                ..Limits::default()
+            },
+            disk: DiskSpace::default(),
+            joined: None,
+            relocation: None,
+            allows_remote: false,
+            listens_at: None,
+        }
+    }
+}
+
+/// Builds a node of the key-value store, whose cluster can change its members.
+///
+/// A new node whose disk is not named in [`Site::disks`] may have replaced a lost one. It does not
+/// campaign until the members of an existing cluster have had the time to dial it, and stops with
+/// [`Error::Contradicted`] if they do.
+///
+/// # Errors
+///
+/// As for [`Site::assemble`], or if a limit is zero.
+pub async fn assemble(
+    mut site: Site,
+    settings: MemberSettings,
+) -> Result<Assembly<Protocol, MemberService>, Error> {
+    let is_new =
+        settings.joined.is_none() && site.disks.is_empty() && site.store.bytes(site.me)? == 0;
+    let roster = match settings.joined {
+        Some(roster) => roster,
+        None => {
+            let disks = site.first_disks().await?;
+            Roster::stored(&site.store)?.unwrap_or_else(|| Roster::new(&site.nodes, &disks))
+        }
+    };
+    let (disks, disk) = (roster.first_disks(), site.store.incarnation()?);
+    let peers = Peers::relocating(site.me, disk, roster, settings.relocation);
+    let mut peers = peers.with_remote(settings.allows_remote);
+    if let Some((address, version)) = settings.listens_at {
+        peers = peers.with_listener_since(address, version);
+    }
+    if is_new {
+        peers = peers.with_probation(site.settings.transport.redial_max + HANDSHAKE);
+    }
+    // Snapshots replace the log long before a checkpoint would.
+    let log_bytes_max = settings.service.snapshot_bytes.saturating_mul(4);
+    site.settings.log_bytes_max = usize::try_from(log_bytes_max).unwrap_or(usize::MAX);
+    let store = KeyValue::new(site.me, settings.service).with_disk(settings.disk);
+    let (nodes, tls) = (site.nodes.clone(), site.tls.clone());
+    let service = MemberService::new(store, &site.cluster, nodes, peers.clone(), tls);
+    let protocol = service.protocol(settings.limits)?;
+    site.assemble_with(disks, Some(peers), protocol, service)
+}

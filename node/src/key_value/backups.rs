@@ -1,0 +1,99 @@
+//! The backups that a leader serves to clients, one at a time.
+
+use std::time::{Duration, Instant};
+
+use quorate::raft::State;
+
+use super::backup::contents;
+use super::waiting::WaitingClient;
+use super::{Answer, Chunk, Map, Refusal, Summary};
+
+/// The time after which a backup is dropped, if the client requests no further part.
+const DROPPED_AFTER: Duration = Duration::from_secs(60);
+/// The time after which another backup may take its place.
+const REPLACED_AFTER: Duration = Duration::from_secs(3);
+
+/// The map as it was at one index. It shares its pages with the map, which copies those that it changes.
+#[derive(Debug)]
+struct BackupSource {
+    /// The number of the backup, which the client has drawn.
+    number: u64,
+    summary: Summary,
+    chunks: Vec<Chunk>,
+    /// The time of the last request.
+    requested: Instant,
+    /// Whether the client has requested the last part.
+    is_complete: bool,
+}
+
+impl BackupSource {
+    fn new(number: u64, state: &State<Map>) -> Self {
+        let (summary, chunks) = contents(state);
+        Self {
+            number,
+            summary,
+            chunks,
+            requested: Instant::now(),
+            is_complete: false,
+        }
+    }
+
+    /// Whether the client has gone.
+    fn is_abandoned(&self) -> bool {
+        self.requested.elapsed() > DROPPED_AFTER
+    }
+
+    /// Whether no other backup may take its place yet.
+    fn is_busy(&self) -> bool {
+        !self.is_complete && self.requested.elapsed() < REPLACED_AFTER
+    }
+
+    /// The answer to a client that begins the backup.
+    fn begun(&self) -> Answer {
+        Answer::Backup {
+            summary: self.summary,
+            parts: self.chunks.len() as u64,
+        }
+    }
+
+    fn part(&mut self, part: u64) -> Result<Answer, Refusal> {
+        self.requested = Instant::now();
+        self.is_complete |= part.saturating_add(1) >= self.chunks.len() as u64;
+        let chunk = usize::try_from(part)
+            .ok()
+            .and_then(|part| self.chunks.get(part));
+        chunk.cloned().map(Answer::Part).ok_or(Refusal::NoBackup)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Backups {
+    /// The clients whose linearizable read has succeeded in this iteration of the event loop, each
+    /// with the number of its backup.
+    confirmed: Vec<(u64, WaitingClient)>,
+    source: Option<BackupSource>,
+}
+
+impl Backups {
+    pub(super) fn on_confirmed(&mut self, number: u64, client: WaitingClient) {
+        self.confirmed.push((number, client));
+    }
+
+    /// Begins the confirmed backups, and drops an abandoned one.
+    pub(super) fn update(&mut self, state: &State<Map>) {
+        self.source.take_if(|source| source.is_abandoned());
+        for (number, client) in self.confirmed.drain(..) {
+            let source = self.source.as_ref();
+            let is_busy = source.is_some_and(|other| other.number != number && other.is_busy());
+            client.answer(match is_busy {
+                true => Err(Refusal::Full),
+                false => Ok(self.source.insert(BackupSource::new(number, state)).begun()),
+            });
+        }
+    }
+
+    pub(super) fn part(&mut self, number: u64, part: u64) -> Result<Answer, Refusal> {
+        let source = self.source.as_mut().filter(|it| it.number == number);
+        source.ok_or(Refusal::NoBackup)?.part(part)
+    }
+}

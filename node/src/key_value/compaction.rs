@@ -1,0 +1,140 @@
+//! Decides when a snapshot replaces the log, and takes the node through the steps.
+
+use std::sync::Arc;
+
+use quorate::raft::{Durable, Entry, Index, Log, Record, Request, State, StateMachine};
+
+use super::reclaim::Reclaim;
+use super::{Command, Map};
+use crate::cleaner::drop_in_background;
+use crate::storage::DiskSpace;
+
+/// The committed entries that no snapshot covers. Each counts at least as its size in memory, however little it changes in the map.
+#[derive(Debug, Default)]
+struct Uncompacted {
+    after: Index,
+    through: Index,
+    bytes: u64,
+}
+
+impl Uncompacted {
+    /// Counts the entries that were committed since the last call.
+    fn update(&mut self, state: &State<Map>) {
+        let taken = state.taken.as_ref();
+        let after = taken.map_or(state.log.before(), |taken| taken.last).index;
+        if after != self.after {
+            (self.after, self.through, self.bytes) = (after, after, 0);
+        }
+        if self.through < state.commit {
+            let size = |entry: &Entry<Command>| match entry {
+                Entry::Command { command, .. } => Map::size(command).max(size_of_val(entry)),
+                Entry::NoOp | Entry::OpenSession { .. } => size_of_val(entry),
+            };
+            self.bytes += state.log.bytes(self.through, state.commit, size) as u64;
+            self.through = state.commit;
+        }
+    }
+}
+
+/// The state of a compaction.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+enum Phase {
+    /// There is none.
+    None,
+    /// The server is to take a snapshot.
+    Begins,
+    /// The server was asked for a snapshot.
+    Requested,
+    /// The snapshot is being written to the disk.
+    Writes,
+    /// The snapshot is on the disk, and is to replace the log.
+    Ends,
+}
+
+#[derive(Debug)]
+pub(super) struct Compaction {
+    phase: Phase,
+    snapshot_bytes: u64,
+    uncompacted: Uncompacted,
+    /// The size of the uncompacted entries, in bytes, at which the next snapshot is requested.
+    threshold: u64,
+    /// A share of the log that is compacted in this iteration of the event loop, so that the step
+    /// frees little. Another thread frees the rest.
+    compacted: Option<Log<Command>>,
+    reclaim: Reclaim,
+}
+
+impl Compaction {
+    pub(super) fn new(snapshot_bytes: u64) -> Self {
+        Self {
+            phase: Phase::None,
+            snapshot_bytes,
+            uncompacted: Uncompacted::default(),
+            threshold: draw_threshold(snapshot_bytes),
+            compacted: None,
+            reclaim: Reclaim::new(),
+        }
+    }
+
+    /// Begins a compaction if one is due. Called after each iteration of the event loop.
+    pub(super) fn update(&mut self, state: &State<Map>, disk: &DiskSpace) {
+        if state.taken.is_none() && self.phase != Phase::Begins {
+            // There was nothing to take, or a later snapshot of the leader has replaced it.
+            self.phase = Phase::None;
+        }
+        if let Some(log) = self.compacted.take() {
+            drop_in_background(log);
+        }
+        self.uncompacted.update(state);
+        let log_bytes = self.uncompacted.bytes;
+        (self.reclaim).update(state, log_bytes, disk, self.snapshot_bytes);
+        let is_due = log_bytes >= self.threshold || self.reclaim.needs_snapshot(state);
+        if is_due && self.phase == Phase::None {
+            self.threshold = draw_threshold(self.snapshot_bytes);
+            self.phase = Phase::Begins;
+        }
+    }
+
+    pub(super) fn take_request(&mut self, state: &State<Map>) -> Option<Request<Map>> {
+        match self.phase {
+            Phase::Begins => {
+                self.phase = Phase::Requested;
+                Some(Request::TakeSnapshot)
+            }
+            Phase::Ends => {
+                self.phase = Phase::None;
+                self.compacted = Some(state.log.clone());
+                // A later snapshot of the leader may have replaced it.
+                state.taken.as_ref().map(|_| Request::Compact)
+            }
+            Phase::None | Phase::Requested | Phase::Writes => None,
+        }
+    }
+
+    /// The snapshot that the server has taken, as the record that will replace its log. It covers
+    /// only committed entries, which no later record changes.
+    pub(super) fn prepare(&mut self, state: &State<Map>) -> Option<(Record<Map>, Durable<Map>)> {
+        let snapshot = state.taken.as_ref()?;
+        (self.phase == Phase::Requested).then(|| {
+            self.phase = Phase::Writes;
+            let record = Record::Snapshot {
+                snapshot: Arc::clone(snapshot),
+                keeps_suffix: true,
+            };
+            (record, state.durable_with(snapshot))
+        })
+    }
+
+    pub(super) fn on_prepared(&mut self) {
+        self.phase = Phase::Ends;
+    }
+
+    pub(super) fn take_shrink(&mut self, state: &State<Map>) -> bool {
+        self.reclaim.take_shrink(state)
+    }
+}
+
+/// The threshold is random, so that the nodes of a cluster seldom compact at the same time.
+fn draw_threshold(snapshot_bytes: u64) -> u64 {
+    snapshot_bytes.saturating_add(fastrand::u64(..=snapshot_bytes / 2))
+}

@@ -1,0 +1,282 @@
+//! The keys and values of the map: a state machine that knows nothing of members.
+
+use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
+
+use super::page::{FREED_AT_ONCE_MAX, Page, Pages};
+use super::{Command, Query, Reply};
+use crate::cleaner::drop_in_background;
+use quorate::raft::StateMachine;
+
+/// Bytes of pairs in a part of a snapshot, and in an answer to a range: at least one pair, and no more than reaches this.
+const CHUNK_BYTES: usize = 1 << 20;
+
+/// A part of a map: some of its pairs, in order.
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+pub struct Chunk {
+    written: u64,
+    pairs: Pages,
+}
+
+impl Chunk {
+    /// A chunk with one pair, in a snapshot of these pairs.
+    pub(super) fn of_pair(beside: &Pairs, key: &[u8], value: &[u8]) -> Self {
+        let mut page = Page::default();
+        page.put(key, value);
+        let (written, pairs) = (beside.written, Pages(vec![Arc::new(page)]));
+        Self { written, pairs }
+    }
+
+    pub(super) fn first_pair(&self) -> Option<(&[u8], &[u8])> {
+        self.pairs.0.first()?.pairs().next()
+    }
+}
+
+/// Pages by the first key that belongs into each. The first page begins with the empty key, so that every key belongs into one.
+#[derive(Clone, Debug, Default)]
+pub struct Pairs {
+    pages: BTreeMap<First, Arc<Page>>,
+    /// The number of keys.
+    pub(super) count: usize,
+    /// The sum of the hashes of all pairs.
+    pub(super) pairs_hash: u64,
+    /// Bytes of all commands that were applied.
+    pub(super) written: u64,
+}
+
+/// The first key of a page. Mostly the prefix decides a comparison, without a look elsewhere in memory.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+struct First {
+    /// The key's first bytes, and zeros if it is shorter.
+    prefix: u128,
+    key: SmallVec<[u8; 24]>,
+}
+
+impl From<&[u8]> for First {
+    fn from(key: &[u8]) -> Self {
+        let mut prefix = [0; size_of::<u128>()];
+        let length = key.len().min(prefix.len());
+        prefix[..length].copy_from_slice(&key[..length]);
+        Self {
+            prefix: u128::from_be_bytes(prefix),
+            key: SmallVec::from_slice(key),
+        }
+    }
+}
+
+/// A follower that installs a snapshot drops its map in a step.
+impl Drop for Pairs {
+    fn drop(&mut self) {
+        if self.pages.len() > FREED_AT_ONCE_MAX {
+            drop_in_background(std::mem::take(&mut self.pages));
+        }
+    }
+}
+
+impl PartialEq for Pairs {
+    fn eq(&self, other: &Self) -> bool {
+        (self.written, self.count) == (other.written, other.count) && self.pairs().eq(other.pairs())
+    }
+}
+
+impl Eq for Pairs {}
+
+impl Hash for Pairs {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.written.hash(state);
+        self.count.hash(state);
+        self.pairs().for_each(|pair| pair.hash(state));
+    }
+}
+
+impl Pairs {
+    /// The size of all keys and values, in bytes. This visits every page.
+    pub(super) fn bytes(&self) -> u64 {
+        self.pages.values().map(|page| page.bytes() as u64).sum()
+    }
+
+    /// The page into which a key belongs.
+    fn page(&self, key: &[u8]) -> Option<&Page> {
+        let mut pages = self.pages.range(..=First::from(key));
+        pages.next_back().map(|(_, page)| &**page)
+    }
+
+    /// The same page, to be changed. It is copied if a snapshot has it, too.
+    fn page_mut(&mut self, key: &[u8]) -> &mut Page {
+        if self.pages.is_empty() {
+            self.pages.insert(First::from(&[][..]), Arc::default());
+        }
+        let page = self.pages.range_mut(..=First::from(key)).next_back();
+        let (_, page) = page.expect("the first page begins with the empty key");
+        Arc::make_mut(page)
+    }
+
+    /// Gives a key a value.
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        let page = self.page_mut(key);
+        let before = page.hash();
+        let is_new = page.put(key, value);
+        let added = page.hash().wrapping_sub(before);
+        if page.is_too_long() {
+            let second = page.split();
+            let first = First::from(second.key(0));
+            self.pages.insert(first, Arc::new(second));
+        }
+        self.count += usize::from(is_new);
+        self.pairs_hash = self.pairs_hash.wrapping_add(added);
+    }
+
+    /// Takes a key out. Returns whether it was there.
+    fn delete(&mut self, key: &[u8]) -> bool {
+        let is_there = self.get(key).is_some();
+        if is_there {
+            let page = self.page_mut(key);
+            let before = page.hash();
+            page.delete(key);
+            let removed = before.wrapping_sub(page.hash());
+            self.pairs_hash = self.pairs_hash.wrapping_sub(removed);
+            self.count -= 1;
+            self.join(key);
+        }
+        is_there
+    }
+
+    /// Joins the page of a key with the one before it, if both are small.
+    fn join(&mut self, key: &[u8]) {
+        let mut pages = self.pages.range_mut(..=First::from(key)).rev();
+        if let (Some((first, page)), Some((_, before))) = (pages.next(), pages.next())
+            && page.is_small()
+            && before.is_small()
+        {
+            let first = first.clone();
+            Arc::make_mut(before).append(page);
+            self.pages.remove(&first);
+        }
+    }
+
+    fn get(&self, key: &[u8]) -> Option<Bytes> {
+        self.page(key)?.get(key)
+    }
+
+    /// All pairs, in order.
+    fn pairs(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
+        self.pages.values().flat_map(|page| page.pairs())
+    }
+
+    /// The pairs from this key on.
+    fn pairs_from(&self, key: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> + use<'_> {
+        let begin = self.pages.range(..=First::from(key)).next_back();
+        let before = begin.map_or(0, |(_, page)| page.rank(key));
+        let pages = begin
+            .into_iter()
+            .flat_map(|(first, _)| self.pages.range(first..));
+        pages.flat_map(|(_, page)| page.pairs()).skip(before)
+    }
+
+    fn range(&self, from: &Bytes, to: Option<&Bytes>, limit: u64) -> Reply {
+        let mut pairs = Vec::new();
+        let mut bytes = 0;
+        for (key, value) in self.pairs_from(from) {
+            if to.is_some_and(|to| key >= &to[..]) {
+                break;
+            }
+            if pairs.len() as u64 >= limit || bytes >= CHUNK_BYTES {
+                return Reply::Pairs { pairs, more: true };
+            }
+            bytes += key.len() + value.len();
+            pairs.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
+        }
+        Reply::Pairs { pairs, more: false }
+    }
+}
+
+impl StateMachine for Pairs {
+    type Command = Command;
+    type Query = Query;
+    type Reply = Reply;
+    type Chunk = Chunk;
+
+    fn apply(&mut self, command: &Command) -> Reply {
+        self.written += Self::size(command) as u64;
+        match command {
+            Command::Put { key, value } => {
+                self.put(key, value);
+                Reply::Done
+            }
+            Command::Delete { key } => Reply::Swapped(self.delete(key)),
+            Command::CompareAndSwap { key, expected, new } => {
+                let is_expected = self.get(key) == *expected;
+                match new {
+                    _ if !is_expected => {}
+                    Some(value) => self.put(key, value),
+                    None => {
+                        self.delete(key);
+                    }
+                }
+                Reply::Swapped(is_expected)
+            }
+        }
+    }
+
+    fn query(&self, query: &Query) -> Reply {
+        match query {
+            Query::Get { key } => Reply::Value(self.get(key)),
+            Query::Range { from, to, limit } => self.range(from, to.as_ref(), *limit),
+        }
+    }
+
+    fn snapshot(&self) -> Vec<Chunk> {
+        let written = self.written;
+        let (mut chunks, mut pairs, mut bytes) = (Vec::new(), Pages::default(), 0);
+        for page in self.pages.values().filter(|page| !page.is_empty()) {
+            bytes += page.bytes();
+            pairs.0.push(Arc::clone(page));
+            if bytes >= CHUNK_BYTES {
+                let pairs = std::mem::take(&mut pairs);
+                chunks.push(Chunk { written, pairs });
+                bytes = 0;
+            }
+        }
+        chunks.push(Chunk { written, pairs });
+        chunks
+    }
+
+    fn restore(chunks: &[Chunk]) -> Option<Self> {
+        let written = chunks.first()?.written;
+        let pages = || chunks.iter().flat_map(|chunk| &chunk.pairs.0);
+        if !pages().is_sorted_by(|page, next| page.last_key() < next.first_key()) {
+            return None;
+        }
+        let first_keys = pages().map(|page| page.first_key()).skip(1);
+        let first_keys = std::iter::once(None).chain(first_keys);
+        let first_keys = first_keys.map(|key| First::from(key.unwrap_or_default()));
+        Some(Self {
+            pages: first_keys.zip(pages().cloned()).collect(),
+            count: pages().map(|page| page.len()).sum(),
+            pairs_hash: pages().fold(0, |sum, page| sum.wrapping_add(page.hash())),
+            written,
+        })
+    }
+
+    fn chunk_size(chunk: &Chunk) -> usize {
+        chunk.pairs.bytes()
+    }
+
+    fn size(command: &Command) -> usize {
+        /// The size of a command without its keys and values, in bytes, roughly.
+        const REST: usize = 16;
+        let length = |value: &Option<Bytes>| value.as_ref().map_or(0, Bytes::len);
+        REST + match command {
+            Command::Put { key, value } => key.len() + value.len(),
+            Command::Delete { key } => key.len(),
+            Command::CompareAndSwap { key, expected, new } => {
+                key.len() + length(expected) + length(new)
+            }
+        }
+    }
+}

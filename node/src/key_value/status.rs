@@ -1,0 +1,108 @@
+//! What a node reports about itself and its followers.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use quorate::protocol::ProcessId;
+use quorate::raft::{Index, Message, Role as RaftRole, State};
+
+use super::{KeyValueSettings, Map, Role, Status};
+use crate::storage::DiskSpace;
+
+/// The number of rejections in a row after which a follower's disk is taken for an older copy. A single rejection may have come late, by a
+/// connection that has broken since.
+const REJECTIONS: u32 = 3;
+
+/// The number of turns whose hashes a node remembers.
+const HASHES_MAX: usize = 1 << 10;
+
+#[derive(Debug, Default)]
+pub(super) struct Observations {
+    /// How many times in a row each follower has rejected entries that it had acknowledged to this
+    /// leader.
+    rejections: BTreeMap<ProcessId, u32>,
+    /// The latest hashes of the map, by the index of the last applied entry.
+    hashes: VecDeque<(Index, u64)>,
+}
+
+impl Observations {
+    pub(super) fn on_message(
+        &mut self,
+        state: &State<Map>,
+        from: ProcessId,
+        message: &Message<Map>,
+    ) {
+        if let Message::Appended { .. } = message {
+            self.rejections.remove(&from);
+        } else if state.shows_lost_entries(from, message) {
+            let count = self.rejections.entry(from).or_default();
+            *count += 1;
+            if *count == REJECTIONS {
+                tracing::error!(
+                    node = from.0,
+                    "a follower has lost entries that it had acknowledged: its disk is an older \
+                     copy. Stop the follower, because it could help elect a leader that lacks \
+                     these entries. Then run `quorate member replace`"
+                );
+            }
+        }
+    }
+
+    pub(super) fn on_leadership_change(&mut self) {
+        self.rejections.clear();
+    }
+
+    pub(super) fn record_hash(&mut self, state: &State<Map>) {
+        if self.hashes.back().map(|(index, _)| *index) != Some(state.commit) {
+            if self.hashes.len() == HASHES_MAX {
+                self.hashes.pop_front();
+            }
+            let hash = state.applied.machine.pairs_hash();
+            self.hashes.push_back((state.commit, hash));
+        }
+    }
+
+    pub(super) fn hashes(&self) -> Vec<(Index, u64)> {
+        self.hashes.iter().copied().collect()
+    }
+
+    pub(super) fn status(
+        &self,
+        me: ProcessId,
+        settings: &KeyValueSettings,
+        disk: &DiskSpace,
+        state: &State<Map>,
+    ) -> Status {
+        let (role, matched) = match &state.role {
+            RaftRole::Follower(_) => (Role::Follower, Vec::new()),
+            RaftRole::PreCandidate { .. } | RaftRole::Candidate { .. } => {
+                (Role::Candidate, Vec::new())
+            }
+            RaftRole::Leader(leader) => {
+                let matched = leader.progress.iter().map(|progress| progress.matched);
+                let servers = (0..).map(ProcessId).zip(matched);
+                let others = servers.filter(|(server, _)| *server != me);
+                let silence = settings.heartbeat * (u32::from(leader.unanswered) + 1);
+                let role = match leader.unanswered == 0 || silence <= settings.election {
+                    true => Role::Leader,
+                    false => Role::LeaderWithoutQuorum,
+                };
+                (role, others.collect())
+            }
+        };
+        let forgetful = self.rejections.iter();
+        let forgetful = forgetful.filter(|(_, count)| **count >= REJECTIONS);
+        Status {
+            node: me,
+            role,
+            term: state.term,
+            leader: state.leader(me),
+            commit: state.commit,
+            last: state.log.last().index,
+            snapshot: state.log.before().index,
+            keys: state.applied.machine.len() as u64,
+            matched,
+            forgetful: forgetful.map(|(follower, _)| *follower).collect(),
+            is_disk_low: disk.is_low(),
+        }
+    }
+}

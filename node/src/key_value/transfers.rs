@@ -1,0 +1,66 @@
+//! Leadership transfers: those that clients request, and the one before a leader stops.
+
+use quorate::protocol::ProcessId;
+use quorate::raft::{Request, Role, State};
+
+use super::waiting::WaitingClient;
+use super::{Answer, Map};
+
+/// The state of a node's departure: a leader transfers leadership before its node stops.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+enum Departure {
+    /// The node was not told to stop, or does not lead.
+    #[default]
+    None,
+    /// The leadership transfer is under way.
+    HandsOver,
+    /// The leadership transfer has failed.
+    Alone,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Transfers {
+    /// The targets of the transfers that were not submitted yet.
+    requested: Vec<Option<ProcessId>>,
+    waiting: Vec<WaitingClient>,
+    departure: Departure,
+}
+
+impl Transfers {
+    pub(super) fn request(&mut self, to: Option<ProcessId>, client: WaitingClient) {
+        self.requested.push(to);
+        self.waiting.push(client);
+    }
+
+    pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<Map>> {
+        self.requested.drain(..).map(Request::Transfer)
+    }
+
+    /// The transfer has failed. Returns the clients that waited for it.
+    pub(super) fn on_failure(&mut self) -> Vec<WaitingClient> {
+        if self.departure == Departure::HandsOver {
+            self.departure = Departure::Alone;
+        }
+        std::mem::take(&mut self.waiting)
+    }
+
+    pub(super) fn on_other_leader(&mut self, leader: ProcessId) {
+        for client in self.waiting.drain(..) {
+            client.answer(Ok(Answer::Leads(leader)));
+        }
+    }
+
+    /// Whether the node may stop. A leader transfers leadership first, and stays until it knows the
+    /// new leader, to which it redirects clients.
+    pub(super) fn leave(&mut self, me: ProcessId, state: &State<Map>) -> bool {
+        let Role::Leader(leader) = &state.role else {
+            return self.departure == Departure::None || state.leader(me).is_some();
+        };
+        if self.departure == Departure::None {
+            self.departure = Departure::HandsOver;
+            self.requested.push(None);
+        }
+        let is_alone = (leader.transfer).is_some_and(|it| it.to.is_none() && it.heartbeats > 1);
+        is_alone || self.departure == Departure::Alone
+    }
+}

@@ -1,0 +1,163 @@
+//! The clients that wait for a response, and their requests that were not submitted yet.
+
+use std::collections::HashMap;
+use std::time::Instant;
+
+use metrics::Histogram;
+use quorate::protocol::ProcessSet;
+use quorate::raft::{ClientId, Index, Origin, Proposal, Request, Ticket};
+
+use super::forwarding::naming_only;
+use super::{Answer, Command, Map, Query, Refusal};
+use crate::transport::Caller;
+
+/// The reason why a client waits for the server's output.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Purpose {
+    /// The output is the answer.
+    Reply,
+    /// The backup with this number begins after a linearizable read.
+    Backup(u64),
+    /// A linearizable read confirms that this node is still the leader.
+    Leadership,
+}
+
+#[derive(Debug)]
+pub(super) struct WaitingClient {
+    caller: Caller,
+    /// The nodes that the response may name. `None` allows all.
+    known: Option<ProcessSet>,
+    pub(super) purpose: Purpose,
+    since: Instant,
+    latency: Histogram,
+}
+
+impl WaitingClient {
+    pub(super) fn new(caller: Caller, known: Option<ProcessSet>, latency: Histogram) -> Self {
+        Self {
+            caller,
+            known,
+            purpose: Purpose::Reply,
+            since: Instant::now(),
+            latency,
+        }
+    }
+
+    pub(super) fn answer(&self, result: Result<Answer, Refusal>) {
+        self.latency.record(self.since.elapsed());
+        self.caller.answer(match self.known {
+            Some(known) => naming_only(known, result),
+            None => result,
+        });
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Waiting {
+    proposals: Vec<Proposal<Command>>,
+    reads: Vec<(Ticket, Query)>,
+    /// The clients that wait for a session or a read.
+    by_ticket: HashMap<Ticket, WaitingClient>,
+    /// The clients that wait for a command, each with the index for which it was proposed.
+    by_origin: HashMap<Origin, (WaitingClient, Index)>,
+    /// The index up to which the server has replied to commands.
+    replied: Index,
+}
+
+impl Waiting {
+    pub(super) fn count(&self) -> usize {
+        self.by_ticket.len() + self.by_origin.len()
+    }
+
+    pub(super) fn open(&mut self, client: ClientId, waiting: WaitingClient) {
+        let ticket = self.draw_ticket(waiting);
+        (self.proposals).push(Proposal::OpenSession { client, ticket });
+    }
+
+    /// Proposes a command for a log that ends at `last`.
+    pub(super) fn execute(
+        &mut self,
+        origin: Origin,
+        command: Command,
+        last: Index,
+        waiting: WaitingClient,
+    ) {
+        // A retry waits for the entry of the first attempt. Otherwise a slow leader would get more
+        // and more to write.
+        if let Some((earlier, _)) = self.by_origin.get_mut(&origin) {
+            (earlier.caller, earlier.known) = (waiting.caller, waiting.known);
+            return;
+        }
+        self.proposals.push(Proposal::Command {
+            origin: Some(origin),
+            command,
+        });
+        let index = last + self.proposals.len() as Index;
+        self.by_origin.insert(origin, (waiting, index));
+    }
+
+    pub(super) fn read(&mut self, query: Query, waiting: WaitingClient) {
+        let ticket = self.draw_ticket(waiting);
+        self.reads.push((ticket, query));
+    }
+
+    /// Submits a linearizable read whose value does not matter.
+    pub(super) fn confirm(&mut self, purpose: Purpose, waiting: WaitingClient) {
+        let key = bytes::Bytes::new();
+        self.read(Query::Get { key }, WaitingClient { purpose, ..waiting });
+    }
+
+    /// Tickets are random, because a leader may reply to a request that another node has received.
+    fn draw_ticket(&mut self, waiting: WaitingClient) -> Ticket {
+        let ticket = fastrand::u64(..);
+        self.by_ticket.insert(ticket, waiting);
+        ticket
+    }
+
+    /// All proposals as one request, and all reads as another.
+    pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<Map>> + use<> {
+        let proposals = std::mem::take(&mut self.proposals);
+        let reads = std::mem::take(&mut self.reads);
+        let proposals = (!proposals.is_empty()).then_some(Request::Propose(proposals));
+        let reads = (!reads.is_empty()).then_some(Request::Read(reads));
+        proposals.into_iter().chain(reads)
+    }
+
+    pub(super) fn take_by_ticket(&mut self, ticket: Ticket) -> Option<WaitingClient> {
+        self.by_ticket.remove(&ticket)
+    }
+
+    pub(super) fn take_by_origin(&mut self, origin: Origin) -> Option<WaitingClient> {
+        self.by_origin.remove(&origin).map(|(waiting, _)| waiting)
+    }
+
+    pub(super) fn take_by_proposal(
+        &mut self,
+        proposal: &Proposal<Command>,
+    ) -> Option<WaitingClient> {
+        match *proposal {
+            Proposal::OpenSession { ticket, .. } => self.take_by_ticket(ticket),
+            Proposal::Command { origin, .. } => self.take_by_origin(origin?),
+        }
+    }
+
+    pub(super) fn refuse_all(&mut self, refusal: &Refusal) {
+        let by_ticket = self.by_ticket.drain().map(|(_, waiting)| waiting);
+        let by_origin = self.by_origin.drain().map(|(_, (waiting, _))| waiting);
+        for waiting in by_ticket.chain(by_origin) {
+            waiting.answer(Err(refusal.clone()));
+        }
+    }
+
+    pub(super) fn on_committed(&mut self, last: Index) {
+        self.replied = last;
+    }
+
+    /// Forgets the commands that were committed without a reply, because their session had applied
+    /// a later one. Searches only when they are the majority. The log ends at `last`.
+    pub(super) fn forget_past_commands(&mut self, last: Index) {
+        if self.by_origin.len() as u64 > 2 * last.saturating_sub(self.replied) {
+            self.by_origin.retain(|_, (_, index)| *index > self.replied);
+        }
+    }
+}

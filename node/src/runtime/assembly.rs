@@ -1,0 +1,185 @@
+//! Builds a node from its parts. Servers, fault tests and benchmarks all start their nodes here.
+
+use std::collections::BTreeMap;
+
+use quorate::protocol::{ProcessId, Protocol};
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+
+use super::disks::disks_with;
+use super::{Error, Node, NodeSettings, Readiness, Service, Trace};
+use crate::storage::{Disks, FixedSettings, Store};
+use crate::tls::Tls;
+use crate::transport::{Address, Agreement, Checks, Hello, Peers, Speaker};
+
+/// The identity, disk and network of a node that does not run yet.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Site {
+    /// The name of the cluster.
+    pub cluster: String,
+    /// The name of the protocol in handshakes.
+    pub handshake: String,
+    /// The node's id.
+    pub me: ProcessId,
+    /// The addresses of the cluster's first nodes, in the order of their ids.
+    pub nodes: Vec<Address>,
+    /// The node's open store.
+    pub store: Store,
+    /// The node's listener.
+    pub listener: TcpListener,
+    /// The disks of the first nodes. If this is empty, the node takes them from its store. A new
+    /// node then waits until it has been [introduced](crate::transport::introduce) to all others.
+    pub disks: Disks,
+    /// The settings that the store keeps, and with which the node must always be started.
+    pub fixed: FixedSettings,
+    /// The settings that the node compares with those of its peers.
+    pub agreement: Option<Agreement>,
+    /// The node's credentials, or `None` for plain text.
+    pub tls: Option<Tls>,
+    /// The limits of the event loop and the transport.
+    pub settings: NodeSettings,
+    /// Where the node writes its steps.
+    pub trace: Option<Trace>,
+}
+
+/// A node that is ready to run.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Assembly<P: Protocol, S> {
+    /// The node.
+    pub node: Node<P, S>,
+    checks: Checks,
+}
+
+impl Site {
+    /// A node in plain text with default settings. The other fields can be set afterwards.
+    pub fn new(
+        cluster: &str,
+        handshake: &str,
+        me: ProcessId,
+        nodes: Vec<Address>,
+        store: Store,
+        listener: TcpListener,
+    ) -> Self {
+        Self {
+            cluster: cluster.to_owned(),
+            handshake: handshake.to_owned(),
+            me,
+            nodes,
+            store,
+            listener,
+            disks: Disks::new(),
+            fixed: FixedSettings::new(),
+            agreement: None,
+            tls: None,
+            settings: NodeSettings::default(),
+            trace: None,
+        }
+    }
+
+    /// Builds a node of a cluster whose members are fixed.
+    ///
+    /// # Errors
+    ///
+    /// If the store fails, is not the one in [`Site::disks`], or has kept other settings.
+    pub async fn assemble<P: Protocol, S: Service<P>>(
+        self,
+        protocol: P,
+        service: S,
+    ) -> Result<Assembly<P, S>, Error> {
+        let disks = self.first_disks().await?;
+        self.assemble_with(disks, None, protocol, service)
+    }
+
+    pub(crate) fn assemble_with<P: Protocol, S: Service<P>>(
+        self,
+        disks: Disks,
+        members: Option<Peers>,
+        protocol: P,
+        service: S,
+    ) -> Result<Assembly<P, S>, Error> {
+        // Until the nodes have met, the operator may still correct the settings.
+        self.store.keep_settings(&self.fixed)?;
+        let (hello, peers, checks) = (self.hello(disks), self.peers(), self.checks(members));
+        let node = Node {
+            protocol,
+            me: self.me,
+            store: self.store,
+            service,
+            hello,
+            listener: self.listener,
+            peers,
+            settings: self.settings,
+            trace: self.trace,
+        };
+        Ok(Assembly { node, checks })
+    }
+
+    /// The disks of the first nodes, of which this node is one.
+    pub(crate) async fn first_disks(&self) -> Result<Disks, Error> {
+        if !self.disks.is_empty() {
+            self.store.keep_disks(self.me, &self.disks)?;
+            return Ok(self.disks.clone());
+        }
+        let (hello, peers, checks) = (self.hello(Disks::new()), self.peers(), self.checks(None));
+        let (store, listener, transport) = (&self.store, &self.listener, &self.settings.transport);
+        Ok(disks_with(store, self.me, &hello, listener, &peers, transport, &checks).await?)
+    }
+
+    fn hello(&self, disks: Disks) -> Hello {
+        Hello {
+            cluster: self.cluster.clone(),
+            protocol: self.handshake.clone(),
+            speaker: Speaker::Node(self.me),
+            disks,
+        }
+    }
+
+    fn peers(&self) -> BTreeMap<ProcessId, Address> {
+        let nodes = (0..).map(ProcessId).zip(self.nodes.iter().cloned());
+        nodes.filter(|(node, _)| *node != self.me).collect()
+    }
+
+    fn checks(&self, members: Option<Peers>) -> Checks {
+        Checks {
+            members,
+            tls: self.tls.clone(),
+            agreement: self.agreement.clone(),
+        }
+    }
+}
+
+impl<P: Protocol, S: Service<P>> Assembly<P, S> {
+    /// The node's view of the members. `None` if they are fixed.
+    pub fn members(&self) -> Option<&Peers> {
+        self.checks.members.as_ref()
+    }
+
+    /// Wraps the protocol and the service, for example to plant a bug that a test must find.
+    pub fn map<Q: Protocol, T>(self, wrap: impl FnOnce(P, S) -> (Q, T)) -> Assembly<Q, T> {
+        let Self { node, checks } = self;
+        let (protocol, service) = wrap(node.protocol, node.service);
+        let node = Node {
+            protocol,
+            me: node.me,
+            store: node.store,
+            service,
+            hello: node.hello,
+            listener: node.listener,
+            peers: node.peers,
+            settings: node.settings,
+            trace: node.trace,
+        };
+        Assembly { node, checks }
+    }
+
+    /// Runs the node until it is stopped, and keeps `readiness` up to date.
+    ///
+    /// # Errors
+    ///
+    /// If the disk fails, the store is damaged or removed, or a peer contradicts the node.
+    pub async fn run(self, stop: CancellationToken, readiness: &Readiness) -> Result<(), Error> {
+        self.node.run_with(stop, readiness, self.checks).await
+    }
+}

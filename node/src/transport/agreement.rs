@@ -1,0 +1,71 @@
+//! The comparison of two nodes' settings, in an optional frame after the hello.
+
+use quorate::protocol::ProcessId;
+
+use super::connection::Opening;
+use super::{Error, Receiver, Sender};
+use crate::storage::FixedSettings;
+
+/// The settings that a node compares with those of each peer. A peer that does not send its own is
+/// accepted.
+///
+/// Use it only for a protocol whose messages are an enum with fewer than 113 variants, so that no
+/// message begins like the frame with the settings.
+#[derive(Clone, Debug)]
+pub struct Agreement {
+    pub(super) settings: FixedSettings,
+    conflict: fn(&FixedSettings, &FixedSettings) -> Option<String>,
+}
+
+impl Agreement {
+    /// `conflict` receives this node's settings and a peer's, and says why they are unsafe
+    /// together. The peer is then refused. Other differences are only logged.
+    pub fn new(
+        settings: FixedSettings,
+        conflict: fn(&FixedSettings, &FixedSettings) -> Option<String>,
+    ) -> Self {
+        Self { settings, conflict }
+    }
+
+    pub(super) fn check(&self, node: ProcessId, other: &FixedSettings) -> Result<(), Error> {
+        match (self.conflict)(&self.settings, other) {
+            Some(why) => Err(Error::OtherSettings { node, why }),
+            None => Ok(()),
+        }
+    }
+
+    /// Logs the differences from the settings of a peer that was accepted.
+    pub(super) fn warn_of_differences(&self, peer: ProcessId, other: &FixedSettings) {
+        for (setting, here) in &self.settings {
+            if let Some(there) = other.get(setting).filter(|there| *there != here) {
+                let peer = peer.0;
+                tracing::warn!(
+                    peer,
+                    setting,
+                    here,
+                    there,
+                    "a setting differs, but is still safe"
+                );
+            }
+        }
+    }
+
+    /// Compares settings as the listening side. Returns the first message of a peer that sends one
+    /// in their place.
+    pub(super) async fn respond<Message: serde::de::DeserializeOwned>(
+        &self,
+        peer: ProcessId,
+        receiver: &mut Receiver,
+        sender: &mut Sender,
+    ) -> Result<Option<Message>, Error> {
+        match receiver.opening().await? {
+            Some(Opening::Greeting(other)) => {
+                // Even a peer that is refused gets the settings, which tell it the reason.
+                sender.greet(&self.settings).await?;
+                self.check(peer, &other).map(|()| None)
+            }
+            Some(Opening::Message(message)) => Ok(Some(message)),
+            None => Ok(None),
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! The members of a Raft cluster, with their addresses and disks, and the decisions that depend on
+//! them: where a node listens, whom it dials and admits, and how a leader carries out a change.
+//!
+//! Raft knows only ids, and assumes that an id always has the same disk and can be reached. This
+//! module maintains those assumptions. Like the protocols, it does no I/O.
+//!
+//! ```text
+//! operator → Change → Coordinator → Update → Raft's log → Changes → Roster → Peering
+//! ```
+//!
+//! [`Rules`] names every decision. A [`Coordinator`] turns a [`Change`] into [`Update`]s.
+//! [`Changes`] is their replicated result, which [`WithMembers`](crate::raft::WithMembers) keeps.
+//! A node's [`Peering`] has its latest [`Roster`], and decides about its connections.
+
+mod address;
+mod changes;
+mod coordinator;
+mod members;
+mod peering;
+mod planner;
+mod relocation;
+mod request;
+mod rules;
+
+pub use address::{Address, NotAnAddress};
+pub use changes::{Changes, Update};
+pub use coordinator::{Coordinator, Decision};
+pub use members::{Disks, Incarnation, Member, Roster, RosterStore};
+pub use peering::{Greeting, Peering, Rejection, Route};
+pub use planner::Conditions;
+pub use relocation::Relocation;
+pub use request::{Change, Objection};
+pub use rules::{Rules, Standard};

@@ -1,0 +1,206 @@
+//! A node's view of the members, and the connections that it makes and accepts.
+//!
+//! The two nodes of a connection exchange a [`Greeting`], and each adopts the newer roster. A
+//! follower that has missed any number of changes therefore accepts the current leader, and can
+//! dial it. A removed or moved node learns of that in the same way.
+
+use alloc::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Address, Changes, Incarnation, Relocation, Roster, Rules};
+use crate::protocol::{ProcessId, ProcessSet};
+
+/// The first message of each node on a connection between two members.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Greeting {
+    disk: Incarnation,
+    roster: Arc<Roster>,
+}
+
+/// Why a node refuses a peer.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Rejection {
+    /// The peer was removed.
+    Removed,
+    /// The peer has never been a member.
+    Stranger,
+    /// The peer sent no greeting. Its program would take configuration entries for data.
+    OutdatedProgram,
+    /// The peer runs on another disk than the one with which it joined.
+    OtherDisk,
+}
+
+/// The addresses of both ends of a connection, according to one end's roster.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub struct Route {
+    /// The other end.
+    pub peer: ProcessId,
+    /// The address of the other end.
+    pub peer_address: Option<Address>,
+    /// The address of this end.
+    pub own_address: Option<Address>,
+}
+
+/// One node's view of the members.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub struct Peering {
+    me: ProcessId,
+    disk: Incarnation,
+    committed: Arc<Roster>,
+    /// `None` unless it is pending.
+    relocation: Option<Relocation>,
+    /// `committed`, after the relocation.
+    roster: Arc<Roster>,
+}
+
+impl Peering {
+    /// The view of the node `me`, which runs on `disk` and has stored this roster.
+    pub fn new(
+        me: ProcessId,
+        disk: Incarnation,
+        committed: Arc<Roster>,
+        relocation: Option<Relocation>,
+    ) -> Self {
+        let mut peering = Self {
+            me,
+            disk,
+            roster: Arc::clone(&committed),
+            committed: Arc::clone(&committed),
+            relocation,
+        };
+        peering.adopt(committed);
+        peering
+    }
+
+    /// The disk on which this node runs.
+    pub fn disk(&self) -> &Incarnation {
+        &self.disk
+    }
+
+    /// The roster that the node stores, and passes on to its peers.
+    pub fn committed(&self) -> &Arc<Roster> {
+        &self.committed
+    }
+
+    /// The roster in effect: the committed one, with the addresses of a pending relocation.
+    pub fn roster(&self) -> &Arc<Roster> {
+        &self.roster
+    }
+
+    /// The relocation, until the node knows that it is committed.
+    pub fn relocation(&self) -> Option<&Relocation> {
+        self.relocation.as_ref()
+    }
+
+    /// The address on which a starting node listens. `in_files` comes from the roster file, or else
+    /// from the cluster file.
+    pub fn address_at_start<'a>(
+        &'a self,
+        rules: &impl Rules,
+        in_files: &'a Roster,
+    ) -> Option<&'a Address> {
+        let prefers_store = rules.prefers_store(self.roster.version, in_files.version);
+        let is_stored = prefers_store || self.relocation.is_some();
+        let in_files = in_files.address(self.me).filter(|_| !is_stored);
+        in_files.or(self.roster.address(self.me))
+    }
+
+    /// Adopts the roster of the applied state, if that is newer.
+    pub fn on_applied(&mut self, changes: &Changes) {
+        if changes.version() > self.committed.version {
+            self.adopt(Arc::new(changes.roster(self.committed.first)));
+        }
+    }
+
+    /// The greeting of this node. Even a peer that is refused gets it, and so learns the reason.
+    pub fn greeting(&self) -> Greeting {
+        Greeting {
+            disk: self.disk.clone(),
+            roster: Arc::clone(&self.committed),
+        }
+    }
+
+    /// Learns from a peer's greeting, if it has sent one, and checks that the peer is a member.
+    ///
+    /// # Errors
+    ///
+    /// If the connection must be closed.
+    pub fn admit(
+        &mut self,
+        rules: &impl Rules,
+        peer: ProcessId,
+        greeting: Option<Greeting>,
+    ) -> Result<(), Rejection> {
+        // A removed node may still hold a valid certificate, and could readmit itself by a roster.
+        if self.roster.is_removed(peer) {
+            return Err(Rejection::Removed);
+        }
+        let disk = greeting.map(|Greeting { disk, roster }| {
+            if rules.adopts(self.committed.version, roster.version) {
+                self.adopt(roster);
+            }
+            disk
+        });
+        match (self.roster.member(peer), disk) {
+            (None, _) if self.roster.is_removed(peer) => Err(Rejection::Removed),
+            (None, _) => Err(Rejection::Stranger),
+            (Some(_), None) if self.roster.version == 0 => Ok(()),
+            (Some(_), None) => Err(Rejection::OutdatedProgram),
+            (Some(member), Some(disk)) if rules.admits(member.disk.as_ref(), &disk) => Ok(()),
+            (Some(_), Some(_)) => Err(Rejection::OtherDisk),
+        }
+    }
+
+    /// The address at which this node dials a peer. `None` if it does not dial it.
+    pub fn address_to_dial(&self, rules: &impl Rules, peer: ProcessId) -> Option<&Address> {
+        let dials = peer != self.me && rules.dials(&self.roster, peer);
+        self.roster.address(peer).filter(|_| dials)
+    }
+
+    /// The route of a connection with a peer that is made now.
+    ///
+    /// The dialling node takes it before it dials, and sends no message unless it
+    /// [keeps](Self::keeps) the route after the greetings. The listening node takes it when it
+    /// greets, and counts the connection only from the first message. Both ends therefore agree on
+    /// the address that was dialled.
+    pub fn route(&self, peer: ProcessId) -> Route {
+        Route {
+            peer,
+            peer_address: self.roster.address(peer).cloned(),
+            own_address: self.roster.address(self.me).cloned(),
+        }
+    }
+
+    /// Whether a connection on this route stays open.
+    pub fn keeps(&self, rules: &impl Rules, route: &Route) -> bool {
+        rules.keeps(route, &self.route(route.peer))
+    }
+
+    /// This node, and the peers that are up, given the connections that this node has dialled and
+    /// accepted. Connections that are about to be closed do not count.
+    pub fn up<'a>(
+        &self,
+        rules: &impl Rules,
+        outbound: impl IntoIterator<Item = &'a Route>,
+        inbound: impl IntoIterator<Item = &'a Route>,
+    ) -> ProcessSet {
+        let peer = |route: &Route| self.keeps(rules, route).then_some(route.peer);
+        let outbound: ProcessSet = outbound.into_iter().filter_map(peer).collect();
+        let inbound: ProcessSet = inbound.into_iter().filter_map(peer).collect();
+        let peers = outbound.either(inbound).iter();
+        let up = peers.filter(|it| rules.is_up(outbound.contains(*it), inbound.contains(*it)));
+        up.chain([self.me]).collect()
+    }
+
+    fn adopt(&mut self, committed: Arc<Roster>) {
+        self.relocation.take_if(|it| !it.is_pending(&committed));
+        self.roster = match &self.relocation {
+            Some(relocation) => Arc::new(relocation.applied_to(&committed)),
+            None => Arc::clone(&committed),
+        };
+        self.committed = committed;
+    }
+}
