@@ -1,8 +1,12 @@
 //! `quorate recover`, and backups of a stopped node's directory.
 
-use std::fs;
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::fs::{self, Permissions};
+use std::hash::{DefaultHasher, Hasher};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::SystemTime;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Batch, ClientId, Entry, Origin, Record};
@@ -129,4 +133,49 @@ fn a_directory_without_the_data_of_a_raft_node_is_refused_and_nothing_is_created
     drop(Store::create(&paxos.node(3), &identity, 0).unwrap());
     fails(recover(&paxos.node(3), &new), "never received any data");
     assert!(!new.exists());
+}
+
+/// The modification time and the hash of a directory and of each file in it.
+fn fingerprint(directory: &Path) -> BTreeMap<PathBuf, (SystemTime, u64)> {
+    let files = fs::read_dir(directory).unwrap();
+    let paths = files.map(|it| it.unwrap().path()).chain([directory.into()]);
+    let describe = |path: PathBuf| {
+        let mut hasher = DefaultHasher::new();
+        hasher.write(&fs::read(&path).unwrap_or_default());
+        let modified = path.metadata().unwrap().modified().unwrap();
+        (path, (modified, hasher.finish()))
+    };
+    paths.map(describe).collect()
+}
+
+#[test]
+fn backup_and_recovery_write_nothing_to_the_read_only_directory_of_a_crashed_node() {
+    let old = Cluster::made(&["--nodes", "1"]);
+    let (node, directory) = (old.start(0), old.node(0));
+    old.prints(0, ["put", "a", "1"]);
+    drop(node);
+    let before = fingerprint(&directory);
+    for path in before.keys() {
+        fs::set_permissions(path, Permissions::from_mode(0o500)).unwrap();
+    }
+    let mut backup = quorate(["backup", "--from"]);
+    backup
+        .arg(&directory)
+        .arg("--to")
+        .arg(old.data().join("backup"));
+    let outputs = [backup, recover(&directory, &old.data().join("new"))].map(|mut it| it.output());
+    fs::set_permissions(&directory, Permissions::from_mode(0o700)).unwrap();
+    for output in outputs.map(Result::unwrap) {
+        assert!(output.stdout.starts_with(b"keys: 1;"), "{output:?}");
+    }
+    assert_eq!(fingerprint(&directory), before);
+}
+
+#[test]
+fn a_cluster_inspects_the_store_of_a_node_that_cannot_start_without_writing_to_it() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let before = fingerprint(&cluster.node(0));
+    let _taken = std::net::TcpListener::bind(cluster.addresses()[0]).unwrap();
+    fails(cluster.command(), "cannot listen");
+    assert_eq!(fingerprint(&cluster.node(0)), before);
 }

@@ -201,10 +201,20 @@ fn with_tls_only_clients_with_the_role_write_are_served() {
     let plain = at("my test", &free_addresses(3)).unwrap();
     let directory = stores(&plain);
     let secured = |client| plain.clone().tls(&certificates, client);
-    let _nodes = [FIRST, SECOND].map(|node| secured("w").start(node, &directory).unwrap());
+    let start = || [FIRST, SECOND].map(|node| secured("w").start(node, &directory).unwrap());
+    let nodes = start();
     assert_fails(secured("w").start(ProcessId(2), &directory), "node-2.pem");
     let submit = |deployment: Deployment<_>, value| deployment.client()?.submit(FIRST, &value);
     assert_fails(submit(secured("r"), 9), "lacks the role write");
     assert_fails(submit(plain.clone(), 9), "requires TLS");
     assert_eq!(submit(secured("w"), 1).unwrap(), 1);
+
+    // A revocation outlasts its list.
+    let [client, list] = ["client-w.pem", "revoked.txt"].map(|it| certificates.path().join(it));
+    quorate_node::tls::revoke(&client, &list).unwrap();
+    drop(nodes);
+    drop(start());
+    fs::remove_file(list).unwrap();
+    let _nodes = start();
+    assert_fails(submit(secured("w"), 1), "was revoked");
 }

@@ -4,6 +4,8 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 
 use rcgen::{BasicConstraints, ExtendedKeyUsagePurpose, IsCa, date_time_ymd};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject;
 
 use super::{TestAuthority, uri};
 use crate::cluster::Cluster;
@@ -174,4 +176,29 @@ fn the_benchmark_runs_with_tls() {
     let output = crate::output::bench(&["--tls", "--json"]);
     assert!(output.status.success(), "{output:?}");
     assert_eq!(String::from_utf8_lossy(&output.stdout).lines().count(), 2);
+}
+
+#[test]
+fn a_renewal_keeps_each_earlier_host_name_once_until_it_is_told_to_forget_them() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let file = cluster.tls_file("node-0.pem");
+    // Each name has its tag and its length in front.
+    let names: [&[u8]; 4] = [
+        b"\x87\x04\x7f\0\0\x01",
+        b"\x82\x09a.example",
+        b"\x87\x04\xc0\0\x02\x07",
+        b"\x87\x10\x20\x01\x0d\xb8",
+    ];
+    let counts = || {
+        let der = CertificateDer::from_pem_file(&file).unwrap();
+        names.map(|name| der.windows(name.len()).filter(|it| *it == name).count())
+    };
+    cluster.does("certificate node 0 --host a.example --host 192.0.2.7 --host 2001:db8::1");
+    cluster.does("certificate node 0");
+    assert_eq!(counts(), [1; 4]);
+    cluster.prints(0, ["certificate", "revoke", file.to_str().unwrap()]);
+    cluster.does("certificate node --host 2001:db8:0::1 --host 127.0.0.1");
+    assert_eq!(counts(), [1; 4]);
+    cluster.does("certificate node 0 --forget-hosts --host 192.0.2.7");
+    assert_eq!(counts(), [1, 0, 1, 0]);
 }

@@ -15,7 +15,7 @@ use super::{TestAuthority, until_closed};
 use crate::cluster::Cluster;
 use crate::load::Writers;
 use crate::members::free_address;
-use crate::programs::{PATIENCE, Running};
+use crate::programs::{PATIENCE, Running, fails};
 
 fn reload(node: &mut Running) {
     node.signal(Signal::HUP);
@@ -161,6 +161,40 @@ fn a_reload_without_the_revocation_list_readmits_no_key() {
 }
 
 #[test]
+fn a_restart_without_the_revocation_list_readmits_no_key() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let [admin, list] = ["client-admin.pem", "revoked.txt"].map(|name| cluster.tls_file(name));
+    let mut node = cluster.start(0);
+    cluster.prints(0, ["certificate", "revoke", admin.to_str().unwrap()]);
+    reload(&mut node);
+    fs::remove_file(&list).unwrap();
+    drop(node);
+    node = cluster.start(0);
+    assert!(cluster.denies("put key value").contains("was revoked"));
+    drop(node);
+    node = Running::start(cluster.serve(0));
+    assert!(node.says("the file has disappeared").contains("ERROR"));
+    node.says("serving");
+    reload(&mut node);
+    assert!(cluster.denies("put key value").contains("was revoked"));
+
+    fs::write(&list, "").unwrap();
+    node.signal(Signal::HUP);
+    assert!(node.says("readmitted").contains("WARN"));
+    node.says("reloaded the certificates");
+    fs::remove_file(&list).unwrap();
+    drop(node);
+    node = cluster.start(0);
+    cluster.does("put key value");
+
+    drop(node);
+    fs::write(cluster.node(0).join("last-revoked.txt"), "damaged").unwrap();
+    fails(cluster.serve(0), "last-revoked.txt: line 1");
+    fs::write(&list, "").unwrap();
+    cluster.start(0);
+}
+
+#[test]
 fn a_failed_reload_keeps_the_previous_certificates() {
     let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
     let mut node = cluster.start(0);
@@ -194,6 +228,44 @@ async fn a_connection_ends_when_its_certificate_expires() {
         }
     }
     panic!("no certificate was accepted");
+}
+
+/// Appends a certificate that no path to an authority needs.
+fn append_spare(cluster: &Cluster, stem: &str, end: SystemTime) {
+    TestAuthority::new("spare").issue(cluster, "spare", |it| it.not_after = end.into());
+    let files = [stem, "spare"].map(|stem| cluster.tls_file(&format!("{stem}.pem")));
+    let chain = files.each_ref().map(|it| fs::read_to_string(it).unwrap());
+    fs::write(&files[0], chain.concat()).unwrap();
+}
+
+#[tokio::test]
+async fn a_spare_certificate_that_expires_earlier_does_not_keep_a_connection_open() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let authority = TestAuthority::trusted_by(&cluster);
+    let _node = cluster.start(0);
+    // On a busy machine, the certificate may expire before the handshake.
+    for seconds in [1, 10, 60] {
+        let end = SystemTime::now() + Duration::from_secs(seconds);
+        authority.issue(&cluster, "client-brief", |it| it.not_after = end.into());
+        append_spare(&cluster, "client-brief", SystemTime::UNIX_EPOCH);
+        append_spare(&cluster, "client-brief", end - Duration::from_secs(1));
+        let tls = cluster.credentials_of("brief");
+        if let Ok(mut connection) = cluster.dial(Speaker::Client, Some(&tls)).await {
+            return until_closed(&mut connection).await;
+        }
+    }
+    panic!("no certificate was accepted");
+}
+
+#[test]
+fn a_spare_expired_certificate_causes_no_warning() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    for stem in ["node-0", "client-admin"] {
+        append_spare(&cluster, stem, SystemTime::UNIX_EPOCH);
+    }
+    let _node = cluster.start(0);
+    cluster.does("put key value");
+    assert_eq!(String::from_utf8_lossy(&cluster.ask(["status"]).stderr), "");
 }
 
 #[test]

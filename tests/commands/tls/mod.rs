@@ -19,6 +19,7 @@ mod issuing;
 mod lifecycle;
 mod limits;
 mod openssl;
+mod recovery;
 mod refusals;
 
 /// The exit status of a denied request.

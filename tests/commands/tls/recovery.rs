@@ -1,0 +1,116 @@
+//! The TLS and tuning settings that `recover` and `restore` carry over to a new cluster.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use toml::Table;
+
+use crate::cluster::Cluster;
+use crate::programs::{Running, fails, quorate};
+use crate::recover::recover;
+
+/// A stopped one-node cluster with TLS, a key, and settings that differ from the defaults.
+fn tuned() -> Cluster {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    cluster.edit("election-milliseconds = 300", "election-milliseconds = 310");
+    cluster.edit("reserve-bytes = 268435456", "reserve-bytes = 4096");
+    cluster.edit("metrics = false", "metrics = true");
+    let absolute = format!("directory = {:?}", cluster.tls_file(""));
+    cluster.edit("directory = \"tls\"", &absolute);
+    let _node = cluster.start(0);
+    cluster.does("put key value");
+    cluster
+}
+
+/// Runs a command that creates a cluster in `new`. Returns its settings, and the standard error.
+fn create(command: &mut Command, new: &Path) -> (Table, String) {
+    let output = command.arg("--nodes=1").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let file = fs::read_to_string(new.join("cluster.toml")).unwrap();
+    let said = String::from_utf8(output.stderr).unwrap();
+    (file.parse().unwrap(), said)
+}
+
+#[track_caller]
+fn assert_tuned(settings: &Table, has_tls: bool) {
+    assert_eq!(settings.contains_key("tls"), has_tls, "{settings}");
+    assert_eq!(settings["raft"]["election-milliseconds"], 310.into());
+    assert_eq!(settings["disk-reserve-bytes"], 4096.into());
+}
+
+fn beside(cluster: &Cluster, name: &str) -> PathBuf {
+    cluster.data().with_file_name(name)
+}
+
+#[test]
+fn recovery_from_a_node_directory_alone_keeps_tls_and_the_tuning() {
+    let old = tuned();
+    let (new, authority) = (beside(&old, "new"), old.tls_file("ca.pem"));
+    let before = fs::read(&authority).unwrap();
+    fs::remove_file(old.file()).unwrap();
+    let (settings, _) = create(&mut recover(&old.node(0), &new), &new);
+    assert_tuned(&settings, true);
+    assert_eq!(settings["tls"]["metrics"], true.into());
+    assert_eq!(fs::read(authority).unwrap(), before);
+    assert_ne!(fs::read(new.join("tls/ca.pem")).unwrap(), before);
+
+    let mut run = quorate(["cluster", "--directory"]);
+    run.arg(&new);
+    let mut running = Running::start(run);
+    running.says("nodes serve");
+    let mut get = quorate(["get", "key", "--config"]);
+    let got = get.arg(new.join("cluster.toml")).output().unwrap();
+    assert_eq!(got.stdout, b"value\n", "{got:?}");
+}
+
+#[test]
+fn recovery_without_a_copy_of_the_settings_uses_only_the_file_of_the_same_cluster() {
+    let old = tuned();
+    // Earlier releases kept no copy.
+    let _ = fs::remove_file(old.node(0).join("last-cluster.toml"));
+    let new = beside(&old, "same");
+    assert_tuned(&create(&mut recover(&old.node(0), &new), &new).0, true);
+
+    old.edit(&old.name(), "another");
+    let new = beside(&old, "other");
+    let (settings, said) = create(&mut recover(&old.node(0), &new), &new);
+    assert!(!settings.contains_key("tls"));
+    assert!(said.contains("may have used TLS"), "{said}");
+}
+
+#[test]
+fn recovery_prefers_an_explicit_file_and_drops_tls_on_request() {
+    let old = tuned();
+    old.edit("heartbeat-milliseconds = 50", "heartbeat-milliseconds = 40");
+    let new = beside(&old, "new");
+    let mut missing = recover(&old.node(0), &new);
+    missing.arg("--config").arg(beside(&old, "missing"));
+    fails(missing, "cannot load the cluster file");
+    let mut command = recover(&old.node(0), &new);
+    command.args(["--no-tls", "--config"]).arg(old.file());
+    let (settings, _) = create(&mut command, &new);
+    assert_tuned(&settings, false);
+    assert_eq!(settings["raft"]["heartbeat-milliseconds"], 40.into());
+}
+
+#[test]
+fn a_restored_cluster_has_the_settings_of_a_given_file_or_reports_that_it_has_no_tls() {
+    let old = tuned();
+    let file = beside(&old, "backup");
+    let mut backup = quorate(["backup", "--from"]);
+    backup.arg(old.node(0)).arg("--to").arg(&file);
+    assert!(backup.output().unwrap().status.success());
+    let restore = |new: &Path| {
+        let mut command = quorate(["restore", "--room-bytes=0", "--port=0", "--from"]);
+        command.arg(&file).arg("--directory").arg(new);
+        command
+    };
+    let new = beside(&old, "plain");
+    let (_, said) = create(&mut restore(&new), &new);
+    assert!(said.contains("has no TLS"), "{said}");
+    let new = beside(&old, "secured");
+    let (settings, said) = create(restore(&new).arg("--config").arg(old.file()), &new);
+    assert_tuned(&settings, true);
+    assert!(!said.contains("has no TLS"), "{said}");
+}
