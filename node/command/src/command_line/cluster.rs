@@ -16,7 +16,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
 use super::config::{Cluster, ObjectArguments, Protocol};
-use super::host::Data;
+use super::store::Data;
 use super::output::{Exit, Format, note, print_json};
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
@@ -123,7 +123,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
 fn restore_roster_file(cluster: &mut Cluster, directory: &Path, file: &Path) -> Result<()> {
     let added = cluster.numbers().end..ProcessSet::PROCESSES_MAX as u16;
     let rosters = added.filter_map(|node| {
-        let identity = host::identity(cluster, PROTOCOL, ProcessId(node));
+        let identity = store::identity(cluster, PROTOCOL, ProcessId(node));
         let (store, _) = Store::open(&data(directory, node), &identity).ok()?;
         Roster::stored(&store).ok()?
     });
@@ -189,7 +189,7 @@ async fn match_members(
 
 /// Fails if nodes would wait forever to be introduced to one that has lost its data.
 fn check_introduction(cluster: &Cluster, directory: &Path) -> Result<()> {
-    let inspect = |node: u16| host::inspect(cluster, node, &data(directory, node));
+    let inspect = |node: u16| store::inspect(cluster, node, &data(directory, node));
     let nodes: Vec<Data> = cluster.numbers().map(inspect).collect();
     if let Some(lost) = nodes.iter().position(|data| *data == Data::Lost)
         && nodes.contains(&Data::NotIntroduced)
@@ -231,7 +231,7 @@ async fn start_up(
             continue;
         }
         let has_data =
-            host::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost;
+            store::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost;
         let voters = cluster.voters().into_iter();
         let serves =
             data_loss::serves_without(cluster, voters.filter(|it| lost.contains(it)).count());
@@ -411,7 +411,7 @@ fn make_with(
     for node in cluster.numbers() {
         let node = ProcessId(node);
         let directory = data(directory, node.0);
-        let mut store = host::create(&cluster, handshake, node, &directory)?;
+        let mut store = store::create(&cluster, handshake, node, &directory)?;
         store.keep_settings(&cluster.fixed_settings())?;
         if let Some(backup) = backup {
             let restored = backup.restore(&mut store, node);

@@ -10,7 +10,7 @@ use std::thread;
 use anyhow::{Context, Error, Result};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_node::runtime::{self, Node, NodeSettings, Readiness, Service, Trace};
-use quorate_node::storage::{self, DiskSpace, Disks, Identity, Store};
+use quorate_node::storage::{self, DiskSpace, Disks, Store};
 use quorate_node::transport::{Address, Hello, Peers, Roster, Speaker, TransportSettings};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::TcpListener;
@@ -19,7 +19,7 @@ use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use super::config::Cluster;
-use super::data_loss;
+use super::{data_loss, last_cluster, store};
 use super::join::{self, Joined};
 use super::roster_file::RosterFile;
 
@@ -116,6 +116,7 @@ impl Host<'_> {
         // Only now: until the nodes have met, the operator may still correct the file.
         let kept = store.keep_settings(&cluster.fixed_settings());
         kept.map_err(|error| explain(&error))?;
+        last_cluster::keep(self.directory, cluster)?;
         let trace = self.trace.map(|file| {
             let mut options = File::options();
             let opened = options.append(true).create(true).mode(0o600).open(file);
@@ -214,10 +215,10 @@ impl Host<'_> {
             if !cluster.disks.is_empty() {
                 return Err(storage::Error::Replaced { node: self.me }.into());
             }
-            return create(cluster, handshake, self.me, directory);
+            return store::create(cluster, handshake, self.me, directory);
         }
         let explain = |error: storage::Error| data_loss::explain(&error, cluster, directory);
-        let opened = Store::open(directory, &identity(cluster, handshake, self.me));
+        let opened = Store::open(directory, &store::identity(cluster, handshake, self.me));
         let (store, recovery) = opened.map_err(explain)?;
         (store.check_settings(&cluster.fixed_settings())).map_err(explain)?;
         let (records, was_interrupted) = (recovery.records, recovery.was_interrupted);
@@ -255,53 +256,6 @@ pub(crate) fn transport(cluster: &Cluster) -> TransportSettings {
         );
     }
     settings
-}
-
-/// The store of a new node.
-pub(crate) fn create(
-    cluster: &Cluster,
-    handshake: &str,
-    node: ProcessId,
-    directory: &Path,
-) -> Result<Store> {
-    let identity = identity(cluster, handshake, node);
-    let created = Store::create(directory, &identity, cluster.room_bytes);
-    created.with_context(|| format!("{}", directory.display()))
-}
-
-/// The state of a node's data.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Data {
-    /// The store is missing, damaged or replaced.
-    Lost,
-    /// The node has not learned its peers' disks, so it waits until all of them are up.
-    NotIntroduced,
-    /// The store is usable, or fails for a reason that the node itself reports.
-    Other,
-}
-
-/// Opens the store of a node that is down, to see what state it is in.
-pub(crate) fn inspect(cluster: &Cluster, node: u16, directory: &Path) -> Data {
-    let identity = identity(cluster, cluster.service().handshake(), ProcessId(node));
-    let inspected = Store::open(directory, &identity).and_then(|(store, _)| {
-        Ok(match cluster.disks.get(usize::from(node)) {
-            Some(named) if *named != store.incarnation()? => Data::Lost,
-            None if store.disks()?.is_none() => Data::NotIntroduced,
-            Some(_) | None => Data::Other,
-        })
-    });
-    inspected.unwrap_or_else(|error| match error.is_data_loss() {
-        true => Data::Lost,
-        false => Data::Other,
-    })
-}
-
-pub(crate) fn identity(cluster: &Cluster, handshake: &str, node: ProcessId) -> Identity {
-    Identity {
-        cluster: cluster.name.clone(),
-        node: u64::from(node.0),
-        protocol: handshake.to_owned(),
-    }
 }
 
 /// Copies each new roster to the roster file.

@@ -10,7 +10,7 @@ use quorate_node::storage::{self, Store};
 use quorate_node::transport::Roster;
 
 use super::config::Cluster;
-use super::{data_loss, host};
+use super::{data_loss, store};
 
 /// How long a joining node waits for a leader.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -41,7 +41,7 @@ pub(crate) async fn open(
 ) -> Result<Joined> {
     let explain = |error: storage::Error| data_loss::explain(&error, cluster, directory);
     let has_joined = |roster: &Roster| roster.members.get(&me).is_some_and(|it| it.disk.is_some());
-    let mut store = match Store::open(directory, &host::identity(cluster, PROTOCOL, me)) {
+    let mut store = match Store::open(directory, &store::identity(cluster, PROTOCOL, me)) {
         Ok((store, _)) => Some(store),
         Err(storage::Error::Empty | storage::Error::Unfinished)
             if !cluster.roster.as_ref().is_some_and(has_joined) =>
@@ -75,7 +75,7 @@ pub(crate) async fn open(
     let store = match store {
         Some(store) => store,
         None if has_joined(&roster) => return Err(explain(storage::Error::Empty)),
-        None => host::create(cluster, PROTOCOL, me, directory)?,
+        None => store::create(cluster, PROTOCOL, me, directory)?,
     };
     let disk = store.incarnation()?;
     client.change(Change::Join { node: me, disk }).await?;

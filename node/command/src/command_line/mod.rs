@@ -24,6 +24,7 @@ mod data;
 mod data_loss;
 mod host;
 mod join;
+mod last_cluster;
 mod measurement;
 mod member;
 mod metrics;
@@ -39,6 +40,7 @@ mod security;
 mod serve;
 mod services;
 mod setting;
+mod store;
 mod table;
 
 /// Run and query clusters of model-checked protocols.

@@ -113,7 +113,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
             cluster.nodes.len() - 1
         );
     }
-    cluster.load_node(&arguments.config, ProcessId(arguments.node))?;
+    cluster.load_node(&arguments.config, ProcessId(arguments.node), &arguments.directory)?;
     // One thread: it is one process, and whoever reads and writes for it takes turns with it.
     let runtime = single_threaded()?;
     // Each line of the log says which node it is of. All tasks run on this thread.
