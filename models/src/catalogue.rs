@@ -18,6 +18,7 @@ use crate::replication::quorum::entry::QuorumRegisters;
 use crate::replication::state_based::entry::StateBased;
 use crate::replication::t_connected::entry::TConnected;
 use crate::replication::write_once::entry::WriteOnce;
+use crate::roster::entry::RosterEntry;
 use crate::sketches::entry::SketchesEntry;
 use crate::three_phase_commit::entry::ThreePhaseCommitEntry;
 use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
@@ -29,6 +30,7 @@ pub static MODELS: &[&dyn Entry] = &[
     &Refined::<PaxosEntry>(PhantomData),
     &Refined::<RaftEntry>(PhantomData),
     &MembershipEntry,
+    &RosterEntry,
     &RegistersEntry,
     &ReplicationEntry(PrimaryBackup),
     &ReplicationEntry(TConnected),

@@ -12,12 +12,13 @@ pub fn is_generated(instance: &str) -> bool {
     instance.starts_with("mix-")
 }
 
-/// The sketches are wrong on purpose, so they guarantee nothing.
+/// The sketches are wrong on purpose, so they guarantee nothing. The flags of `roster` describe
+/// scenarios, which cannot be combined mechanically.
 fn models() -> impl Iterator<Item = &'static dyn Entry> {
     MODELS
         .iter()
         .copied()
-        .filter(|model| model.name() != "sketches")
+        .filter(|model| !["sketches", "roster"].contains(&model.name()))
 }
 
 #[test]

@@ -14,7 +14,9 @@ use quorate_models::framework::Framework;
 use quorate_models::museum::EXHIBITS;
 use quorate_models::mutant::{Bug, Mutant};
 use quorate_models::system::explore;
-use quorate_models::{membership, paxos, raft, replication, three_phase_commit, two_phase_commit};
+use quorate_models::{
+    membership, paxos, raft, replication, roster, three_phase_commit, two_phase_commit,
+};
 
 /// The names of the methods that a trait declares in a source file.
 fn methods_of_trait<'a>(source: &'a str, name: &str) -> BTreeSet<&'a str> {
@@ -192,9 +194,17 @@ fn every_rule_of_replicated_objects_has_a_mutant() {
 }
 
 #[test]
+fn every_rule_about_members_has_a_mutant() {
+    let source = include_str!("../../src/roster/rules.rs");
+    let names: BTreeSet<_> = roster::mutants::overridden_rules().collect();
+    assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
+}
+
+#[test]
 fn every_rule_of_raft_has_a_mutant() {
     let source = include_str!("../../src/raft/rules.rs");
     let mut names = overridden(raft::mutants::MUTANTS);
     names.extend(overridden(membership::mutants::MUTANTS));
+    names.extend(roster::mutants::overridden_raft_rules());
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
 }

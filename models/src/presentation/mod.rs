@@ -18,6 +18,7 @@ static TITLES: LazyLock<String> = LazyLock::new(|| {
         include_str!("../paxos/titles.txt"),
         include_str!("../raft/titles.txt"),
         include_str!("../membership/titles.txt"),
+        include_str!("../roster/titles.txt"),
         include_str!("../registers/titles.txt"),
         include_str!("../replication/titles.txt"),
         include_str!("../ledger/titles.txt"),
@@ -144,6 +145,13 @@ pub(crate) fn membership() -> Presentation {
         "Raft keeps committed entries as members change",
     );
     with(vec![Headline::holds(property, text)])
+}
+
+pub(crate) fn roster() -> Presentation {
+    let text = "operators' changes lose no acknowledged write";
+    let mut presentation = with(vec![Headline::holds(crate::roster::NO_WRITE_LOST, text)]);
+    presentation.bounds = crate::roster::bounds;
+    presentation
 }
 
 pub(crate) fn registers() -> Presentation {

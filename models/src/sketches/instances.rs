@@ -147,11 +147,6 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             },
         ),
         instance(
-            "raft-all-commands",
-            "Raft logs diverge among 3 nodes; peers include the node itself",
-            commands(Which::Raft(Peers::All), 3),
-        ),
-        instance(
             "paxos-accepted",
             "Paxos chooses 2 values; acceptors compare with the accepted ballot",
             Parameters {
@@ -224,6 +219,14 @@ pub fn instances() -> Vec<Instance<Parameters>> {
                 "raft-others-4",
                 "Raft elects 2 leaders among 4 nodes; peers exclude the node itself",
                 elections(Which::Raft(Peers::Others), 4),
+            )
+        },
+        Instance {
+            by_default: false,
+            ..instance(
+                "raft-all-commands",
+                "Raft logs diverge among 3 nodes; peers include the node itself",
+                commands(Which::Raft(Peers::All), 3),
             )
         },
     ]

@@ -90,10 +90,11 @@ pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
     let shared = shared_line(line, checked);
     for (place, &(entry, reports)) in (1..).zip(&full) {
         in_full(line, entry, reports);
-        // The shared line replaces the last blank one, so that the summary fits a screen.
+        // The summary of all models has no blank lines, so that it fits a screen.
         match &shared {
             Some(shared) if place == full.len() => paragraph(shared),
-            _ => print(""),
+            _ if brief.is_empty() => print(""),
+            _ => {}
         }
     }
     let names = brief

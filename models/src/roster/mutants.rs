@@ -1,0 +1,173 @@
+//! Wrong decisions about members, each with the property that it must break and the instance that
+//! shows it.
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{self, Membership};
+use quorate::roster::{Disks, Incarnation, Roster, Route, Rules, Standard};
+use quorate_checker::entry::MutantSummary;
+
+use super::properties::{
+    FEW_UPDATES, HAS_DATA, HAS_LEADER, KEEPS_MAJORITY, MEMBERS_START, NO_WRITE_LOST, USABLE,
+};
+use crate::mutant::wrong_rule;
+
+/// The name of the rule that a mutant overrides, and its rules.
+#[derive(Clone, Copy)]
+pub(super) enum Bug {
+    Rule(&'static str, &'static dyn Rules),
+    RaftRule(&'static str, &'static dyn raft::Rules),
+}
+
+wrong_rule!(
+    IgnoresRosterFile,
+    fn starts(&self, _: Option<&Incarnation>, _: Option<&Incarnation>) -> bool {
+        true
+    }
+);
+wrong_rule!(
+    NeverYields,
+    fn yields(&self, _: &Roster, _: bool) -> bool {
+        false
+    }
+);
+wrong_rule!(
+    TrustsName,
+    fn trusts(&self, _: &Disks, _: &Disks) -> bool {
+        true
+    }
+);
+wrong_rule!(
+    AdmitsAnyDisk,
+    fn admits(&self, _: Option<&Incarnation>, _: &Incarnation) -> bool {
+        true
+    }
+);
+wrong_rule!(
+    JoinsAgain,
+    fn may_join(&self, _: Option<&Incarnation>) -> bool {
+        true
+    }
+);
+wrong_rule!(
+    BindsListedAddress,
+    fn prefers_store(&self, _: u64, _: u64) -> bool {
+        false
+    }
+);
+wrong_rule!(
+    IgnoresGreeting,
+    fn adopts(&self, _: u64, _: u64) -> bool {
+        false
+    }
+);
+wrong_rule!(
+    SkipsDisplaced,
+    fn dials(&self, roster: &Roster, peer: ProcessId) -> bool {
+        Standard.dials(roster, peer) && !roster.is_displaced(peer)
+    }
+);
+wrong_rule!(
+    KeepsOldConnections,
+    fn keeps(&self, made: &Route, now: &Route) -> bool {
+        made.peer_address == now.peer_address
+    }
+);
+wrong_rule!(
+    CountsOutbound,
+    fn is_up(&self, has_outbound: bool, _: bool) -> bool {
+        has_outbound
+    }
+);
+wrong_rule!(
+    InterleavesRequests,
+    fn finishes_request(&self) -> bool {
+        false
+    }
+);
+wrong_rule!(
+    ChangesWithoutQuorum,
+    fn may_change_to(&self, _: ProcessSet, _: ProcessSet) -> bool {
+        true
+    }
+);
+wrong_rule!(
+    IgnoresNextVoters,
+    fn may_move(&self, membership: Membership, remaining: ProcessSet) -> bool {
+        Standard.may_move(Membership::new(membership.voters), remaining)
+    }
+);
+
+struct LagsByAnySize;
+
+impl raft::Rules for LagsByAnySize {
+    fn may_lag(&self, _: usize, _: usize, _: bool) -> bool {
+        true
+    }
+}
+
+/// The name, the summary, the property, the instance and the bug of each mutant.
+type Row = (&'static str, &'static str, &'static str, &'static str, Bug);
+
+#[rustfmt::skip]
+const MUTANTS: &[Row] = &[
+    ("ignores-roster-file", "a wiped founder starts although its roster file names another disk",
+        NO_WRITE_LOST, "wiped-founder-file", IgnoresRosterFile::BUG),
+    ("never-yields", "a wiped founder runs on although its peers name another disk",
+        NO_WRITE_LOST, "wiped-founder-peers", NeverYields::BUG),
+    ("trusts-name", "a client writes to any node that has the cluster's name",
+        NO_WRITE_LOST, "wiped-founder-client", TrustsName::BUG),
+    ("admits-any-disk", "a member is admitted on another disk",
+        NO_WRITE_LOST, "wiped-member-forced", AdmitsAnyDisk::BUG),
+    ("joins-again", "a member that has lost its disk registers a new one",
+        HAS_DATA, "wiped-member", JoinsAgain::BUG),
+    ("binds-listed-address", "a moved node without a roster file listens on its first address",
+        MEMBERS_START, "moved", BindsListedAddress::BUG),
+    ("ignores-greeting", "a node learns of members only from its own log",
+        HAS_LEADER, "returning", IgnoresGreeting::BUG),
+    ("skips-displaced", "a voter is not dialled once its replacement has the same address",
+        HAS_LEADER, "displaced", SkipsDisplaced::BUG),
+    ("keeps-old-connections", "a moved node keeps the connections to its old address",
+        USABLE, "racing-moves", KeepsOldConnections::BUG),
+    ("counts-outbound", "a leader counts followers as up that cannot reach it",
+        USABLE, "racing-moves", CountsOutbound::BUG),
+    ("interleaves-requests", "the requests of two operators overwrite each other",
+        FEW_UPDATES, "racing-additions", InterleavesRequests::BUG),
+    ("changes-without-quorum", "a leader removes a voter that the live majority needs",
+        KEEPS_MAJORITY, "one-down", ChangesWithoutQuorum::BUG),
+    ("ignores-next-voters", "a learner gets a wrong address just before it is promoted",
+        KEEPS_MAJORITY, "moved-learner", IgnoresNextVoters::BUG),
+    ("lags-by-any-size", "a learner is promoted while it lacks entries of any size",
+        HAS_DATA, "slow-learner", Bug::RaftRule("may_lag", &LagsByAnySize)),
+];
+
+pub(super) fn summaries(model: &'static str) -> Vec<MutantSummary> {
+    let summary = |&(mutant, summary, breaks, instance, _): &Row| MutantSummary {
+        model,
+        mutant,
+        summary,
+        breaks,
+        instance,
+    };
+    MUTANTS.iter().map(summary).collect()
+}
+
+pub(super) fn bug(name: &str) -> Bug {
+    let found = MUTANTS.iter().find(|(mutant, ..)| *mutant == name);
+    found.expect("it is one of the mutants").4
+}
+
+/// The methods of [`Rules`] that mutants override.
+pub fn overridden_rules() -> impl Iterator<Item = &'static str> {
+    MUTANTS.iter().filter_map(|(.., bug)| match bug {
+        Bug::Rule(name, _) => Some(*name),
+        Bug::RaftRule(..) => None,
+    })
+}
+
+/// The methods of [`raft::Rules`] that mutants override.
+pub fn overridden_raft_rules() -> impl Iterator<Item = &'static str> {
+    MUTANTS.iter().filter_map(|(.., bug)| match bug {
+        Bug::RaftRule(name, _) => Some(*name),
+        Bug::Rule(..) => None,
+    })
+}

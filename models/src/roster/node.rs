@@ -1,0 +1,131 @@
+//! One node: the loop of a server's `MemberService`, without its I/O.
+
+use std::sync::Arc;
+
+use quorate::protocol::{Driver, HoldBack, Input, Outside, ProcessId, Protocol};
+use quorate::raft::{Durable, Message, Output, Proposal, Request, Role, State, Timer};
+use quorate::roster::{Address, Coordinator, Incarnation, Peering, Relocation, Roster, Update};
+
+use super::machine::{Machine, Server};
+
+/// The sender of a request for a change.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub(super) enum Caller {
+    /// The operator with this number.
+    Operator(usize),
+    /// A node that registers its disk.
+    Joiner(ProcessId),
+}
+
+/// The machine that belongs to an id.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(super) enum Host {
+    /// It has no store yet.
+    Empty,
+    Stopped(Store),
+    Running(Process),
+    /// It was removed or refused, or has yielded, and never runs again.
+    Retired,
+}
+
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(super) struct Store {
+    pub(super) disk: Incarnation,
+    pub(super) durable: Durable<Machine>,
+    pub(super) roster: Arc<Roster>,
+    pub(super) relocation: Option<Relocation>,
+}
+
+impl Store {
+    pub(super) fn new(disk: Incarnation, roster: Arc<Roster>) -> Self {
+        Self {
+            disk,
+            durable: Durable::default(),
+            roster,
+            relocation: None,
+        }
+    }
+
+    pub(super) fn peering(&self, me: ProcessId) -> Peering {
+        let roster = Arc::clone(&self.roster);
+        Peering::new(me, self.disk.clone(), roster, self.relocation.clone())
+    }
+}
+
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(super) struct Process {
+    pub(super) raft: State<Machine>,
+    pub(super) peering: Peering,
+    pub(super) coordinator: Coordinator<Caller>,
+    pub(super) listens_at: Address,
+}
+
+/// The messages of a step.
+#[derive(Default)]
+pub(super) struct Sent(pub(super) Vec<(ProcessId, Message<Machine>)>);
+
+impl Outside<Server> for Sent {
+    fn send(&mut self, to: ProcessId, message: Message<Machine>) {
+        self.0.push((to, message));
+    }
+
+    fn emit(&mut self, _: Output<Machine>) {}
+
+    fn set_timer(&mut self, _: Timer) {}
+
+    fn cancel_timer(&mut self, _: Timer) {}
+}
+
+/// The input that proposes a write, or an update of the members.
+pub(super) fn propose(command: Result<u8, Update>) -> Input<Server> {
+    let origin = None;
+    Input::Submit(Request::Propose(vec![Proposal::Command {
+        origin,
+        command,
+    }]))
+}
+
+impl Process {
+    pub(super) fn start(server: &Server, me: ProcessId, store: &Store, address: Address) -> Self {
+        let mut process = Self {
+            raft: server.initial(me),
+            peering: store.peering(me),
+            coordinator: Coordinator::default(),
+            listens_at: address,
+        };
+        process.step(server, me, Input::Start(store.durable.clone()));
+        process
+    }
+
+    pub(super) fn step(&mut self, server: &Server, me: ProcessId, input: Input<Server>) -> Sent {
+        let mut sent = Sent::default();
+        let mut driver = Driver {
+            state: std::mem::replace(&mut self.raft, server.initial(me)),
+            hold_back: HoldBack::new(),
+        };
+        driver.step(server, me, input, &mut sent);
+        driver.all_durable(server, me, &mut sent);
+        self.raft = driver.state;
+        (self.peering).on_applied(&self.raft.applied.machine.membership);
+        sent
+    }
+
+    /// The contents of the node's directory.
+    pub(super) fn store(&self, server: &Server) -> Store {
+        Store {
+            disk: self.peering.disk().clone(),
+            durable: server.durable(&self.raft),
+            roster: Arc::clone(self.peering.committed()),
+            relocation: self.peering.relocation().cloned(),
+        }
+    }
+
+    pub(super) fn leads(&self) -> bool {
+        matches!(self.raft.role, Role::Leader(_))
+    }
+
+    /// Whether the node leads, and has committed an entry of its term.
+    pub(super) fn serves(&self) -> bool {
+        matches!(&self.raft.role, Role::Leader(leader) if self.raft.commit >= leader.first)
+    }
+}

@@ -1,0 +1,224 @@
+//! The safety and liveness properties of the model, and the fairness that liveness assumes.
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{Chunk, Entry, Log, Membership, Published, Purpose, Rules, Snapshot, Stage};
+use quorate::roster::Update;
+use quorate_checker::{Claimed, Condition, Fairness, Property};
+
+use super::action::Action;
+use super::machine::{Machine, Written};
+use super::node::{Caller, Host};
+use super::parameters::{IDS, is_wrong};
+use super::world::{Cluster, World};
+
+pub(crate) const NO_WRITE_LOST: &str = "no acknowledged write is lost";
+pub(super) const HAS_DATA: &str = "a new voter has the writes from before it was added";
+pub(super) const USABLE: &str = "a majority of the voters has usable addresses";
+pub(super) const KEEPS_MAJORITY: &str = "without a fault, no change takes the majority away";
+pub(super) const FEW_UPDATES: &str = "each change takes a bounded number of updates";
+pub(super) const HAS_LEADER: &str = "a reachable majority eventually has a leader";
+pub(super) const CHANGES_END: &str = "each change completes or can be cancelled";
+pub(super) const MEMBERS_START: &str = "a member that knows its address can be started";
+const ACCEPTS: &str = "an operator's change is accepted";
+const ACKNOWLEDGES: &str = "a further write is acknowledged";
+
+/// An addition records the member, makes it a learner, binds its disk, and enters and leaves joint
+/// consensus.
+const UPDATES_PER_CHANGE: usize = 5;
+
+pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
+    let mut properties = vec![
+        Property::holds(NO_WRITE_LOST, Condition::always(no_write_is_lost)),
+        Property::holds(HAS_DATA, Condition::always(voters_have_data)),
+        Property::holds(USABLE, Condition::always(addresses_are_usable)),
+        Property::holds(KEEPS_MAJORITY, Condition::always(keeps_majority)),
+        Property::holds(FEW_UPDATES, Condition::always(has_few_updates)),
+        Property::holds(HAS_LEADER, Condition::eventually_always(has_leader)),
+        Property::holds(
+            CHANGES_END,
+            Condition::eventually_always(changes_have_ended),
+        ),
+        Property::holds(MEMBERS_START, Condition::eventually_always(members_run)),
+    ];
+    if !model.scenario.operators.is_empty() {
+        let accepts = Condition::sometimes(|_, world: &World| world.has_accepted);
+        properties.push(Property::holds(ACCEPTS, accepts));
+    }
+    if model.parameters.commands > 0 {
+        let writes = Condition::sometimes(|_, world: &World| world.client.acknowledged.0 > 1);
+        properties.push(Property::holds(ACKNOWLEDGES, writes));
+    }
+    Claimed {
+        model,
+        properties,
+        fairness: fairness(),
+    }
+}
+
+fn fairness() -> Vec<Fairness<Cluster>> {
+    let class = |kind: usize, node: ProcessId| Some((kind * IDS + node.index()) as u64);
+    let delivery = move |_: &Cluster, action: &Action| match *action {
+        Action::Deliver(from, to) => class(from.index(), to),
+        _ => None,
+    };
+    let timer = move |_: &Cluster, action: &Action| match *action {
+        Action::Heartbeat(node) => class(0, node),
+        Action::Campaign(node) => class(1, node),
+        _ => None,
+    };
+    let request = move |_: &Cluster, action: &Action| match *action {
+        Action::Request(Caller::Joiner(joiner), leader) => class(joiner.index(), leader),
+        Action::Request(Caller::Operator(operator), leader) => class(IDS + operator, leader),
+        _ => None,
+    };
+    let start = move |_: &Cluster, action: &Action| match *action {
+        Action::Start(node) => class(0, node),
+        Action::Heal => class(1, ProcessId(0)),
+        _ => None,
+    };
+    vec![
+        Fairness::weak("messages are delivered", delivery),
+        Fairness::strong("timers fire", timer),
+        Fairness::strong("requests are repeated", request),
+        Fairness::weak("nodes are started and reconnected", start),
+    ]
+}
+
+fn no_write_is_lost(_: &Cluster, world: &World) -> bool {
+    let client = world.client;
+    let leaders = world.originals().map(|(_, process)| process);
+    let mut leaders = leaders.filter(|it| it.serves() && it.raft.term >= client.term);
+    !client.has_forked
+        && leaders.all(|it| {
+            it.raft
+                .applied
+                .machine
+                .machine
+                .includes(client.acknowledged)
+        })
+}
+
+/// The writes in a log and its snapshot.
+fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -> Written {
+    let in_log = log.entries().filter_map(|(_, entry)| match entry {
+        Entry::Command { command, .. } => command.as_ref().ok(),
+        Entry::NoOp | Entry::OpenSession { .. } => None,
+    });
+    let chunks = snapshot.into_iter().flat_map(|snapshot| &snapshot.chunks);
+    let in_snapshot = chunks.filter_map(|chunk| match chunk {
+        Chunk::Machine(chunk) => chunk.as_ref().ok(),
+        Chunk::Sessions(_) => None,
+    });
+    Written(in_log.chain(in_snapshot).fold(0, |all, value| all | value))
+}
+
+/// The committed membership, and the latest one of each node that may still take effect.
+fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
+    let current = world.originals().map(|(_, process)| &process.raft);
+    let version = world.roster.version;
+    // A node that has restarted has not applied its log yet, so the entries are counted too.
+    let current = current.filter(move |raft| {
+        let entries = raft.log.range(raft.commit + 1, raft.log.last().index);
+        let entries = entries.flat_map(|(.., entries)| entries);
+        let updates = entries.filter(|it| {
+            matches!(
+                it,
+                Entry::Command {
+                    command: Err(_),
+                    ..
+                }
+            )
+        });
+        raft.applied.machine.membership.version() + updates.count() as u64 > version
+    });
+    let latest = current.map(|raft| raft.members(model.first.first).latest);
+    latest.chain([world.roster.membership])
+}
+
+fn voters_have_data(model: &Cluster, world: &World) -> bool {
+    let voters = memberships(model, world).map(|membership| membership.voting());
+    let voters = voters.fold(ProcessSet::default(), ProcessSet::either);
+    let added = voters.without(model.first.first).iter();
+    // A wiped node is exempt as long as the cluster refuses its new disk.
+    let is_accepted = |node: &ProcessId| world.roster.disk(*node) == Some(&world.new_disk(*node));
+    added.filter(is_accepted).all(|node| {
+        let stored = match world.host(node) {
+            Host::Running(it) => stored(&it.raft.log, it.raft.snapshot.as_deref()),
+            Host::Stopped(it) => stored(&it.durable.log, it.durable.snapshot.as_deref()),
+            Host::Empty | Host::Retired => Written::default(),
+        };
+        stored.includes(world.before_joining[node.index()])
+    })
+}
+
+fn addresses_are_usable(_: &Cluster, world: &World) -> bool {
+    let usable = world
+        .roster
+        .current()
+        .filter(|(_, it)| !is_wrong(&it.address));
+    let usable = usable.map(|(node, _)| node).collect();
+    Published.has_quorum(world.roster.membership, Purpose::Election, usable)
+}
+
+/// The members that are up on their own disks, at the addresses that the cluster has for them.
+fn reachable(world: &World) -> ProcessSet {
+    let up = world.originals();
+    let up = up.filter(|(node, it)| world.roster.address(*node) == Some(&it.listens_at));
+    up.map(|(node, _)| node).collect()
+}
+
+/// During a change, this needs a majority of both the old and the new voters.
+fn has_majority(model: &Cluster, world: &World) -> bool {
+    let up = reachable(world);
+    memberships(model, world).all(|it| Published.has_quorum(it, Purpose::Election, up))
+}
+
+fn keeps_majority(model: &Cluster, world: &World) -> bool {
+    let faults = world.faults;
+    faults.crashes > 0
+        || faults.wiped.is_some()
+        || faults.has_relocated
+        || has_majority(model, world)
+}
+
+/// A change of leader may make an operator repeat an update.
+fn has_few_updates(model: &Cluster, world: &World) -> bool {
+    let changes = model.scenario.operators.iter().flatten().count() + model.scenario.before.len();
+    let faults = world.faults;
+    let repeated = usize::from(faults.crashes + faults.drops) + usize::from(faults.has_relocated);
+    world.roster.version <= (UPDATES_PER_CHANGE * changes + repeated) as u64
+}
+
+fn has_leader(model: &Cluster, world: &World) -> bool {
+    let is_current = |node| reachable(world).contains(node);
+    let mut leaders = world
+        .originals()
+        .filter(|(node, it)| it.serves() && is_current(*node));
+    !has_majority(model, world) || leaders.any(|(_, it)| it.raft.commit == it.raft.log.last().index)
+}
+
+/// Every request has a response, including one that cancels a change. A change that remains waits
+/// for a learner that is not up.
+fn changes_have_ended(model: &Cluster, world: &World) -> bool {
+    let mut operators = model.scenario.operators.iter().zip(&world.responses);
+    let membership = world.roster.membership;
+    let waits_for_learner = !membership.learners().without(reachable(world)).is_empty();
+    !has_majority(model, world)
+        || operators.all(|(changes, responses)| changes.len() == *responses)
+            && (membership.stage == Stage::Stable || waits_for_learner)
+            && world.relocation.is_none()
+}
+
+fn members_run(_: &Cluster, world: &World) -> bool {
+    world
+        .roster
+        .current()
+        .all(|(node, member)| match world.host(node) {
+            Host::Stopped(store) => {
+                world.faults.stay_down.contains(node)
+                    || !world.can_bind(node, &member.address)
+                    || store.peering(node).roster().address(node) != Some(&member.address)
+            }
+            Host::Empty | Host::Running(_) | Host::Retired => true,
+        })
+}

@@ -1,0 +1,170 @@
+//! The state of the whole cluster, and the model that explores it.
+
+use std::collections::BTreeMap;
+use std::hash::Hash;
+use std::num::NonZeroU16;
+use std::sync::Arc;
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{self, ENTRY_BYTES, Extensions, Limits, Raft, Term};
+use quorate::roster::{Disks, Incarnation, Relocation, Roster, Rules};
+use quorate_system::{Interned, Interner};
+
+use super::machine::{Server, Written};
+use super::network::Connection;
+use super::node::{Host, Process};
+use super::parameters::{IDS, Parameters, Place, Scenario};
+
+/// The same limit as in a real node. No log of the model reaches it.
+const LAG_MAX: u64 = 1 << 10;
+
+pub(super) fn ids() -> impl Iterator<Item = ProcessId> {
+    (0..).map(ProcessId).take(IDS)
+}
+
+pub(super) fn intern<T: Eq + Hash>(interner: &Interner<T, ()>, value: T) -> Interned<T> {
+    interner.intern(value, |_| ())
+}
+
+/// A cluster with its operators, one client and its faults.
+pub(super) struct Cluster {
+    pub(super) parameters: Parameters,
+    pub(super) scenario: Scenario,
+    pub(super) server: Server,
+    pub(super) rules: &'static dyn Rules,
+    /// The roster in the cluster file.
+    pub(super) first: Arc<Roster>,
+    pub(super) hosts: Interner<Host, ()>,
+    pub(super) connections: Interner<Connection, ()>,
+    pub(super) rosters: Interner<Roster, ()>,
+}
+
+/// A state of the model.
+#[derive(Clone, Eq, Hash, PartialEq)]
+pub(super) struct World {
+    pub(super) hosts: [Interned<Host>; IDS],
+    /// The open connections, by the dialling and the listening node.
+    pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
+    /// The latest committed roster, with the addresses of a relocation that is pending.
+    pub(super) roster: Interned<Roster>,
+    pub(super) relocation: Option<Arc<Relocation>>,
+    /// The number of each operator's changes that have a response.
+    pub(super) responses: Vec<usize>,
+    pub(super) has_accepted: bool,
+    pub(super) client: Client,
+    /// For each node, the writes that were acknowledged before it joined.
+    pub(super) before_joining: [Written; IDS],
+    pub(super) faults: Faults,
+}
+
+#[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
+pub(super) struct Client {
+    pub(super) writes: u8,
+    /// The leader that has taken the latest write, and its term, until it responds.
+    pub(super) waits_for: Option<(ProcessId, Term)>,
+    pub(super) acknowledged: Written,
+    /// The term of the latest acknowledgement.
+    pub(super) term: Term,
+    /// Whether a leader has acknowledged a write although it lacked an earlier one.
+    pub(super) has_forked: bool,
+}
+
+/// The faults and other limited events so far.
+#[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
+pub(super) struct Faults {
+    pub(super) crashes: u8,
+    pub(super) drops: u8,
+    pub(super) snapshots: u8,
+    pub(super) has_relocated: bool,
+    pub(super) wiped: Option<ProcessId>,
+    pub(super) isolated: Option<ProcessId>,
+    /// The nodes that never start again.
+    pub(super) stay_down: ProcessSet,
+}
+
+impl World {
+    pub(super) fn host(&self, node: ProcessId) -> &Host {
+        &self.hosts[node.index()]
+    }
+
+    pub(super) fn process(&self, node: ProcessId) -> Option<&Process> {
+        match self.host(node) {
+            Host::Running(process) => Some(process),
+            Host::Empty | Host::Stopped(_) | Host::Retired => None,
+        }
+    }
+
+    pub(super) fn processes(&self) -> impl Iterator<Item = (ProcessId, &Process)> {
+        ids().filter_map(|node| Some((node, self.process(node)?)))
+    }
+
+    /// The processes on the disks with which their nodes joined.
+    pub(super) fn originals(&self) -> impl Iterator<Item = (ProcessId, &Process)> {
+        self.processes()
+            .filter(|(node, _)| self.faults.wiped != Some(*node))
+    }
+
+    /// The disk that a node creates now.
+    pub(super) fn new_disk(&self, node: ProcessId) -> Incarnation {
+        disk(node, self.faults.wiped == Some(node))
+    }
+}
+
+fn disk(node: ProcessId, is_second: bool) -> Incarnation {
+    let letter = if is_second { 'b' } else { 'a' };
+    Incarnation::new(format!("{}{letter}", node.0))
+}
+
+impl Cluster {
+    pub(super) fn new(
+        parameters: &Parameters,
+        raft_rules: &'static dyn raft::Rules,
+        rules: &'static dyn Rules,
+    ) -> Self {
+        let nodes = || (0..parameters.nodes).map(ProcessId);
+        let addresses = Vec::from_iter(nodes().map(|node| Place::First.address(node.0)));
+        let disks: Disks = nodes().map(|node| (node, disk(node, false))).collect();
+        let limits = match parameters.slow {
+            true => Limits {
+                message_bytes_max: ENTRY_BYTES,
+                in_flight_messages_max: 1,
+                ..Limits::default()
+            },
+            false => Limits {
+                in_flight_messages_max: 1,
+                ..Limits::default()
+            },
+        };
+        let server = Raft::with_rules(IDS, limits, raft_rules);
+        let server = server.and_then(|server| server.with_voters(nodes().collect()));
+        let server = server.expect("the parameters are valid");
+        let server = server.with_extensions(Extensions::all(NonZeroU16::MIN));
+        Self {
+            parameters: parameters.clone(),
+            scenario: parameters.scenario().expect("the parameters are valid"),
+            server: server.with_lag_max(LAG_MAX).with_minimum_timeout(),
+            rules,
+            first: Arc::new(Roster::new(&addresses, &disks)),
+            hosts: Interner::default(),
+            connections: Interner::default(),
+            rosters: Interner::default(),
+        }
+    }
+
+    pub(super) fn set_host(&self, world: &mut World, node: ProcessId, host: Host) {
+        world.hosts[node.index()] = intern(&self.hosts, host);
+    }
+
+    /// Changes a process, if the node runs.
+    pub(super) fn update<T>(
+        &self,
+        world: &mut World,
+        node: ProcessId,
+        change: impl FnOnce(&mut Process) -> T,
+    ) -> Option<T> {
+        let mut process = world.process(node)?.clone();
+        let result = change(&mut process);
+        self.set_host(world, node, Host::Running(process));
+        Some(result)
+    }
+}
