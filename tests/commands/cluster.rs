@@ -604,10 +604,7 @@ fn a_node_is_not_started_on_what_is_not_its_own() {
     let empty = cluster.directory.path().join("empty");
     fs::create_dir(&empty).unwrap();
     fails(serve(&file, 7, &empty), "there is no node 7");
-    fails(
-        serve(&file, 0, &empty),
-        "the directory has no data, although this node has run before",
-    );
+    fails(serve(&file, 0, &empty), "the directory has no store");
     fails(
         serve(&file, 0, &data.join("node-1")),
         "the data belongs to node 1",
@@ -620,7 +617,7 @@ fn a_node_is_not_started_on_what_is_not_its_own() {
     );
     let mut running = Running::start(cluster.serve(0));
     running.says("serving");
-    fails(cluster.serve(0), "cannot listen");
+    fails(cluster.serve(0), "in use");
     running.stop();
     // Another cluster's, at the same addresses.
     let text = fs::read_to_string(&file).unwrap();
@@ -769,7 +766,7 @@ fn a_cluster_does_not_start_a_node_whose_data_is_gone_as_a_new_one() {
     assert!(bytes < 1 << 20, "{bytes} without room");
     fs::remove_dir_all(&gone).unwrap();
     let mut running = Running::start(cluster.command());
-    running.says("the directory has no data, although this node has run before");
+    running.says("the directory has no store");
     cluster.prints(0, ["put", "key", "value"]);
     running.stop();
     assert!(!gone.exists());

@@ -1,5 +1,6 @@
 //! The command `quorate` as people run it: clusters of processes on this machine, and their clients.
 
+mod addresses;
 mod backup;
 mod cluster;
 mod data;
@@ -8,15 +9,18 @@ mod disk;
 mod documentation;
 mod examples;
 mod fixtures;
+mod founders;
 mod ledger;
 mod load;
 mod members;
 mod objects;
 mod operations;
 mod output;
+mod peer_settings;
 mod programs;
 #[path = "../cluster/promises.rs"]
 mod promises;
+mod promotion;
 mod recover;
 mod registers;
 mod status;

@@ -22,7 +22,7 @@ fn flip(directory: &Path, text: &str) {
 }
 
 /// Starts a node that must refuse to run. Returns its error.
-fn refusal(cluster: &Cluster, file: &Path, node: usize) -> String {
+pub fn refusal(cluster: &Cluster, file: &Path, node: usize) -> String {
     let mut command = serve(file, node, &cluster.node(node));
     // A node that does run ends at once, and successfully.
     let output = command.arg("--stop-at-end-of-input").output().unwrap();
@@ -32,7 +32,7 @@ fn refusal(cluster: &Cluster, file: &Path, node: usize) -> String {
 }
 
 /// Writes a cluster's file by hand, without `disks`.
-fn write_file(cluster: &Cluster, addresses: &[SocketAddr], settings: &str) {
+pub fn write_file(cluster: &Cluster, addresses: &[SocketAddr], settings: &str) {
     let nodes: Vec<_> = addresses.iter().map(SocketAddr::to_string).collect();
     let text = format!("name = 'by hand'\nnodes = {nodes:?}\nroom-bytes = 0\n{settings}\n");
     fs::create_dir_all(cluster.data()).unwrap();

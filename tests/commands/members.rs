@@ -25,7 +25,7 @@ pub fn free_address() -> String {
 }
 
 impl Cluster {
-    fn client(&self, line: &str) -> Command {
+    pub fn client(&self, line: &str) -> Command {
         let mut command = quorate(line.split(' '));
         command.args(["--timeout", "100", "--config"]);
         command.arg(self.file());
@@ -34,7 +34,7 @@ impl Cluster {
 
     /// Runs a command that must succeed, and returns the rows that it prints.
     #[track_caller]
-    fn rows(&self, line: &str) -> Vec<Value> {
+    pub fn rows(&self, line: &str) -> Vec<Value> {
         let output = self.client(line).args(["--format", "json"]).output();
         let output = output.unwrap();
         assert!(output.status.success(), "{line}: {output:?}");
@@ -49,18 +49,18 @@ impl Cluster {
         assert!(error.contains(reason), "{line}: {error}");
     }
 
-    fn members(&self) -> Vec<u64> {
+    pub fn members(&self) -> Vec<u64> {
         ids(&self.rows("member list"))
     }
 
-    fn join(&self, node: usize) -> Command {
+    pub fn join(&self, node: usize) -> Command {
         let mut command = self.serve(node);
         command.arg("--join");
         command
     }
 
     /// Runs `member add` or `member replace`, and starts the new node as it instructs.
-    fn enlist(&self, line: &str, node: usize) -> Running {
+    pub fn enlist(&self, line: &str, node: usize) -> Running {
         let mut change = Running::start(self.client(line));
         change.says(&format!("quorate serve --join --node {node}"));
         let running = Running::start(self.join(node));
@@ -69,12 +69,27 @@ impl Cluster {
         running
     }
 
-    fn roster_file(&self) -> PathBuf {
+    pub fn roster_file(&self) -> PathBuf {
         self.data().join("cluster.members.json")
     }
 
+    /// Copies the cluster file to a directory that has no roster file. Returns the copy's path.
+    pub fn file_without_roster(&self) -> PathBuf {
+        let directory = self.data().with_file_name("elsewhere");
+        fs::create_dir(&directory).unwrap();
+        let copy = directory.join("cluster.toml");
+        fs::copy(self.file(), &copy).unwrap();
+        copy
+    }
+
+    /// Makes this node the leader.
+    pub fn elect(&self, node: usize) {
+        let node = node.to_string();
+        eventually(|| (self.ask(["transfer-leadership", "--to", &node]).status).success());
+    }
+
     /// Waits until all members are up and have the same data.
-    fn converges(&self) {
+    pub fn converges(&self) {
         eventually(|| {
             let status = parse(&self.ask(["status", "--format", "json"]).stdout);
             let mut commits = status.iter().map(|row| row["committed"].as_u64());
@@ -93,7 +108,7 @@ fn ids(rows: &[Value]) -> Vec<u64> {
     Vec::from_iter(rows.iter().map(|row| row["node"].as_u64().unwrap()))
 }
 
-fn block_on<T>(future: impl Future<Output = T>) -> T {
+pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build().unwrap().block_on(future)
 }

@@ -174,8 +174,42 @@ fn backup_and_recovery_write_nothing_to_the_read_only_directory_of_a_crashed_nod
 #[test]
 fn a_cluster_inspects_the_store_of_a_node_that_cannot_start_without_writing_to_it() {
     let cluster = Cluster::made(&["--nodes", "1"]);
+    // The node then exits before it opens its store.
+    fs::write(cluster.node(0).join("contradicted"), "a peer objects").unwrap();
     let before = fingerprint(&cluster.node(0));
-    let _taken = std::net::TcpListener::bind(cluster.addresses()[0]).unwrap();
-    fails(cluster.command(), "cannot listen");
+    fails(cluster.command(), "a peer objects");
     assert_eq!(fingerprint(&cluster.node(0)), before);
+}
+
+#[test]
+fn a_read_only_store_refuses_writes_and_excludes_a_node() {
+    let directory = tempfile::tempdir().unwrap();
+    let directory = directory.path();
+    // These copies do not prevent the creation of a store.
+    for name in [
+        "last-cluster.toml",
+        "last-revoked.txt",
+        "last-revoked.txt.unfinished",
+    ] {
+        fs::write(directory.join(name), "").unwrap();
+    }
+    let identity = Identity {
+        cluster: "lost".into(),
+        node: 0,
+        protocol: PROTOCOL.into(),
+    };
+    drop(Store::create(directory, &identity, 1 << 20).unwrap());
+    let before = fingerprint(directory);
+    let (mut store, recovery) = Store::open_read_only(directory, &identity).unwrap();
+    assert!(recovery.was_interrupted);
+    let written = store.write(storage::Batch::new());
+    assert!(
+        matches!(written, Err(storage::Error::ReadOnly)),
+        "{written:?}"
+    );
+    let opened = Store::open(directory, &identity);
+    assert!(matches!(opened, Err(storage::Error::InUse)), "{opened:?}");
+    Store::open_read_only(directory, &identity).unwrap();
+    store.close().unwrap();
+    assert_eq!(fingerprint(directory), before);
 }

@@ -1,4 +1,4 @@
-//! Each layer of the checker imports only from the layers below it.
+//! Each layer of the checker and of the nodes imports only from the layers below it.
 
 use std::fs;
 use std::path::Path;
@@ -19,6 +19,24 @@ const SYSTEM: [&str; 7] = [
     "reductions",
     "actors",
     "checks",
+];
+
+const NODE: [&str; 15] = [
+    "backoff",
+    "cleaner",
+    "compatibility",
+    "locks",
+    "network_error",
+    "tls",
+    "storage",
+    "transport",
+    "pending",
+    "runtime",
+    "deployment",
+    "key_value",
+    "ledger",
+    "registers",
+    "replication",
 ];
 
 /// The lines below `path` that name an item of the crate outside the allowed layers. A re-export
@@ -47,26 +65,28 @@ fn forbidden_paths(path: &Path, allowed: &[&str]) -> Vec<String> {
 }
 
 fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../models/{package}/src"));
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../{package}/src"));
     let of_layer = |(place, layer)| {
         let folder = source.join(layer);
-        assert!(folder.is_dir(), "{}", folder.display());
-        forbidden_paths(&folder, &layers[..=place])
+        let file = folder.with_extension("rs");
+        let module = if folder.is_dir() { folder } else { file };
+        forbidden_paths(&module, &layers[..=place])
     };
     layers.iter().enumerate().flat_map(of_layer).collect()
 }
 
 #[test]
 fn each_layer_imports_only_from_the_layers_below_it() {
-    assert_eq!(upward_imports("checker", &CHECKER), [""; 0]);
-    assert_eq!(upward_imports("system", &SYSTEM), [""; 0]);
+    assert_eq!(upward_imports("models/checker", &CHECKER), [""; 0]);
+    assert_eq!(upward_imports("models/system", &SYSTEM), [""; 0]);
+    assert_eq!(upward_imports("node", &NODE), [""; 0]);
 }
 
 #[test]
 fn with_two_layers_swapped_their_imports_are_reported() {
     let mut layers = CHECKER;
     layers.swap(0, 1);
-    let imports = upward_imports("checker", &layers);
+    let imports = upward_imports("models/checker", &layers);
     assert!(!imports.is_empty());
     assert!(
         imports.iter().all(|it| it.contains("crate::properties")),

@@ -132,6 +132,9 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// Requires mutual TLS, which also lets nodes listen on any address. Nodes and clients load
     /// their [`Files`](crate::tls::Files) from `directory` when they start. Clients use the
     /// certificate of the named `client`, and need the role `write` for every request.
+    ///
+    /// A node keeps a copy of the revocation list beside its store, and uses the copy if the list
+    /// is missing at start.
     #[must_use]
     pub fn tls(mut self, directory: impl AsRef<Path>, client: &str) -> Self {
         self.tls = Some((directory.as_ref().to_owned(), client.to_owned()));

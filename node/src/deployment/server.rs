@@ -2,6 +2,7 @@
 
 use std::panic::resume_unwind;
 use std::path::Path;
+use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
 use quorate::protocol::{ProcessId, Protocol};
@@ -9,9 +10,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::service::Service;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop, stores};
-use crate::runtime::{self, Node, NodeSettings, Readiness};
+use crate::runtime::{self, Readiness, Site};
 use crate::tls::{Files, Mode, Tls};
-use crate::transport::{self, Hello, Speaker, bind};
+use crate::transport::{self, bind};
 
 /// The size of the log at which a checkpoint replaces it. Records may be only a few bytes long, and
 /// the time to recover depends on their number.
@@ -35,13 +36,10 @@ impl Server {
         let addresses = &deployment.addresses;
         let address = address_of(addresses, me)?.clone();
         let (store, disks) = stores::open(&deployment.name, me, addresses.len(), directory)?;
+        let data = stores::directory_of(directory, me);
         let tls = deployment.tls.as_ref().map(|(directory, _)| {
-            Tls::for_node(
-                Files::of_node(directory, me),
-                &deployment.name,
-                me,
-                Mode::Require,
-            )
+            let files = Files::of_node(directory, me).with_data_directory(&data);
+            Tls::for_node(files, &deployment.name, me, Mode::Require)
         });
         let tls = tls.transpose()?;
         let allows_remote = deployment.allows_remote || tls.is_some();
@@ -51,33 +49,32 @@ impl Server {
             Err(transport::Error::NotLoopback { .. }) => return Err(Error::Remote(address)),
             Err(error) => return Err(Error::Listen { address, error }),
         };
-        let nodes = deployment.nodes().zip(addresses.iter().cloned());
-        let node = Node {
-            protocol: deployment.protocol.clone(),
+        tls.iter().try_for_each(Tls::keep_revoked)?;
+        let mut site = Site::new(
+            &deployment.name,
+            PROTOCOL,
             me,
+            addresses.clone(),
             store,
-            service: Service::new(Deployment::clone(deployment)),
-            hello: Hello {
-                cluster: deployment.name.clone(),
-                protocol: PROTOCOL.to_owned(),
-                speaker: Speaker::Node(me),
-                disks,
-            },
             listener,
-            peers: nodes.filter(|(node, _)| *node != me).collect(),
-            settings: NodeSettings {
-                log_bytes_max: LOG_BYTES_MAX,
-                ..NodeSettings::default()
+        );
+        site.disks = disks;
+        site.tls = tls;
+        site.settings.log_bytes_max = LOG_BYTES_MAX;
+        let service = Service::new(Deployment::clone(deployment));
+        let assembly = event_loop.block_on(site.assemble(deployment.protocol.clone(), service));
+        let assembly = assembly.map_err(|error| match error {
+            runtime::Error::Storage(error) => match Arc::try_unwrap(error) {
+                Ok(error) => stores::failure(&data)(error),
+                Err(shared) => Error::Stopped(runtime::Error::Storage(shared)),
             },
-            trace: None,
-        };
+            error => Error::Stopped(error),
+        })?;
         let stop = CancellationToken::new();
         let signal = stop.clone();
         let thread = thread::Builder::new()
             .name(format!("node-{}", me.0))
-            .spawn(move || {
-                event_loop.block_on(node.run_with_peers(signal, &Readiness::default(), None, tls))
-            });
+            .spawn(move || event_loop.block_on(assembly.run(signal, &Readiness::default())));
         let thread = Some(thread.map_err(Error::EventLoop)?);
         Ok(Self { stop, thread })
     }

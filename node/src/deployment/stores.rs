@@ -54,7 +54,7 @@ pub(super) fn open(
     }
 }
 
-fn directory_of(root: &Path, node: ProcessId) -> PathBuf {
+pub(super) fn directory_of(root: &Path, node: ProcessId) -> PathBuf {
     root.join(format!("node-{}", node.0))
 }
 
@@ -66,7 +66,7 @@ fn identity(cluster: &str, node: ProcessId) -> Identity {
     }
 }
 
-fn failure(directory: &Path) -> impl FnOnce(storage::Error) -> Error {
+pub(super) fn failure(directory: &Path) -> impl FnOnce(storage::Error) -> Error {
     let directory = directory.to_owned();
     |error| match error {
         storage::Error::Empty | storage::Error::Unfinished => Error::NoStore(directory),

@@ -30,7 +30,7 @@ pub struct Survivor {
 }
 
 impl Survivor {
-    /// Reads a directory. The node's records stay as they are, so it can still be started.
+    /// Reads a directory without changing it. The directory may be read-only.
     ///
     /// # Errors
     ///
@@ -43,7 +43,7 @@ impl Survivor {
             Some(log) => migration::convert(log.decode()?),
             None => store.read::<Protocol>(node)?,
         };
-        store.close()?;
+        drop(store);
         let mut durable = Durable::default();
         records
             .into_iter()
@@ -69,10 +69,10 @@ fn open(directory: &Path) -> Result<(Store, Identity), Error> {
         protocol: PROTOCOL.to_owned(),
     };
     // A store names its owner when it refuses another.
-    if let Err(Error::Foreign { found, .. }) = Store::open(directory, &identity) {
+    if let Err(Error::Foreign { found, .. }) = Store::open_read_only(directory, &identity) {
         (identity.cluster, identity.node) = (found.cluster, found.node);
     }
-    let (store, _) = Store::open(directory, &identity)?;
+    let (store, _) = Store::open_read_only(directory, &identity)?;
     Ok((store, identity))
 }
 

@@ -8,6 +8,7 @@ use std::path::Path;
 use redb::backends::FileBackend;
 
 use super::Error;
+use super::overlay::Overlay;
 
 /// The name of a store's file in its directory.
 pub const FILE_NAME: &str = "quorate.redb";
@@ -15,6 +16,8 @@ pub const FILE_NAME: &str = "quorate.redb";
 pub const MARK_FILE_NAME: &str = "quorate.mark";
 /// The name of the file until the store is complete.
 const UNFINISHED: &str = "quorate.redb.unfinished";
+/// The copies of its configuration that a node keeps beside its store. They contain no data.
+const COPIES: [&str; 2] = ["last-cluster.toml", "last-revoked.txt"];
 
 /// Makes a directory that only its owner can use, with those above it that are missing.
 ///
@@ -37,8 +40,7 @@ pub(super) fn create(directory: &Path) -> Result<FileBackend, Error> {
     create_directory(directory)?;
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
-        let name = entry.file_name();
-        if name != UNFINISHED && name != MARK_FILE_NAME && !is_lost_and_found(&entry) {
+        if !entry.file_name().to_str().is_some_and(is_leftover) && !is_lost_and_found(&entry) {
             return Err(Error::NotEmpty);
         }
     }
@@ -54,6 +56,12 @@ pub(super) fn create(directory: &Path) -> Result<FileBackend, Error> {
     // The engine has locks of its own.
     file.unlock()?;
     backend(file)
+}
+
+/// Whether a file with this name may be in the directory of a new store.
+fn is_leftover(name: &str) -> bool {
+    let finished = name.strip_suffix(".unfinished").unwrap_or(name);
+    [UNFINISHED, MARK_FILE_NAME].contains(&name) || COPIES.contains(&finished)
 }
 
 /// Removes the file of a store that cannot be made.
@@ -73,12 +81,16 @@ pub(super) fn finish(directory: &Path) -> Result<(), Error> {
 
 /// The file of a store that there is.
 pub(super) fn open(directory: &Path) -> Result<FileBackend, Error> {
-    let mut options = OpenOptions::new();
-    match options
-        .read(true)
-        .write(true)
-        .open(directory.join(FILE_NAME))
-    {
+    open_with(directory, OpenOptions::new().read(true).write(true))
+}
+
+/// A view of a store's file that keeps all writes in memory.
+pub(super) fn open_read_only(directory: &Path) -> Result<Overlay<FileBackend>, Error> {
+    open_with(directory, OpenOptions::new().read(true)).map(Overlay::new)
+}
+
+fn open_with(directory: &Path, options: &OpenOptions) -> Result<FileBackend, Error> {
+    match options.open(directory.join(FILE_NAME)) {
         Ok(file) => backend(file),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             match directory.join(UNFINISHED).try_exists()? {

@@ -16,14 +16,13 @@ pub enum Error {
          starts without --new"
     )]
     NotEmpty,
-    /// There is no store where a node is said to have one.
-    #[error(
-        "the directory has no data, although this node has run before: use its original directory"
-    )]
+    /// The directory has no store. The node may be new, or may have lost its data.
+    #[error("the directory has no store")]
     Empty,
-    /// There is one that was never finished.
+    /// The directory has only a store whose creation has not finished.
     #[error(
-        "the creation of this node was interrupted, and it has never run: start it as a new node"
+        "the directory has only an unfinished store: if this node has never run, start it as a new \
+         node, and otherwise use its original directory"
     )]
     Unfinished,
     /// It is another's.
@@ -146,6 +145,9 @@ pub enum Error {
     /// Something could not be written before.
     #[error("the store accepts no writes after a failed write: restart the node")]
     Stopped,
+    /// The store was [opened read-only](super::Store::open_read_only).
+    #[error("the store was opened read-only: open it with `Store::open` to write to it")]
+    ReadOnly,
     /// The code of a protocol has panicked while its records were folded or encoded.
     #[error("the thread that writes snapshots and checkpoints has panicked: this is a bug")]
     Panicked,

@@ -60,6 +60,7 @@ mod forgetful;
 mod integrity;
 mod mark;
 mod migration;
+mod overlay;
 mod reader;
 mod record;
 mod roster;
@@ -167,7 +168,7 @@ pub struct Store {
     /// A transaction holds the read lock. Only shrinking the file takes the write lock.
     database: Arc<RwLock<Database>>,
     integrity: Integrity,
-    /// `None` for a store without a directory.
+    /// `None` for a store that is read-only or has no directory.
     mark: Option<Mark>,
     /// The number of each process's next record.
     next: BTreeMap<u16, u64>,
@@ -180,6 +181,7 @@ pub struct Store {
     /// The checkpoints of earlier runs to which a log refers.
     checkpoints: Vec<BlobId>,
     has_failed: bool,
+    is_read_only: bool,
     opened: u64,
 }
 
@@ -216,7 +218,36 @@ impl Store {
     ///
     /// If there is none, or it is another's, or it is damaged, or in use.
     pub fn open(directory: &Path, identity: &Identity) -> Result<(Self, Recovery), Error> {
-        let (mut store, records) = Self::load(directory::open(directory)?, identity)?;
+        let (mut store, recovery) =
+            Self::open_in(directory, directory::open(directory)?, identity)?;
+        store.attach(directory)?;
+        Ok((store, recovery))
+    }
+
+    /// Opens a store without changing its directory, which may be read-only. The repair after a
+    /// crash happens in memory. Writes fail with [`Error::ReadOnly`], and no node can open the
+    /// store until it is dropped.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Store::open`].
+    pub fn open_read_only(
+        directory: &Path,
+        identity: &Identity,
+    ) -> Result<(Self, Recovery), Error> {
+        let disk = directory::open_read_only(directory)?;
+        let (mut store, recovery) = Self::open_in(directory, disk, identity)?;
+        store.is_read_only = true;
+        Ok((store, recovery))
+    }
+
+    /// Opens a store, unless it is behind the mark in its directory.
+    fn open_in(
+        directory: &Path,
+        disk: impl Disk,
+        identity: &Identity,
+    ) -> Result<(Self, Recovery), Error> {
+        let (mut store, records) = Self::load(disk, identity)?;
         // Before this run is counted, so that the next attempt is refused too.
         if let Some(incarnation) = store.read_identity(INCARNATION_KEY)?
             && mark::read(directory, &incarnation) > Some(store.progress())
@@ -224,8 +255,14 @@ impl Store {
             return Err(Error::LostCommit);
         }
         let recovery = store.begin_run(records)?;
-        store.attach(directory)?;
         Ok((store, recovery))
+    }
+
+    fn check_writable(&self) -> Result<(), Error> {
+        match self.is_read_only {
+            true => Err(Error::ReadOnly),
+            false => Ok(()),
+        }
     }
 
     /// Binds the store to its directory: each write then checks the file and advances the mark.
@@ -281,6 +318,7 @@ impl Store {
             next: BTreeMap::new(),
             reserved: BTreeMap::new(),
             has_failed: false,
+            is_read_only: false,
             opened: 0,
         })
     }
@@ -361,6 +399,7 @@ impl Store {
             next,
             reserved: BTreeMap::new(),
             has_failed: false,
+            is_read_only: false,
             opened,
         };
         Ok((store, records))
@@ -421,6 +460,7 @@ impl Store {
     }
 
     fn write_identity(&self, key: &str, value: &impl Serialize) -> Result<(), Error> {
+        self.check_writable()?;
         let database = shared(&self.database);
         let transaction = database.begin_write()?;
         insert(&mut transaction.open_table(IDENTITY)?, key, value)?;
@@ -482,6 +522,7 @@ impl Store {
     ///
     /// If it could not be written: then nobody knows whether it is durable, and nothing more is written.
     pub fn write(&mut self, batch: Batch) -> Result<(), Error> {
+        self.check_writable()?;
         if self.has_failed {
             return Err(Error::Stopped);
         }

@@ -1,6 +1,7 @@
 //! The fields of a certificate that Quorate reads. Errors continue a sentence whose subject is the
 //! certificate.
 
+use std::net::IpAddr;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use ring::digest::{SHA256, digest};
@@ -9,10 +10,23 @@ use rustls::{CertificateError, Error};
 use time::OffsetDateTime;
 use webpki::EndEntityCert;
 use yasna::tags::TAG_UTCTIME;
-use yasna::{ASN1Result, BERReader};
+use yasna::{ASN1Result, BERReader, Tag, TagClass};
 
 use super::Principal;
 use super::principal::SCHEME;
+
+/// The encoded object identifier 2.5.29.17.
+const SUBJECT_ALT_NAME: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x11];
+const EXTENSIONS: Tag = context(3);
+const DNS_NAME: Tag = context(2);
+const IP_ADDRESS: Tag = context(7);
+
+const fn context(tag_number: u64) -> Tag {
+    Tag {
+        tag_class: TagClass::ContextSpecific,
+        tag_number,
+    }
+}
 
 fn parse<'a>(certificate: &'a CertificateDer<'a>) -> Result<EndEntityCert<'a>, String> {
     EndEntityCert::try_from(certificate)
@@ -37,18 +51,68 @@ pub(super) fn key_hash(certificate: &CertificateDer) -> Result<String, String> {
     Ok(bytes.map(|byte| format!("{byte:02x}")).collect())
 }
 
-/// The earliest `notAfter` in a chain.
-pub(super) fn expiry(chain: &[CertificateDer]) -> Option<SystemTime> {
-    let times = chain.iter().filter_map(|it| not_after(it).ok());
-    times.min().map(SystemTime::from)
+/// The earliest `notAfter` of the leaf, and of the intermediates that had not expired when the
+/// chain was verified. The path to an authority cannot have used the other intermediates.
+pub(super) fn expiry(chain: &[CertificateDer], verified_at: SystemTime) -> Option<SystemTime> {
+    let mut times = chain
+        .iter()
+        .map(|it| not_after(it).ok().map(SystemTime::from));
+    let leaf = times.next()?;
+    let intermediates = times.flatten().filter(|at| invalid_from(*at) > verified_at);
+    intermediates.chain(leaf).min()
+}
+
+/// A certificate is still valid during the second that its `notAfter` names.
+pub(super) fn invalid_from(not_after: SystemTime) -> SystemTime {
+    not_after + Duration::from_secs(1)
+}
+
+/// The encoded elements of a sequence.
+fn fields(sequence: &[u8]) -> ASN1Result<Vec<Vec<u8>>> {
+    yasna::parse_der(sequence, |it| it.collect_sequence_of(|it| it.read_der()))
+}
+
+/// The encoded element, or no bytes if the sequence is too short.
+fn field(sequence: &[u8], index: usize) -> ASN1Result<Vec<u8>> {
+    Ok(fields(sequence)?.into_iter().nth(index).unwrap_or_default())
+}
+
+/// The DNS names and IP addresses (RFC 5280, section 4.2.1.6). webpki exposes no IP addresses.
+pub(super) fn hosts(certificate: &[u8]) -> ASN1Result<Vec<String>> {
+    let mut hosts = Vec::new();
+    for name in alternative_names(certificate)? {
+        let name = yasna::parse_der(&name, |it| it.read_tagged_der())?;
+        let bytes = name.value();
+        if name.tag() == DNS_NAME {
+            hosts.push(String::from_utf8_lossy(bytes).into_owned());
+        } else if name.tag() == IP_ADDRESS {
+            let address = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+            let address = address.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
+            hosts.extend(address.map(|it| it.to_string()));
+        }
+    }
+    Ok(hosts)
+}
+
+/// The encoded subject alternative names.
+fn alternative_names(certificate: &[u8]) -> ASN1Result<Vec<Vec<u8>>> {
+    let last = fields(&field(certificate, 0)?)?.pop().unwrap_or_default();
+    let last = yasna::parse_der(&last, |it| it.read_tagged_der())?;
+    if last.tag() != EXTENSIONS {
+        return Ok(Vec::new());
+    }
+    for extension in fields(last.value())? {
+        if let [id, .., value] = &fields(&extension)?[..]
+            && id == SUBJECT_ALT_NAME
+        {
+            return fields(&yasna::parse_der(value, |it| it.read_bytes())?);
+        }
+    }
+    Ok(Vec::new())
 }
 
 /// Finds the end of the validity period (RFC 5280, section 4.1), which webpki does not expose.
 fn not_after(certificate: &[u8]) -> ASN1Result<OffsetDateTime> {
-    let field = |sequence: &[u8], index: usize| -> ASN1Result<Vec<u8>> {
-        let fields = yasna::parse_der(sequence, |it| it.collect_sequence_of(|it| it.read_der()))?;
-        Ok(fields.into_iter().nth(index).unwrap_or_default())
-    };
     let validity = field(&field(certificate, 0)?, 4)?;
     yasna::parse_der(&field(&validity, 1)?, |time: BERReader| {
         Ok(match time.lookahead_tag()? {

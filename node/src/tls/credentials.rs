@@ -1,6 +1,5 @@
 //! The contents of the files, as configurations of rustls.
 
-use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -17,7 +16,8 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 
 use super::certificate::{self, defect};
-use super::files::{read_certificates, read_key, read_revoked};
+use super::files::{read_certificates, read_key};
+use super::revocation::Revoked;
 use super::verifier::NodeVerifier;
 use super::{Error, Files, Principal};
 
@@ -28,7 +28,7 @@ pub(super) struct Credentials {
     pub(super) expiry: SystemTime,
     pub(super) authorities: Arc<RootCertStore>,
     verifier: Arc<dyn ClientCertVerifier>,
-    pub(super) revoked: BTreeSet<String>,
+    pub(super) revoked: Revoked,
 }
 
 impl Credentials {
@@ -37,6 +37,7 @@ impl Credentials {
         files: &Files,
         cluster: &str,
         node: Option<ProcessId>,
+        revoked: Revoked,
     ) -> Result<Self, Error> {
         #[allow(deprecated, reason = "ring lacks only post-quantum algorithms")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -67,13 +68,14 @@ impl Credentials {
             .with_cert_resolver(own);
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
+        let expiry = certificate::expiry(&chain, SystemTime::now());
         let credentials = Self {
             client: Arc::new(client),
             server: Arc::new(server),
-            expiry: certificate::expiry(&chain).ok_or_else(|| invalid("has no valid expiry"))?,
+            expiry: expiry.ok_or_else(|| invalid("has no valid expiry"))?,
             authorities,
             verifier,
-            revoked: read_revoked(&files.revoked)?,
+            revoked,
         };
         if let Some(node) = node {
             let verified = credentials.verify_own(&chain, &node_verifier, cluster, node);

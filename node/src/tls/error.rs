@@ -20,4 +20,10 @@ impl Error {
             why: why.to_string(),
         }
     }
+
+    /// Appends a clause to the reason.
+    pub(super) fn and(mut self, more: impl Display) -> Self {
+        self.why = format!("{}, and {more}", self.why);
+        self
+    }
 }

@@ -27,6 +27,8 @@ pub struct Files {
     pub key: PathBuf,
     /// The list that [`revoke`] writes. It may be missing.
     pub revoked: PathBuf,
+    /// A node's [copy](super::Tls::keep_revoked) of the list, which applies if the list is missing.
+    pub last_revoked: Option<PathBuf>,
 }
 
 impl Files {
@@ -45,12 +47,20 @@ impl Files {
         Self::named(directory, &format!("client-{name}"))
     }
 
+    /// Places the copy of the revocation list in a node's data directory, as `last-revoked.txt`.
+    #[must_use]
+    pub fn with_data_directory(mut self, directory: &Path) -> Self {
+        self.last_revoked = Some(directory.join("last-revoked.txt"));
+        self
+    }
+
     fn named(directory: &Path, stem: &str) -> Self {
         Self {
             authorities: directory.join(Self::AUTHORITIES),
             certificate: directory.join(format!("{stem}.pem")),
             key: directory.join(format!("{stem}.key")),
             revoked: directory.join(Self::REVOKED),
+            last_revoked: None,
         }
     }
 }
@@ -89,10 +99,11 @@ pub(super) fn read_key(file: &Path) -> Result<PrivateKeyDer<'static>, Error> {
         .map_err(|_| Error::new(file, "expected an unencrypted private key in PEM"))
 }
 
-/// The hashes of the revoked keys. Each line has one, or none; `#` begins a comment.
-pub(super) fn read_revoked(list: &Path) -> Result<BTreeSet<String>, Error> {
+/// The hashes of the revoked keys, or `None` if the list is missing. Each line has at most one
+/// hash, and `#` begins a comment.
+pub(super) fn read_list(list: &Path) -> Result<Option<BTreeSet<String>>, Error> {
     let bytes = match read(list) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         bytes => bytes.map_err(|error| Error::new(list, error))?,
     };
     let mut hashes = BTreeSet::new();
@@ -105,12 +116,22 @@ pub(super) fn read_revoked(list: &Path) -> Result<BTreeSet<String>, Error> {
             return Err(Error::new(list, why));
         }
     }
-    Ok(hashes)
+    Ok(Some(hashes))
 }
 
 fn key_hash(file: &Path) -> Result<String, Error> {
     let hash = certificate::key_hash(&read_certificates(file)?[0]);
     hash.map_err(|why| Error::new(file, format_args!("the certificate {why}")))
+}
+
+/// The DNS names and IP addresses among the subject alternative names of the certificate in a file.
+///
+/// # Errors
+///
+/// If the file is unreadable or malformed.
+pub fn host_names(file: &Path) -> Result<Vec<String>, Error> {
+    let hosts = certificate::hosts(&read_certificates(file)?[0]);
+    hosts.map_err(|_| Error::new(file, "the certificate is not a valid X.509 v3 certificate"))
 }
 
 /// Whether a revocation list has the key of the certificate in a file.
@@ -119,7 +140,9 @@ fn key_hash(file: &Path) -> Result<String, Error> {
 ///
 /// If either file is unreadable or malformed.
 pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
-    Ok(read_revoked(list)?.contains(&key_hash(certificate)?))
+    Ok(read_list(list)?
+        .unwrap_or_default()
+        .contains(&key_hash(certificate)?))
 }
 
 /// Adds the key of the certificate in a file to a revocation list. This revokes every certificate

@@ -15,7 +15,8 @@ use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 use super::certificate::{self, defect};
 use super::credentials::{Credentials, any_name};
 use super::{Principal, Tls};
-use crate::transport::{Error, lock};
+use crate::locks::lock;
+use crate::network_error::Error;
 
 /// rustls reads 4 KiB at a time, so a buffer for one whole record saves system calls.
 const BUFFER_BYTES: usize = 17 << 10;
@@ -35,6 +36,8 @@ pub(crate) struct Authenticated {
     chain: Vec<CertificateDer<'static>>,
     tls: Tls,
     verified_by: Arc<Credentials>,
+    /// The start of the handshake, which is no later than the verification.
+    verified_at: SystemTime,
 }
 
 impl Tls {
@@ -43,19 +46,20 @@ impl Tls {
         &self,
         stream: TcpStream,
     ) -> Result<(client::TlsStream<Socket>, Authenticated), Error> {
-        let credentials = self.credentials();
+        let (credentials, start) = (self.credentials(), SystemTime::now());
         let socket = BufReader::with_capacity(BUFFER_BYTES, stream);
         let connector = TlsConnector::from(Arc::clone(&credentials.client));
         let stream = connector.connect(any_name(), socket).await;
         let stream = stream.map_err(explain_dialled)?;
-        let other = self.authenticate(stream.get_ref().1, credentials, OF_NODE)?;
+        let other = self.authenticate(stream.get_ref().1, credentials, start, OF_NODE)?;
         let Principal::Node(node) = other.principal else {
             let found = &other.principal;
             return Err(Error::denied(format_args!(
                 "{OF_NODE} has the wrong name: {found}"
             )));
         };
-        lock(&self.0.dialled).extend(certificate::expiry(&other.chain).map(|at| (node, at)));
+        let expiry = certificate::expiry(&other.chain, start);
+        lock(&self.0.dialled).extend(expiry.map(|at| (node, at)));
         Ok((stream, other))
     }
 
@@ -66,7 +70,7 @@ impl Tls {
         mut first: &[u8],
         stream: TcpStream,
     ) -> Result<(server::TlsStream<Socket>, Result<Authenticated, Error>), Error> {
-        let credentials = self.credentials();
+        let (credentials, start) = (self.credentials(), SystemTime::now());
         let socket = BufReader::with_capacity(BUFFER_BYTES, stream);
         let acceptor = TlsAcceptor::from(Arc::clone(&credentials.server));
         let handshake = acceptor.accept_with(socket, |session| {
@@ -78,7 +82,7 @@ impl Tls {
         });
         match handshake.into_fallible().await {
             Ok(stream) => {
-                let other = self.authenticate(stream.get_ref().1, credentials, PRESENTED);
+                let other = self.authenticate(stream.get_ref().1, credentials, start, PRESENTED);
                 Ok((stream, other))
             }
             Err((error, socket)) => {
@@ -106,6 +110,7 @@ impl Tls {
         &self,
         session: &CommonState,
         verified_by: Arc<Credentials>,
+        verified_at: SystemTime,
         subject: &str,
     ) -> Result<Authenticated, Error> {
         let chain = session.peer_certificates().unwrap_or_default().to_vec();
@@ -116,6 +121,7 @@ impl Tls {
             chain,
             tls: self.clone(),
             verified_by,
+            verified_at,
         })
     }
 }
@@ -124,21 +130,22 @@ impl Authenticated {
     /// Waits until the certificate expires, is revoked, or loses its authority in a reload.
     pub(crate) async fn until_invalid(&self) -> Error {
         let mut reloads = self.tls.0.credentials.subscribe();
-        let expiry = certificate::expiry(&self.chain);
+        let mut expiry = certificate::expiry(&self.chain, self.verified_at);
         let mut is_due = false;
         loop {
             let current = Arc::clone(&reloads.borrow_and_update());
+            let mut verified = Ok(());
             // Verifying the signatures of all connections would delay the node at every reload.
-            let verified =
-                is_due || current.authorities.roots != self.verified_by.authorities.roots;
-            let verified = verified.then(|| current.verify(&self.chain)).transpose();
+            if is_due || current.authorities.roots != self.verified_by.authorities.roots {
+                expiry = certificate::expiry(&self.chain, SystemTime::now());
+                verified = current.verify(&self.chain);
+            }
             let valid = verified.and(current.identify(&self.chain[0], &self.tls.0.cluster));
             if let Err(why) = valid {
                 return Error::denied(format_args!("the certificate of {} {why}", self.principal));
             }
-            // A certificate is still valid during the second that its `notAfter` names.
-            let end = expiry.map(|at| at + Duration::from_secs(1));
-            let left = end.and_then(|end| end.duration_since(SystemTime::now()).ok());
+            let end = expiry.map(certificate::invalid_from);
+            let left = end.map(|end| end.duration_since(SystemTime::now()).unwrap_or_default());
             is_due = tokio::select! {
                 _ = reloads.changed() => false,
                 () = sleep(left.unwrap_or(RECHECK).min(RECHECK)) => true,

@@ -14,7 +14,7 @@ use quorate::protocol::ProcessId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use crate::transport::lock;
+use crate::locks::lock;
 
 mod certificate;
 mod credentials;
@@ -22,11 +22,12 @@ mod error;
 mod files;
 mod handshake;
 mod principal;
+mod revocation;
 mod verifier;
 
 pub use certificate::format_time;
 pub use error::Error;
-pub use files::{Files, is_revoked, revoke};
+pub use files::{Files, host_names, is_revoked, revoke};
 pub(crate) use handshake::{Authenticated, explain, linger};
 pub use principal::{ClientRole, Principal};
 
@@ -58,6 +59,8 @@ struct Shared {
     mode: Mode,
     credentials: watch::Sender<Arc<Credentials>>,
     dialled: Mutex<BTreeMap<ProcessId, SystemTime>>,
+    /// Whether reloads update the copy of the revocation list. The lock also serialises them.
+    keeps_revoked: Mutex<bool>,
 }
 
 impl Tls {
@@ -90,7 +93,7 @@ impl Tls {
         node: Option<ProcessId>,
         mode: Mode,
     ) -> Result<Self, Error> {
-        let credentials = Credentials::load(&files, cluster, node)?;
+        let credentials = Credentials::load(&files, cluster, node, revocation::load(&files)?)?;
         Ok(Self(Arc::new(Shared {
             files,
             cluster: cluster.to_owned(),
@@ -98,6 +101,7 @@ impl Tls {
             mode,
             credentials: watch::Sender::new(Arc::new(credentials)),
             dialled: Mutex::default(),
+            keeps_revoked: Mutex::new(false),
         })))
     }
 
@@ -106,20 +110,45 @@ impl Tls {
     ///
     /// # Errors
     ///
-    /// As when the files were first loaded, or if a list with revoked keys has disappeared. The
-    /// previous contents then stay in use.
+    /// As when the files were first loaded, or if a list with revoked keys has disappeared and
+    /// there is no [`Files::last_revoked`]. The previous contents then stay in use.
     pub fn reload(&self) -> Result<(), Error> {
-        let credentials = Credentials::load(&self.0.files, &self.0.cluster, self.0.node)?;
-        let list = &self.0.files.revoked;
-        if !self.credentials().revoked.is_empty() && !list.exists() {
-            let why = "the file has disappeared: restore it, or empty it to readmit all keys";
-            return Err(Error::new(list, why));
+        let Shared {
+            files,
+            cluster,
+            node,
+            ..
+        } = &*self.0;
+        let keeps_revoked = lock(&self.0.keeps_revoked);
+        let previous = self.credentials();
+        let revoked = revocation::reload(files, &previous.revoked)?;
+        let current = Arc::new(Credentials::load(files, cluster, *node, revoked)?);
+        revocation::warn_of_readmitted(files, &previous.revoked, &current.revoked);
+        // A full disk must not prevent a revocation.
+        if *keeps_revoked && let Err(error) = revocation::keep(files, &current.revoked) {
+            tracing::error!(
+                %error,
+                "the copy of the revocation list is out of date: fix the disk, and reload again"
+            );
         }
-        self.0.credentials.send_replace(Arc::new(credentials));
+        self.0.credentials.send_replace(current);
         Ok(())
     }
 
+    /// Writes the revoked keys to [`Files::last_revoked`], now and at each reload. Call this after
+    /// the node has opened its store, so that a failed start changes no directory.
+    ///
+    /// # Errors
+    ///
+    /// If the copy cannot be written.
+    pub fn keep_revoked(&self) -> Result<(), Error> {
+        let mut keeps_revoked = lock(&self.0.keeps_revoked);
+        *keeps_revoked = true;
+        revocation::keep(&self.0.files, &self.credentials().revoked)
+    }
+
     /// The time at which the certificate or one of its intermediate authorities expires.
+    /// Intermediate authorities that had expired when the files were loaded do not count.
     pub fn expiry(&self) -> SystemTime {
         self.credentials().expiry
     }

@@ -6,6 +6,8 @@ use super::connection::Opening;
 use super::{Error, Receiver, Sender};
 use crate::storage::FixedSettings;
 
+type Conflict = fn([(ProcessId, &FixedSettings); 2]) -> Option<String>;
+
 /// The settings that a node compares with those of each peer. A peer that does not send its own is
 /// accepted.
 ///
@@ -13,22 +15,24 @@ use crate::storage::FixedSettings;
 /// message begins like the frame with the settings.
 #[derive(Clone, Debug)]
 pub struct Agreement {
+    me: ProcessId,
     pub(super) settings: FixedSettings,
-    conflict: fn(&FixedSettings, &FixedSettings) -> Option<String>,
+    conflict: Conflict,
 }
 
 impl Agreement {
-    /// `conflict` receives this node's settings and a peer's, and says why they are unsafe
-    /// together. The peer is then refused. Other differences are only logged.
-    pub fn new(
-        settings: FixedSettings,
-        conflict: fn(&FixedSettings, &FixedSettings) -> Option<String>,
-    ) -> Self {
-        Self { settings, conflict }
+    /// `conflict` receives the ids and settings of this node and of a peer, and says why they are
+    /// unsafe together. The peer is then refused. Other differences are only logged.
+    pub fn new(me: ProcessId, settings: FixedSettings, conflict: Conflict) -> Self {
+        Self {
+            me,
+            settings,
+            conflict,
+        }
     }
 
     pub(super) fn check(&self, node: ProcessId, other: &FixedSettings) -> Result<(), Error> {
-        match (self.conflict)(&self.settings, other) {
+        match (self.conflict)([(self.me, &self.settings), (node, other)]) {
             Some(why) => Err(Error::OtherSettings { node, why }),
             None => Ok(()),
         }

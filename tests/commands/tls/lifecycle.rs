@@ -15,7 +15,7 @@ use super::{TestAuthority, until_closed};
 use crate::cluster::Cluster;
 use crate::load::Writers;
 use crate::members::free_address;
-use crate::programs::{PATIENCE, Running, fails};
+use crate::programs::{PATIENCE, Running, fails, serve};
 
 fn reload(node: &mut Running) {
     node.signal(Signal::HUP);
@@ -154,6 +154,7 @@ fn a_reload_without_the_revocation_list_readmits_no_key() {
     fs::remove_file(&list).unwrap();
     node.signal(Signal::HUP);
     node.says("revoked.txt: the file has disappeared");
+    node.says("reloaded the certificates");
     assert!(cluster.denies("get key").contains("was revoked"));
     fs::write(list, "").unwrap();
     reload(&mut node);
@@ -192,6 +193,18 @@ fn a_restart_without_the_revocation_list_readmits_no_key() {
     fails(cluster.serve(0), "last-revoked.txt: line 1");
     fs::write(&list, "").unwrap();
     cluster.start(0);
+}
+
+#[test]
+fn a_failed_start_writes_no_copy_of_the_revocation_list() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "2"]);
+    let admin = cluster.tls_file("client-admin.pem");
+    cluster.prints(0, ["certificate", "revoke", admin.to_str().unwrap()]);
+    let (missing, foreign) = (cluster.node(7), cluster.node(1));
+    fails(serve(&cluster.file(), 0, &missing), "has no store");
+    assert!(!missing.exists());
+    fails(serve(&cluster.file(), 0, &foreign), "belongs to node 1");
+    assert!(!foreign.join("last-revoked.txt").exists());
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! The certificate authority that `quorate` creates for a cluster.
 
+use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File};
 use std::io::{ErrorKind, Write};
+use std::net::IpAddr;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -92,13 +94,22 @@ impl<'a> Authority<'a> {
         let addresses = address
             .into_iter()
             .chain(self.cluster.metrics.get(usize::from(node)));
-        let hosts = addresses.map(|address| address.host().to_owned());
-        let mut hosts = Vec::from_iter(hosts.chain(more_hosts.iter().cloned()));
-        hosts.dedup();
+        let hosts = addresses.map(|address| address.host());
+        let hosts = hosts.chain(more_hosts.iter().map(String::as_str));
+        let hosts = Vec::from_iter(BTreeSet::from_iter(hosts.map(canonical_host)));
         let mut parameters = CertificateParams::new(hosts).context("a host name is invalid")?;
         parameters.extended_key_usages = vec![ServerAuth, ClientAuth];
         let files = Files::of_node(self.directory, ProcessId(node));
         self.issue(parameters, &Principal::Node(ProcessId(node)), days, files)
+    }
+
+    /// The hosts that a node's current certificate names, even if it is revoked or has expired.
+    pub(crate) fn hosts_of(&self, node: u16) -> Result<Vec<String>> {
+        let file = Files::of_node(self.directory, ProcessId(node)).certificate;
+        match file.exists() {
+            true => Ok(tls::host_names(&file)?),
+            false => Ok(Vec::new()),
+        }
     }
 
     pub(crate) fn issue_client(&self, name: &str, role: ClientRole, days: u32) -> Result<Files> {
@@ -135,6 +146,12 @@ impl<'a> Authority<'a> {
         write(&files.certificate, &certificate.pem(), PUBLIC)?;
         Ok(files)
     }
+}
+
+/// One spelling for each IP address and each DNS name.
+fn canonical_host(host: &str) -> String {
+    let address = host.parse::<IpAddr>();
+    address.map_or_else(|_| host.to_ascii_lowercase(), |it| it.to_string())
 }
 
 /// A renewal with another key would overwrite a certificate that stays valid, and that the operator

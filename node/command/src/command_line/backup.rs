@@ -1,4 +1,4 @@
-//! Backups of a cluster of keys, new clusters made of them, and whether all nodes hold the same.
+//! Backups of a cluster of keys, and whether all nodes hold the same.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 use super::data::STANDARD;
 use super::output::{Exit, Format, Rows, note};
 use super::services::keys::ask;
-use super::{ClientArguments, cluster, recover};
+use super::{ClientArguments, survivor};
 
 /// The pause before nodes that have no index in common are asked again.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -45,7 +45,7 @@ pub(crate) fn backup(arguments: &ClientArguments, from: Option<&Path>, to: &Path
         Ok(Exit::Done)
     };
     match from {
-        Some(directory) => save(recover::read(directory)?.backup),
+        Some(directory) => save(survivor::read(directory)?.backup),
         None => ask(arguments, async |client| save(client.backup().await?)),
     }
 }
@@ -119,7 +119,7 @@ fn write(backup: &Backup, name: &Path) -> Result<()> {
     Ok(File::open(directory.unwrap_or(Path::new(".")))?.sync_all()?)
 }
 
-fn read(file: &Path) -> Result<Backup> {
+pub(super) fn read(file: &Path) -> Result<Backup> {
     if file == Path::new(STANDARD) {
         return Backup::read(&mut io::stdin().lock()).context("cannot read standard input");
     }
@@ -128,19 +128,7 @@ fn read(file: &Path) -> Result<Backup> {
     backup.with_context(|| format!("cannot read {}", file.display()))
 }
 
-/// Makes a new cluster whose nodes hold a backup.
-pub(crate) fn restore(arguments: &cluster::Arguments, from: &Path) -> Result<Exit> {
-    let backup = read(from)?;
-    cluster::restore(arguments, &backup)?;
-    print(arguments.format, &backup)?;
-    note(format_args!(
-        "start the new cluster with `quorate cluster --directory {}`",
-        arguments.directory.display()
-    ));
-    Ok(Exit::Done)
-}
-
-fn print(format: Format, backup: &Backup) -> Result<()> {
+pub(super) fn print(format: Format, backup: &Backup) -> Result<()> {
     let (text, json) = summary(backup);
     format.print(text, json)
 }

@@ -10,12 +10,11 @@ use quorate_command::load::{Disk, Measured, free_ports, has_proc, plot, table};
 use self::cut::Way;
 use self::kinds::Kind;
 use super::cluster::make;
-use super::config::{Cluster, ObjectArguments, Protocol};
+use super::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
 use super::measurement::Bench;
 use super::output::{Exit, Format, note, print_json, print_line, print_table};
 use super::recording::Recording;
 use super::running::Running;
-use super::security::TlsSettings;
 use crate::command_line::single_threaded;
 
 mod cut;

@@ -28,6 +28,9 @@ pub(crate) enum Command {
         /// Another host name or IP address, for clients of the metrics port.
         #[arg(long)]
         host: Vec<String>,
+        /// Drop the hosts of the previous certificate, which a renewal keeps.
+        #[arg(long)]
+        forget_hosts: bool,
         #[command(flatten)]
         lifetime: Lifetime,
         #[command(flatten)]
@@ -95,13 +98,18 @@ pub(crate) fn run(command: &Command) -> Result<Exit> {
         Command::Node {
             nodes,
             host,
+            forget_hosts,
             lifetime,
             ..
         } => {
             let authority = Authority::open(&directory, &cluster)?;
             let members = Vec::from_iter(cluster.members().into_iter().map(|(node, _)| node));
             for node in if nodes.is_empty() { &members } else { nodes } {
-                let files = authority.issue_node(*node, host, lifetime.days)?;
+                let mut hosts = host.clone();
+                if !forget_hosts {
+                    hosts.extend(authority.hosts_of(*node)?);
+                }
+                let files = authority.issue_node(*node, &hosts, lifetime.days)?;
                 print(&files.certificate, &files.key)?;
             }
         }

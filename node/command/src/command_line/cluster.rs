@@ -11,18 +11,18 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Backup, PROTOCOL};
 use quorate_node::storage::{Store, create_directory, is_lost_and_found};
+use quorate_node::tls::Mode;
 use quorate_node::transport::Roster;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
-use super::config::{Cluster, ObjectArguments, Protocol};
-use super::store::Data;
+use super::config::{Cluster, ObjectArguments, Protocol, TLS_DIRECTORY, TlsSettings};
 use super::output::{Exit, Format, note, print_json};
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
 use super::running::{Running, data};
-use super::security::{self, TlsSettings};
-use super::{data_loss, host, single_threaded};
+use super::store::{self, Data};
+use super::{data_loss, single_threaded};
 
 /// The shortest time between two notes that the cluster does not serve yet.
 const NOTE_INTERVAL: Duration = Duration::from_secs(1);
@@ -59,7 +59,7 @@ pub(crate) struct Arguments {
     metrics: bool,
     /// Require mutual TLS, and create an authority and all certificates.
     #[arg(long)]
-    tls: bool,
+    pub(crate) tls: bool,
     /// The output format. With JSON, `cluster` prints its addresses.
     #[arg(long, default_value = "text")]
     pub(crate) format: Format,
@@ -76,7 +76,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     let file = arguments.directory.join("cluster.toml");
     let mut cluster = match file.exists() {
         true => existing(arguments, &file)?,
-        false => create(arguments, &file, None)?,
+        false => create(arguments, &file, None, None)?,
     };
     cluster.load_client(&file, None)?;
     if cluster.roster.is_none() {
@@ -124,11 +124,11 @@ fn restore_roster_file(cluster: &mut Cluster, directory: &Path, file: &Path) -> 
     let added = cluster.numbers().end..ProcessSet::PROCESSES_MAX as u16;
     let rosters = added.filter_map(|node| {
         let identity = store::identity(cluster, PROTOCOL, ProcessId(node));
-        let (store, _) = Store::open(&data(directory, node), &identity).ok()?;
+        let (store, _) = Store::open_read_only(&data(directory, node), &identity).ok()?;
         Roster::stored(&store).ok()?
     });
     cluster.roster = rosters.max_by_key(|roster| roster.version);
-    let roster_file = RosterFile::beside(file, &cluster.name);
+    let roster_file = RosterFile::beside(file, cluster);
     (cluster.roster.as_ref()).map_or(Ok(()), |roster| roster_file.update(roster))
 }
 
@@ -144,7 +144,7 @@ fn local_members(cluster: &Cluster) -> Vec<u16> {
 
 /// The cluster with the latest contents of its roster file, which the nodes keep up to date.
 fn with_latest_roster(cluster: &Cluster, file: &Path) -> Cluster {
-    let roster = RosterFile::beside(file, &cluster.name).read();
+    let roster = RosterFile::beside(file, cluster).read();
     Cluster {
         roster: roster.or_else(|| cluster.roster.clone()),
         ..cluster.clone()
@@ -298,8 +298,13 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
     Ok(cluster)
 }
 
-/// Makes a new cluster whose nodes hold a backup, and returns its name. It does not run yet.
-pub(crate) fn restore(arguments: &Arguments, backup: &Backup) -> Result<String> {
+/// Makes a new cluster whose nodes hold a backup, with the settings of an `earlier` cluster. It
+/// does not run yet.
+pub(crate) fn restore(
+    arguments: &Arguments,
+    backup: &Backup,
+    earlier: Option<&Cluster>,
+) -> Result<Cluster> {
     let file = arguments.directory.join("cluster.toml");
     if file.exists() {
         bail!(
@@ -313,11 +318,17 @@ pub(crate) fn restore(arguments: &Arguments, backup: &Backup) -> Result<String> 
     {
         bail!("a backup can be restored only to raft, not to {protocol}: omit --protocol");
     }
-    create(arguments, &file, Some(backup)).map(|cluster| cluster.name)
+    create(arguments, &file, Some(backup), earlier)
 }
 
-/// Makes a new cluster, whose nodes hold the backup if there is one.
-fn create(arguments: &Arguments, file: &Path, backup: Option<&Backup>) -> Result<Cluster> {
+/// Makes a new cluster, whose nodes hold the backup if there is one. Flags override the settings
+/// of the `earlier` cluster.
+fn create(
+    arguments: &Arguments,
+    file: &Path,
+    backup: Option<&Backup>,
+    earlier: Option<&Cluster>,
+) -> Result<Cluster> {
     let directory = &arguments.directory;
     // No two clusters have the same name, so that none takes the nodes or clients of another.
     let name = format!("quorate-{:016x}", fastrand::u64(..));
@@ -326,10 +337,15 @@ fn create(arguments: &Arguments, file: &Path, backup: Option<&Backup>) -> Result
     let at = |port| Cluster::local(&name, protocol, nodes, port, arguments.metrics);
     let port = arguments.port.filter(|port| *port != 0);
     let mut cluster = at(port.unwrap_or(4100))?;
+    if let Some(earlier) = earlier {
+        cluster.inherit(earlier);
+    }
     cluster.commit.assume_synchronous = arguments.assume_synchronous;
     cluster.objects = arguments.objects.settings(cluster.protocol)?;
     cluster.room_bytes = arguments.room_bytes.unwrap_or(cluster.room_bytes);
-    cluster.tls = arguments.tls.then(TlsSettings::default);
+    if arguments.tls {
+        cluster.tls.get_or_insert_with(TlsSettings::default).mode = Mode::Require;
+    }
     cluster.check()?;
     if arguments.port == Some(0) {
         // The nodes keep them, so that clients find them again.
@@ -381,7 +397,7 @@ fn prepare(directory: &Path) -> Result<File> {
         match name.to_str() {
             Some(UNFINISHED) => {}
             _ if is_lost_and_found(&entry) => {}
-            Some(name) if is_node(name) || name == security::DIRECTORY => {
+            Some(name) if is_node(name) || name == TLS_DIRECTORY => {
                 fs::remove_dir_all(entry.path())?
             }
             _ => bail!(

@@ -5,18 +5,19 @@ use std::fs::File;
 use std::io::Write;
 use std::net::SocketAddr;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
 use quorate::protocol::ProcessId;
 use quorate_node::storage::{Disks, FixedSettings, Incarnation};
-use quorate_node::tls::Tls;
+use quorate_node::tls::{Mode, Tls};
 use quorate_node::transport::{Address, Roster, TransportSettings};
 use serde::{Deserialize, Serialize};
 
-use super::security::TlsSettings;
+/// The default directory of the certificates, beside the cluster file.
+pub(crate) const TLS_DIRECTORY: &str = "tls";
 
 /// A cluster.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -121,6 +122,30 @@ impl Display for Protocol {
             Self::Causal => "causal",
             Self::Crdt => "crdt",
         })
+    }
+}
+
+/// The `[tls]` table.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct TlsSettings {
+    pub(crate) mode: Mode,
+    /// The certificates and keys, relative to the cluster file.
+    pub(crate) directory: PathBuf,
+    /// The client that commands act as, unless they have `--identity`.
+    pub(crate) identity: String,
+    /// Whether the HTTP port requires TLS and a certificate.
+    pub(crate) metrics: bool,
+}
+
+impl Default for TlsSettings {
+    fn default() -> Self {
+        Self {
+            mode: Mode::Require,
+            directory: TLS_DIRECTORY.into(),
+            identity: "admin".to_owned(),
+            metrics: false,
+        }
     }
 }
 
@@ -412,6 +437,19 @@ impl Cluster {
             credentials: None,
             roster: None,
         })
+    }
+
+    /// Takes the tuning and the TLS settings of a cluster that this one replaces. The certificates
+    /// get the default directory, because the other cluster's files must stay unchanged.
+    pub(crate) fn inherit(&mut self, earlier: &Self) {
+        self.room_bytes = earlier.room_bytes;
+        self.disk_reserve_bytes = earlier.disk_reserve_bytes;
+        self.clients = earlier.clients.clone();
+        self.raft = earlier.raft.clone();
+        self.tls = earlier.tls.clone().map(|tls| TlsSettings {
+            directory: TLS_DIRECTORY.into(),
+            ..tls
+        });
     }
 
     /// The incarnation of each node's data, as far as the file names them.

@@ -33,11 +33,15 @@ pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Pat
     if !error.is_data_loss() {
         return anyhow!("{}: {error}", directory.display());
     }
-    let mut text = format!(
-        "{}: {error}. {}",
-        directory.join(FILE_NAME).display(),
-        way_out(cluster)
-    );
+    let mut text = format!("{}: {error}. ", directory.join(FILE_NAME).display());
+    if matches!(error, storage::Error::Empty) {
+        text += "If the node's data is elsewhere, name its directory with --directory. ";
+        // Otherwise a file names the store that this node had.
+        if cluster.disks.is_empty() && cluster.roster.is_none() {
+            text += "If the cluster has never run, start each of its nodes with --new. ";
+        }
+    }
+    text += way_out(cluster);
     // Without peers, no vote or promise can be broken by the loss.
     if matches!(error, storage::Error::LostCommit) && cluster.members().len() == 1 {
         let mark = directory.join(MARK_FILE_NAME);
@@ -55,6 +59,10 @@ fn way_out(cluster: &Cluster) -> &'static str {
             "If the data is lost, leave this node out. The other nodes keep serving while a \
              majority is up. To get a complete cluster again, run `quorate member replace` with \
              this node's id, or `quorate member remove` if it is still a learner."
+        }
+        (Protocol::Raft, false) if cluster.members().len() == 1 => {
+            "If the data is lost, run `quorate restore` on the latest backup, or `quorate member \
+             replace` if the cluster has gained a majority of other members."
         }
         (Protocol::Raft, false) => {
             "If the data is lost, the cluster has no majority. Run `quorate recover` on the \

@@ -59,8 +59,9 @@ pub(crate) async fn open(
     }
     if !may_join {
         bail!(
-            "there is no node {}: the cluster file has nodes 0 to {}. Start a node that `quorate \
-             member` has added with --join",
+            "there is no node {}: the cluster file has nodes 0 to {}, and the directory has no \
+             member's data. Check --node and --directory, or start a node that `quorate member` \
+             has added with --join",
             me.0,
             cluster.nodes.len() - 1
         );

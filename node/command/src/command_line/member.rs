@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 use super::config::Cluster;
 use super::output::{Exit, Rows, note};
 use super::roster_file::RosterFile;
-use super::{ClientArguments, single_threaded};
+use super::{ClientArguments, relocate, single_threaded};
 
 /// The time between two requests for the progress of a change.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -70,6 +70,10 @@ pub(crate) enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
+    /// Give a stopped node the new addresses of all members.
+    ///
+    /// Stop all nodes, edit `nodes`, and run this for each data directory.
+    Relocate(relocate::Arguments),
 }
 
 #[derive(Args, Debug)]
@@ -86,6 +90,7 @@ pub(crate) fn run(command: Command) -> Result<Exit> {
         Command::List { client } => {
             return single_threaded()?.block_on(Operator::new(client)?.list());
         }
+        Command::Relocate(arguments) => return relocate::run(&arguments),
         Command::Add { address, options } => (Change::Add { address }, options),
         Command::Remove { node, options } => {
             let node = ProcessId(node);
@@ -125,7 +130,7 @@ impl Operator {
         let cluster = Cluster::read_with(&arguments, &["keys"])?;
         Ok(Self {
             client: cluster.key_client(arguments.timeout),
-            file: RosterFile::beside(&arguments.config, &cluster.name),
+            file: RosterFile::beside(&arguments.config, &cluster),
             arguments,
         })
     }

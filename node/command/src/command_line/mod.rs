@@ -14,6 +14,7 @@ use quorate_node::transport::CallError;
 use runtime::single_threaded;
 use services::{keys, ledger, objects};
 
+mod agreement;
 mod authority;
 mod backup;
 mod bench;
@@ -27,11 +28,14 @@ mod join;
 mod last_cluster;
 mod measurement;
 mod member;
+mod member_start;
 mod metrics;
 mod output;
 mod prometheus;
 mod recording;
 mod recover;
+mod relocate;
+mod relocation;
 mod renewal;
 mod roster_file;
 mod running;
@@ -41,6 +45,7 @@ mod serve;
 mod services;
 mod setting;
 mod store;
+mod survivor;
 mod table;
 
 /// Run and query clusters of model-checked protocols.
@@ -229,19 +234,21 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         from: PathBuf,
         #[command(flatten)]
-        cluster: cluster::Arguments,
+        cluster: recover::Replacement,
     },
     /// Create a Raft cluster from one surviving node's data.
     ///
     /// Use this only if a majority is lost.
     ///
     /// Writes that never reached the node are lost too.
+    ///
+    /// The new cluster keeps TLS, with a new authority, and the tuning settings.
     Recover {
         /// The data directory of a stopped node.
         #[arg(long, value_name = "DIR")]
         from: PathBuf,
         #[command(flatten)]
-        cluster: cluster::Arguments,
+        cluster: recover::Replacement,
     },
     /// Compare the data of all nodes at one log index.
     ///
@@ -423,7 +430,7 @@ pub(crate) fn run() -> ExitCode {
         } => keys::range(&client, from, to, limit),
         Command::Backup { to, from, client } => backup::backup(&client, from.as_deref(), &to),
         Command::Recover { from, cluster } => recover::recover(&cluster, &from),
-        Command::Restore { from, cluster } => backup::restore(&cluster, &from),
+        Command::Restore { from, cluster } => recover::restore(&cluster, &from),
         Command::Check { client } => backup::check(&client),
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Deposit {

@@ -1,40 +1,13 @@
-//! The `[tls]` table of a cluster file, and the credentials that it leads to.
+//! The credentials that the `[tls]` table of a cluster file leads to.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use quorate::protocol::ProcessId;
 use quorate_node::tls::{ClientRole, Files, Mode, Principal, Tls};
-use serde::{Deserialize, Serialize};
 
 use super::authority::{self, Authority, DAYS};
 use super::config::Cluster;
-
-/// The default directory of the certificates, beside the cluster file.
-pub(crate) const DIRECTORY: &str = "tls";
-
-#[derive(Clone, Debug, Deserialize, Serialize)]
-#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct TlsSettings {
-    pub(crate) mode: Mode,
-    /// The certificates and keys, relative to the cluster file.
-    pub(crate) directory: PathBuf,
-    /// The client that commands act as, unless they have `--identity`.
-    pub(crate) identity: String,
-    /// Whether the HTTP port requires TLS and a certificate.
-    pub(crate) metrics: bool,
-}
-
-impl Default for TlsSettings {
-    fn default() -> Self {
-        Self {
-            mode: Mode::Require,
-            directory: DIRECTORY.into(),
-            identity: "admin".to_owned(),
-            metrics: false,
-        }
-    }
-}
 
 /// Parses the name of a client on the command line.
 pub(crate) fn client_name(text: &str) -> Result<String, String> {
@@ -86,13 +59,14 @@ impl Cluster {
         Ok(())
     }
 
-    pub(crate) fn load_node(&mut self, file: &Path, node: ProcessId) -> Result<()> {
+    /// Loads the credentials of a node whose data directory is `data`. Writes nothing.
+    pub(crate) fn load_node(&mut self, file: &Path, node: ProcessId, data: &Path) -> Result<()> {
         if let Some(settings) = &self.tls {
-            let files = Files::of_node(&self.tls_directory(file), node);
+            let files = Files::of_node(&self.tls_directory(file), node).with_data_directory(data);
             let tls = Tls::for_node(files, &self.name, node, settings.mode);
             let what = || {
                 format!(
-                    "node {0} needs a certificate (see `quorate certificate node {0}`)",
+                    "node {0} cannot use TLS (`quorate certificate node {0}` issues a certificate)",
                     node.0
                 )
             };

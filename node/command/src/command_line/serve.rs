@@ -10,17 +10,18 @@ use anyhow::{Context, Result, bail};
 use metrics::{counter, gauge};
 use quorate::protocol::ProcessId;
 use quorate_node::runtime::Readiness;
-use quorate_node::transport::{self, Address};
+use quorate_node::transport::Address;
 use tokio::time::sleep;
 use tracing_appender::non_blocking::{ErrorCounter, NonBlockingBuilder};
 use tracing_subscriber::EnvFilter;
 
 use super::config::{Cluster, Protocol};
-use super::host::{self, Host};
+use super::host::Host;
+use super::member_start::Start;
 use super::output::Exit;
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
-use super::{join, prometheus};
+use super::{agreement, prometheus};
 use crate::command_line::single_threaded;
 
 /// The lines of the log that may wait to be written. If there are more, they are dropped.
@@ -48,6 +49,11 @@ pub(crate) struct Arguments {
     /// The directory must be empty at first. Later starts may omit the flag.
     #[arg(long, conflicts_with = "new")]
     join: bool,
+    /// Accept changed quorum sizes, `reads` or `replication`.
+    ///
+    /// Data that was written before may not meet the new guarantees.
+    #[arg(long, conflicts_with_all = ["new", "join"])]
+    accept_settings: bool,
     /// Listen on this address, such as 0.0.0.0:4100 in a container.
     ///
     /// Peers and clients still dial the node's usual address.
@@ -113,7 +119,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
             cluster.nodes.len() - 1
         );
     }
-    cluster.load_node(&arguments.config, ProcessId(arguments.node), &arguments.directory)?;
+    if arguments.accept_settings && agreement::of(&cluster, ProcessId(arguments.node)).is_none() {
+        bail!(
+            "--accept-settings applies to primary-backup, quorum and abd, not to {}",
+            cluster.protocol
+        );
+    }
+    cluster.load_node(
+        &arguments.config,
+        ProcessId(arguments.node),
+        &arguments.directory,
+    )?;
     // One thread: it is one process, and whoever reads and writes for it takes turns with it.
     let runtime = single_threaded()?;
     // Each line of the log says which node it is of. All tasks run on this thread.
@@ -160,27 +176,23 @@ async fn count_dropped(dropped: &ErrorCounter) -> Infallible {
 async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     let me = ProcessId(arguments.node);
     let hangups = Hangups::catch().context("cannot handle SIGHUP")?;
-    // A new cluster may have the name of an earlier one, whose roster file is still there.
-    let hint = cluster.roster.as_ref().filter(|_| !arguments.new);
-    if hint.is_some_and(|roster| roster.is_removed(me)) {
-        return Err(join::removed(me));
-    }
-    let (joined, address) = match cluster.nodes.get(me.index()) {
-        Some(listed) => {
-            let member = hint.and_then(|roster| roster.member(me));
-            (None, member.map_or(listed, |it| &it.address).clone())
-        }
-        None => {
-            let joined = join::open(cluster, me, &arguments.directory, arguments.join).await?;
-            let newer = hint.filter(|hint| hint.version > joined.roster.version);
-            let member = newer.unwrap_or(&joined.roster).member(me);
-            let address = member.ok_or_else(|| join::removed(me))?.address.clone();
-            (Some(joined), address)
-        }
+    let roster_file = RosterFile::beside(&arguments.config, cluster);
+    let start = Start {
+        cluster,
+        me,
+        directory: &arguments.directory,
+        roster_file: &roster_file,
     };
-    let address = arguments.listen.clone().unwrap_or(address);
-    let bound = transport::bind(&address, cluster.allows_remote_nodes()).await;
-    let listener = bound.with_context(|| format!("node {} cannot listen on {address}", me.0))?;
+    let mut member = match (cluster.protocol, arguments.new) {
+        (Protocol::Raft, true) => start.check_new().map(|()| None)?,
+        (Protocol::Raft, false) => Some(start.open(arguments.join).await?),
+        _ => None,
+    };
+    let (listener, address) = match (&arguments.listen, &mut member) {
+        (Some(address), _) => start.bind(address).await?,
+        (None, Some(member)) => start.bind_member(member).await?,
+        (None, None) => start.bind(&cluster.nodes[me.index()]).await?,
+    };
     if cluster.tls.is_some() && !cluster.requires_tls() {
         tracing::warn!(
             "this node still accepts plain text from anyone: finish with mode = \"require\""
@@ -213,14 +225,14 @@ async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         me,
         cluster,
         handshake: service.handshake(),
-        listener,
+        listener: Some(listener),
         address,
         has_fixed_listener: arguments.listen.is_some(),
-        transport: host::transport(cluster),
-        roster_file: RosterFile::beside(&arguments.config, &cluster.name),
-        joined,
+        roster_file,
+        member,
         directory: &arguments.directory,
         is_new: arguments.new,
+        accepts_settings: arguments.accept_settings,
         trace: arguments.trace.as_deref(),
         stops_at_end_of_input: arguments.stop_at_end_of_input,
         readiness,

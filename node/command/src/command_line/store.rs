@@ -31,10 +31,10 @@ pub(crate) enum Data {
     Other,
 }
 
-/// Opens the store of a node that is down, to see what state it is in.
+/// Reads the store of a node that is down, without changing it.
 pub(crate) fn inspect(cluster: &Cluster, node: u16, directory: &Path) -> Data {
     let identity = identity(cluster, cluster.service().handshake(), ProcessId(node));
-    let inspected = Store::open(directory, &identity).and_then(|(store, _)| {
+    let inspected = Store::open_read_only(directory, &identity).and_then(|(store, _)| {
         Ok(match cluster.disks.get(usize::from(node)) {
             Some(named) if *named != store.incarnation()? => Data::Lost,
             None if store.disks()?.is_none() => Data::NotIntroduced,
@@ -54,4 +54,3 @@ pub(crate) fn identity(cluster: &Cluster, handshake: &str, node: ProcessId) -> I
         protocol: handshake.to_owned(),
     }
 }
-

@@ -9,13 +9,10 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use futures_util::future::{LocalBoxFuture, try_join_all};
 use quorate::protocol::ProcessId;
-use quorate::raft::Limits;
 use quorate_command::load::Measured;
 use quorate_node::key_value::{
-    Client, KeyValue, KeyValueSettings, MemberService, PROTOCOL, Query, Reply, Role, Session,
-    Status,
+    Client, KeyValueSettings, MemberSettings, PROTOCOL, Query, Reply, Role, Session, Status,
 };
-use quorate_node::runtime::NodeSettings;
 use quorate_node::transport::CallError;
 use serde_json::Value;
 
@@ -52,35 +49,15 @@ impl Service for Keys {
         Ok(())
     }
 
-    fn run<'a>(&self, mut host: Host<'a>) -> LocalBoxFuture<'a, Result<()>> {
-        let settings = &host.cluster.raft;
-        let timing = KeyValueSettings {
-            heartbeat: Duration::from_millis(settings.heartbeat_milliseconds),
-            election: Duration::from_millis(settings.election_milliseconds),
-            snapshot_bytes: settings.snapshot_bytes,
+    fn run<'a>(&self, host: Host<'a>) -> LocalBoxFuture<'a, Result<()>> {
+        let raft = &host.cluster.raft;
+        let mut settings = MemberSettings::default();
+        settings.service = KeyValueSettings {
+            heartbeat: Duration::from_millis(raft.heartbeat_milliseconds),
+            election: Duration::from_millis(raft.election_milliseconds),
+            snapshot_bytes: raft.snapshot_bytes,
         };
-        let settings = NodeSettings {
-            // Snapshots sum it up, and come before.
-            log_bytes_max: usize::try_from(timing.snapshot_bytes.saturating_mul(4))
-                .unwrap_or(usize::MAX),
-            ..NodeSettings::default()
-        };
-        let limits = Limits {
-            // A burst of writes alone must not make a leader ignore its followers.
-            uncommitted_bytes_max: settings.backlog_max / 4,
-            // A follower that catches up may be sent all of this in one turn, and applies it in one.
-            in_flight_bytes_max: 4 << 20,
-            ..Limits::default()
-        };
-        let service = KeyValue::new(host.me, timing).with_disk(host.disk());
-        Box::pin(async move {
-            let (store, peers) = host.open_member().await?;
-            let Cluster { name, nodes, .. } = host.cluster;
-            let tls = host.cluster.credentials.clone();
-            let service = MemberService::new(service, name, nodes.clone(), peers.clone(), tls);
-            let (protocol, disks) = (service.protocol(limits)?, peers.roster().first_disks());
-            (host.serve(store, disks, Some(peers), protocol, service, settings)).await
-        })
+        Box::pin(host.run_member(settings))
     }
 
     fn serves<'a>(&self, cluster: &'a Cluster, _: &'a [u16]) -> LocalBoxFuture<'a, bool> {
@@ -337,9 +314,11 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
             Format::Json => note(warning),
         }
     }
-    let is_well = leader.is_some_and(|leader| !leader.is_disk_low) && forgetful.is_empty();
-    let errors = all.iter().filter_map(|(.., status)| status.as_ref().err());
-    Ok(Exit::done_if(is_well, Exit::unanswered(errors)))
+    let errors = || all.iter().filter_map(|(.., status)| status.as_ref().err());
+    let is_well = leader.is_some_and(|leader| !leader.is_disk_low)
+        && forgetful.is_empty()
+        && !errors().any(CallError::is_wrong_store);
+    Ok(Exit::done_if(is_well, Exit::unanswered(errors())))
 }
 
 fn role(role: Role) -> &'static str {

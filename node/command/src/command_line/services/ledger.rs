@@ -13,7 +13,6 @@ use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_command::load::Measured;
 use quorate_node::ledger::{self, Client, LedgerSettings, Status, Timed};
-use quorate_node::runtime::NodeSettings;
 use quorate_node::transport::CallError;
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
@@ -161,13 +160,7 @@ async fn run<P: Timed + 'static>(host: Host<'_>, protocol: P) -> Result<()> {
     });
     let service = service.with_disk(host.disk());
     let store = host.open()?;
-    host.run(
-        store,
-        Ledger::new(protocol),
-        service,
-        NodeSettings::default(),
-    )
-    .await
+    host.run(store, Ledger::new(protocol), service).await
 }
 
 /// Puts money on an account.

@@ -136,6 +136,15 @@ impl Cluster {
 
     /// Reads a cluster's file.
     pub(crate) fn read(file: &Path) -> Result<Self> {
+        let cluster = Self::read_edited(file)?;
+        if cluster.roster.is_some() {
+            RosterFile::beside(file, &cluster).check_nodes()?;
+        }
+        Ok(cluster)
+    }
+
+    /// Like [`Cluster::read`], but accepts `nodes` that contradict the roster file.
+    pub(crate) fn read_edited(file: &Path) -> Result<Self> {
         let what = || {
             format!(
                 "cannot load the cluster file {} (choose one with --config FILE)",
@@ -152,7 +161,7 @@ impl Cluster {
             return Err(wrong).context(place);
         }
         if cluster.protocol == Protocol::Raft {
-            cluster.roster = RosterFile::beside(file, &cluster.name).read();
+            cluster.roster = RosterFile::beside(file, &cluster).read();
         }
         Ok(cluster)
     }

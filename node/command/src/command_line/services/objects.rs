@@ -24,7 +24,6 @@ use quorate_node::replication::{
     Objects as Kind, PRIMARY_BACKUP_REGISTERS, QUORUM_REGISTERS, Registers, ReplicationSettings,
     Service as NodeService, Sets, Status, T_CONNECTED_REGISTERS, set_has_room,
 };
-use quorate_node::runtime::NodeSettings;
 use quorate_node::transport::CallError;
 
 use super::{SERVES_WITHIN, Service, all_answer, disk, print_register, registers};
@@ -258,8 +257,7 @@ where
         };
         let service = NodeService::<K, P::State>::new(settings, store.opened());
         let service = service.with_limit(has_room).with_disk(host.disk());
-        host.run(store, protocol?, service, NodeSettings::default())
-            .await
+        host.run(store, protocol?, service).await
     })
 }
 

@@ -10,7 +10,6 @@ use futures_util::future::{LocalBoxFuture, join_all};
 use quorate::protocol::ProcessId;
 use quorate_command::load::Measured;
 use quorate_node::registers::{self, Client, PROTOCOL, RegisterSettings, Status};
-use quorate_node::runtime::NodeSettings;
 use quorate_node::transport::CallError;
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
@@ -61,8 +60,7 @@ impl Service for Registers {
         Box::pin(async move {
             let protocol = quorate::registers::Registers::new(host.cluster.nodes.len())?;
             let store = host.open()?;
-            host.run(store, protocol, service, NodeSettings::default())
-                .await
+            host.run(store, protocol, service).await
         })
     }
 

@@ -1,0 +1,122 @@
+//! The command that gives a stopped node the new addresses of all members.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use anyhow::{Result, anyhow, bail};
+use quorate::protocol::ProcessId;
+use quorate::roster::Relocation;
+use quorate_node::key_value::PROTOCOL;
+use quorate_node::storage::{self, Store};
+use quorate_node::transport::{self, Address, Roster};
+
+use super::config::{Cluster, Protocol};
+use super::output::{Exit, print_line};
+use super::roster_file::RosterFile;
+use super::{last_cluster, relocation, store};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Arguments {
+    /// The cluster file, whose `nodes` has the new addresses of the first nodes.
+    #[arg(long, value_name = "FILE")]
+    config: PathBuf,
+    /// The id of the stopped node.
+    #[arg(long, value_name = "ID")]
+    node: u16,
+    /// Its data directory.
+    #[arg(long, value_name = "DIR")]
+    directory: PathBuf,
+    /// The new addresses of members that were added later.
+    #[arg(value_name = "ID=ADDRESS", value_parser = assignment)]
+    addresses: Vec<(ProcessId, Address)>,
+}
+
+fn assignment(text: &str) -> Result<(ProcessId, Address)> {
+    let parts = text.split_once('=');
+    let parts = parts.and_then(|(id, address)| Some((ProcessId(id.parse().ok()?), address)));
+    let (node, address) =
+        parts.ok_or_else(|| anyhow!("expected ID=ADDRESS, such as 3=10.0.0.4:4100"))?;
+    Ok((node, address.parse()?))
+}
+
+fn addresses(roster: &Roster) -> BTreeMap<ProcessId, Address> {
+    (roster
+        .current()
+        .map(|(node, it)| (node, it.address.clone())))
+    .collect()
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
+    let (cluster, directory) = (
+        Cluster::read_edited(&arguments.config)?,
+        &arguments.directory,
+    );
+    if cluster.protocol != Protocol::Raft {
+        bail!(
+            "the nodes of {} take their addresses from `nodes`: edit that",
+            cluster.protocol
+        );
+    }
+    let identity = store::identity(&cluster, PROTOCOL, ProcessId(arguments.node));
+    // The open store keeps the node from starting meanwhile.
+    let (store, _) = Store::open(directory, &identity).map_err(|error| match error {
+        storage::Error::InUse => {
+            anyhow!("node {} is running: stop all nodes first", arguments.node)
+        }
+        error => anyhow!("{}: {error}", directory.display()),
+    })?;
+    let listed = |cluster: &Cluster| Roster::new(&cluster.nodes, &cluster.disks());
+    let stored = Roster::stored(&store)?;
+    let before = match &stored {
+        Some(stored) => Some(stored.clone()),
+        None => last_cluster::read(directory)?.as_ref().map(listed),
+    };
+    let known = [Some(listed(&cluster)), cluster.roster.clone(), stored];
+    let known = known.into_iter().flatten().max_by_key(|it| it.version);
+    let known = known.expect("the cluster file gives a roster");
+    let mut to = addresses(&listed(&cluster));
+    for (node, address) in &arguments.addresses {
+        if known.member(*node).is_none() {
+            bail!(
+                "node {} is not a member, as far as this node knows: check the id, or copy a \
+                 current cluster.members.json beside the cluster file",
+                node.0
+            );
+        }
+        to.insert(*node, address.clone());
+    }
+    let relocation = Relocation::new(before.as_ref().map(addresses).unwrap_or_default(), to);
+    let moved = relocation.applied_to(&known);
+    check(&moved, &cluster)?;
+    RosterFile::beside(&arguments.config, &cluster).relocate(&moved)?;
+    relocation::write(directory, relocation, None)?;
+    last_cluster::keep(directory, &cluster)?;
+    store.close()?;
+    for (node, address) in addresses(&moved) {
+        print_line(format!("node {} is at {address}", node.0))?;
+    }
+    Ok(Exit::Done)
+}
+
+fn check(roster: &Roster, cluster: &Cluster) -> Result<()> {
+    for (node, member) in roster.current() {
+        let address = member.address.clone();
+        if address.port() == 0 {
+            bail!("{address} has port 0, which peers cannot dial: choose a port");
+        }
+        if !address.is_local() && !cluster.allows_remote_nodes() {
+            return Err(transport::Error::NotLoopback { address }.into());
+        }
+        let mut others = roster.current().filter(|(other, _)| *other < node);
+        let other = others
+            .find(|(it, its)| member.replaces != Some(*it) && its.address.collides_with(&address));
+        if let Some((other, _)) = other {
+            bail!(
+                "nodes {} and {} would both be at {address}",
+                other.0,
+                node.0
+            );
+        }
+    }
+    Ok(())
+}

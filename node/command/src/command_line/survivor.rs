@@ -1,0 +1,60 @@
+//! Reads the data directory of a stopped node, for a backup or a recovery.
+
+use std::path::Path;
+
+use anyhow::{Result, anyhow, bail};
+use quorate_node::key_value::Survivor;
+use quorate_node::storage::{self, MARK_FILE_NAME};
+
+use super::output::note;
+
+/// Reads a stopped node's directory, and says which writes may be missing from it.
+pub(crate) fn read(directory: &Path) -> Result<Survivor> {
+    let survivor = Survivor::read(directory);
+    let survivor = survivor.map_err(|error| {
+        let cause = explain(&error, directory);
+        anyhow!("cannot read {}: {cause}", directory.display())
+    })?;
+    let (node, last) = (survivor.node.0, survivor.last);
+    if last.index == 0 {
+        bail!("node {node} never received any data: use the directory of another node");
+    }
+    if !survivor.is_voter {
+        note(format_args!(
+            "warning: node {node} was removed or is a learner, so it may lack much of the data"
+        ));
+    }
+    note(format_args!(
+        "node {node}'s log ends at index {} of term {}. Later writes are missing, even if the \
+         cluster acknowledged them. If other nodes survive, use the one with the highest term, \
+         and then the highest index.",
+        last.index, last.term
+    ));
+    if survivor.committed < last.index {
+        note(format_args!(
+            "all entries are kept, although those after index {} may include writes that were \
+             never acknowledged",
+            survivor.committed
+        ));
+    }
+    Ok(survivor)
+}
+
+/// The store's own texts advise an operator who starts a node, which does not apply here.
+fn explain(error: &storage::Error, directory: &Path) -> String {
+    match error {
+        storage::Error::Empty | storage::Error::Unfinished => {
+            "it has no node's data: name a node's own directory, such as quorate-data/node-0".into()
+        }
+        storage::Error::InUse => "the node is running: stop it first".into(),
+        storage::Error::Foreign { found, .. } => {
+            format!("it belongs to a {:?} cluster, not to Raft", found.protocol)
+        }
+        storage::Error::LostCommit => format!(
+            "{error}. To read it without that commit, delete {}",
+            directory.join(MARK_FILE_NAME).display()
+        ),
+        storage::Error::Disk(error) => error.to_string(),
+        error => error.to_string(),
+    }
+}

@@ -1,0 +1,161 @@
+//! A copy-on-write view of a disk.
+//!
+//! redb writes to every file that it opens, and must repair a file after a crash. [`Overlay`] keeps
+//! these writes in memory, so the file stays unchanged and may be read-only.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::io;
+use std::ops::{Bound, Range};
+use std::sync::Mutex;
+
+use redb::BackendError;
+
+use super::Disk;
+use crate::locks::lock;
+
+/// The unit of copying, in bytes.
+const PAGE: u64 = 4096;
+
+/// A disk that only reads the disk beneath it, and takes only shared locks on it.
+#[derive(Debug)]
+pub(super) struct Overlay<D> {
+    disk: D,
+    /// `None` before the first change, because the disk's length may change until redb locks it.
+    changes: Mutex<Option<Changes>>,
+}
+
+#[derive(Debug)]
+struct Changes {
+    len: u64,
+    /// The length of the disk's prefix that was never truncated. Later bytes read as zero.
+    visible: u64,
+    /// The written pages, by their offsets.
+    pages: BTreeMap<u64, Vec<u8>>,
+}
+
+impl<D: Disk> Overlay<D> {
+    pub(super) fn new(disk: D) -> Self {
+        Self {
+            disk,
+            changes: Mutex::default(),
+        }
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Changes) -> io::Result<()>) -> io::Result<()> {
+        match &mut *lock(&self.changes) {
+            Some(changes) => change(changes),
+            none => {
+                let len = self.disk.len()?;
+                change(none.insert(Changes {
+                    len,
+                    visible: len,
+                    pages: BTreeMap::new(),
+                }))
+            }
+        }
+    }
+
+    /// Reads bytes as if no page had been written.
+    fn read_beneath(&self, visible: u64, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        let stored = visible.saturating_sub(offset).min(out.len() as u64);
+        let (stored, zeros) = out.split_at_mut(stored as usize);
+        zeros.fill(0);
+        match stored {
+            [] => Ok(()),
+            stored => self.disk.read(offset, stored),
+        }
+    }
+}
+
+/// Splits an access at page boundaries. Yields each page's offset, the range within that page, and
+/// the range within the caller's buffer.
+fn split(offset: u64, len: usize) -> impl Iterator<Item = (u64, Range<usize>, Range<usize>)> {
+    let end = offset + len as u64;
+    let pages = (offset - offset % PAGE..end).step_by(PAGE as usize);
+    pages.map(move |page| {
+        let (first, last) = (page.max(offset), (page + PAGE).min(end));
+        let from = |base: u64| (first - base) as usize..(last - base) as usize;
+        (page, from(page), from(offset))
+    })
+}
+
+/// Forwards redb's methods for file locks to other methods.
+macro_rules! forward_locks {
+    ($($method:ident => $target:ident -> $result:ty),*) => {$(
+        fn $method(&self, start: Bound<u64>, end: Bound<u64>) -> Result<$result, BackendError> {
+            self.disk.$target(start, end)
+        }
+    )*};
+}
+
+impl<D: Disk> Disk for Overlay<D> {
+    fn len(&self) -> io::Result<u64> {
+        let changed = lock(&self.changes).as_ref().map(|changes| changes.len);
+        changed.map_or_else(|| self.disk.len(), Ok)
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        let Some(changes) = &*lock(&self.changes) else {
+            return self.disk.read(offset, out);
+        };
+        if offset.saturating_add(out.len() as u64) > changes.len {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        self.read_beneath(changes.visible, offset, out)?;
+        for (page, in_page, in_buffer) in split(offset, out.len()) {
+            if let Some(bytes) = changes.pages.get(&page) {
+                out[in_buffer].copy_from_slice(&bytes[in_page]);
+            }
+        }
+        Ok(())
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.change(|changes| {
+            for (page, in_page, in_buffer) in split(offset, data.len()) {
+                let bytes = match changes.pages.entry(page) {
+                    Entry::Occupied(entry) => entry.into_mut(),
+                    Entry::Vacant(entry) => {
+                        let mut bytes = vec![0; PAGE as usize];
+                        self.read_beneath(changes.visible, page, &mut bytes)?;
+                        entry.insert(bytes)
+                    }
+                };
+                bytes[in_page].copy_from_slice(&data[in_buffer]);
+            }
+            changes.len = changes.len.max(offset + data.len() as u64);
+            Ok(())
+        })
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        self.change(|changes| {
+            changes.len = len;
+            changes.visible = changes.visible.min(len);
+            changes.pages.retain(|page, _| *page < len);
+            if let Some(last) = changes.pages.get_mut(&(len - len % PAGE)) {
+                last[(len % PAGE) as usize..].fill(0);
+            }
+            Ok(())
+        })
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn close(&self) -> io::Result<()> {
+        self.disk.close()
+    }
+
+    // A shared lock excludes a running node, and needs no permission to write.
+    forward_locks! {
+        try_lock_range => try_lock_shared_range -> bool,
+        try_lock_shared_range => try_lock_shared_range -> bool,
+        lock_range => lock_shared_range -> (),
+        lock_shared_range => lock_shared_range -> (),
+        query_lock_range => query_lock_range -> bool,
+        unlock_range => unlock_range -> ()
+    }
+}
