@@ -12,7 +12,7 @@ use std::time::Duration;
 use quorate::protocol::ProcessId;
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Client, PROTOCOL};
-use quorate_node::runtime::NodeSettings;
+use quorate_node::runtime::{NodeSettings, Readiness};
 use quorate_node::storage::Store;
 use quorate_node::transport::CallError;
 use redb::StorageBackend;
@@ -179,9 +179,9 @@ async fn with_nodes(
             Store::create_on(disk.clone(), &identity(node, PROTOCOL), 0).expect("a new store");
         let stop = stop.clone();
         nodes.push(tokio::task::spawn_local(async move {
-            let mut node = assemble(arguments, store, None).await;
-            node.settings.backlog_max = backlog_max;
-            node.run(stop).await
+            let mut assembly = assemble(arguments, store, None).await;
+            assembly.node.settings.backlog_max = backlog_max;
+            assembly.run(stop, &Readiness::default()).await
         }));
     }
     let outcome = clients(&addresses, &disks).await;

@@ -5,18 +5,19 @@ use std::time::Duration;
 
 use quorate::protocol::{Effect, ProcessId};
 use quorate::raft::{
-    self, Chunk, Durable, Extensions, Limits, Published, Raft, Role, Rules, Sessions, Snapshot,
-    State,
+    self, Chunk, Durable, Extensions, Published, Raft, Role, Rules, Sessions, Snapshot, State,
 };
 use quorate_models::mutant::{Mutated, unforced};
-use quorate_node::key_value::{KeyValue, KeyValueSettings, Map, Operation, PROTOCOL};
-use quorate_node::runtime::{Node, Readiness, Service, Trace};
+use quorate_node::key_value::{
+    self, KeyValueSettings, Map, MemberRequest, MemberService, MemberSettings, PROTOCOL,
+};
+use quorate_node::runtime::{Assembly, Readiness, Service, Trace};
 use quorate_node::storage::{self, Store, Version1Log};
 use quorate_node::transport::{self, Outbox};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
-use crate::place::Place;
+use crate::place::{LOG_BYTES_MAX, Place};
 
 pub type Server = Raft<Map, &'static dyn Rules>;
 type Effects = Vec<Effect<Server>>;
@@ -36,7 +37,7 @@ pub enum Bug {
     LacksExtensions,
     /// Each snapshot of a leader restarts the transfer of an earlier one.
     RestartsTransfers,
-    /// It does not know the others' disks, and accepts a node whose disk was replaced.
+    /// All stores have the same incarnation, so that a replaced disk is accepted.
     AcceptsAnyDisk,
 }
 
@@ -87,13 +88,13 @@ fn ends_at_the_snapshot(durable: &mut Durable<Map>) {
 
 /// A service whose prepared records have the same bug as the others that replace a log.
 pub struct MutatedService {
-    service: Box<dyn Service<Mutated<Server>, Request = transport::Request<Operation>>>,
+    service: MemberService,
     replaced: Option<fn(&mut Durable<Map>)>,
 }
 
 #[deny(clippy::missing_trait_methods)]
 impl Service<Mutated<Server>> for MutatedService {
-    type Request = transport::Request<Operation>;
+    type Request = transport::Request<MemberRequest>;
 
     fn prepare(&mut self, state: &State<Map>) -> Option<(raft::Record<Map>, Durable<Map>)> {
         // The bug shows only if there are entries behind the snapshot.
@@ -158,21 +159,20 @@ impl Service<Mutated<Server>> for MutatedService {
     }
 }
 
-fn protocol(bug: Bug, servers: usize, extensions: Extensions) -> Mutated<Server> {
+fn protocol(bug: Bug, server: Raft<Map>) -> Mutated<Server> {
     let rules: &'static dyn Rules = match bug {
         Bug::ReadsWithoutQuorum => &NeedsNoQuorumToRead,
         _ => &Published,
     };
-    let limits = match bug {
-        Bug::RestartsTransfers => Limits {
-            tail_bytes_max: 0,
-            ..Limits::default()
-        },
-        _ => Limits::default(),
+    let server = match bug {
+        // Extensions hide these bugs. With pre-vote, a server whose messages are lost does not campaign, and so no second candidate asks in the
+        // same term. With check quorum, a leader that is cut off steps down before clients read stale values.
+        Bug::LacksExtensions | Bug::LosesItsVote | Bug::ReadsWithoutQuorum => {
+            server.with_extensions(Extensions::default())
+        }
+        _ => server,
     };
-    let server = Raft::with_rules(servers, limits, rules);
-    let server = server.expect("a cluster that makes sense");
-    let mut mutated = Mutated::of(server.with_extensions(extensions));
+    let mut mutated = Mutated::of(server.by_rules(rules));
     match bug {
         Bug::TellsBeforeItIsDurable => mutated.effects = Some(tells_before_it_is_durable),
         Bug::SnapshotsLackSessions => mutated.recovered = Some(snapshots_lack_sessions),
@@ -190,42 +190,51 @@ fn protocol(bug: Bug, servers: usize, extensions: Extensions) -> Mutated<Server>
 
 /// Runs until it is killed.
 pub async fn run(arguments: Arguments) {
+    let seed = fastrand::u64(..);
+    if arguments.bug == Bug::AcceptsAnyDisk {
+        // A new store draws its incarnation from this generator.
+        fastrand::seed(0);
+    }
     let store = arguments
         .place
         .store(PROTOCOL, arguments.bug != Bug::NeverSyncs);
+    fastrand::seed(seed);
     let trace = arguments.place.trace();
-    let tls = arguments.place.credentials();
     assemble(arguments, store, Some(trace))
         .await
-        .run_with_peers(CancellationToken::new(), &Readiness::default(), None, tls)
+        .run(CancellationToken::new(), &Readiness::default())
         .await
         .expect("a disk that works");
 }
 
-/// A node with its bug, of whose place the files are not needed any more.
+/// The node that `quorate serve` runs, with its bug.
 pub async fn assemble(
     arguments: Arguments,
     store: Store,
     trace: Option<Trace>,
-) -> Node<Mutated<Server>, MutatedService> {
-    let place = arguments.place;
-    let settings = KeyValueSettings {
+) -> Assembly<Mutated<Server>, MutatedService> {
+    let (bug, mut settings) = (arguments.bug, MemberSettings::default());
+    settings.service = KeyValueSettings {
         heartbeat: arguments.heartbeat,
         election: arguments.election,
         snapshot_bytes: arguments.snapshot_bytes,
     };
-    let extensions = match arguments.bug {
-        // Extensions hide these bugs. With pre-vote, a server whose messages are lost does not campaign, and so no second candidate asks in the
-        // same term. With check quorum, a leader that is cut off steps down before clients read stale values.
-        Bug::LacksExtensions | Bug::LosesItsVote | Bug::ReadsWithoutQuorum => Extensions::default(),
-        _ => settings.extensions(),
-    };
-    let protocol = protocol(arguments.bug, place.peers.len() + 1, extensions);
-    let service = MutatedService {
-        service: Box::new(KeyValue::new(ProcessId(place.node), settings)),
-        replaced: protocol.replaced,
-    };
-    let knows_disks = arguments.bug != Bug::AcceptsAnyDisk;
-    let node = place.node(PROTOCOL, protocol, service, store, trace, knows_disks);
-    node.await
+    settings.allows_remote = !arguments.place.address.ip().is_loopback();
+    if bug == Bug::RestartsTransfers {
+        settings.limits.tail_bytes_max = 0;
+    }
+    let mut site = arguments.place.site(PROTOCOL, store, trace).await;
+    if bug == Bug::AcceptsAnyDisk {
+        let disk = site.store.incarnation().expect("a disk that works");
+        let nodes = (0..).map(ProcessId).take(site.nodes.len());
+        site.disks = nodes.map(|node| (node, disk.clone())).collect();
+    }
+    let assembly = key_value::assemble(site, settings).await;
+    let mut assembly = assembly.expect("a disk that works");
+    assembly.node.settings.log_bytes_max = LOG_BYTES_MAX;
+    assembly.map(|server, service| {
+        let protocol = protocol(bug, server);
+        let replaced = protocol.replaced;
+        (protocol, MutatedService { service, replaced })
+    })
 }

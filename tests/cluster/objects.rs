@@ -26,6 +26,7 @@ use quorate_node::replication::{
     PRIMARY_BACKUP_REGISTERS, QUORUM_REGISTERS, Registers, ReplicationSettings, Service, Sets,
     T_CONNECTED_REGISTERS,
 };
+use quorate_node::runtime::Readiness;
 use quorate_node::transport::CallError;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
@@ -309,8 +310,14 @@ where
         resend: Duration::from_millis(50),
     };
     let service = Service::<O, P::State>::new(settings, opened);
-    let node = place.node(kind.handshake(), protocol, service, store, None, true);
-    let ended = node.await.run(CancellationToken::new()).await;
+    let site = place.site(kind.handshake(), store, None).await;
+    let node = site
+        .assemble(protocol, service)
+        .await
+        .expect("a disk that works");
+    let ended = node
+        .run(CancellationToken::new(), &Readiness::default())
+        .await;
     ended.expect("a disk that works");
 }
 

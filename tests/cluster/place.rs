@@ -6,17 +6,20 @@ use std::io::LineWriter;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use quorate::protocol::{ProcessId, Protocol};
-use quorate_node::runtime::{Node, NodeSettings, Service, Trace, disks_with_tls};
-use quorate_node::storage::{Disks, Identity, Store};
+use quorate::protocol::ProcessId;
+use quorate_node::runtime::{Site, Trace};
+use quorate_node::storage::{Identity, Store};
 use quorate_node::tls::{Files, Mode, Tls};
-use quorate_node::transport::{Hello, Speaker, bind};
+use quorate_node::transport::bind;
 use serde::{Deserialize, Serialize};
 
 use crate::disk::PowerLoss;
 
 /// The name of the clusters here.
 pub const CLUSTER: &str = "faults";
+
+/// So small that faults also hit checkpoints.
+pub const LOG_BYTES_MAX: usize = 1 << 12;
 
 /// A node's place.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -67,58 +70,17 @@ impl Place {
         Some(Tls::for_node(files, CLUSTER, me, Mode::Require).expect("a certificate"))
     }
 
-    /// A node there. One that does not know the others' disks accepts any.
-    pub async fn node<P: Protocol, S: Service<P>>(
-        self,
-        name: &str,
-        protocol: P,
-        service: S,
-        store: Store,
-        trace: Option<Trace>,
-        knows_disks: bool,
-    ) -> Node<P, S> {
-        let me = ProcessId(self.node);
+    /// The site of a node here. Its peers are at the addresses of its own relays.
+    pub async fn site(self, handshake: &str, store: Store, trace: Option<Trace>) -> Site {
         let tls = self.credentials();
-        let peers = self.peers.into_iter();
-        let peers = peers
-            .map(|(peer, address)| (ProcessId(peer), address.into()))
-            .collect();
-        let listener = bind(&self.address.into(), !self.address.ip().is_loopback())
-            .await
-            .expect("an address");
-        let settings = NodeSettings {
-            // Faults hit checkpoints, too.
-            log_bytes_max: 1 << 12,
-            ..NodeSettings::default()
-        };
-        let mut hello = Hello {
-            cluster: CLUSTER.to_owned(),
-            protocol: name.to_owned(),
-            speaker: Speaker::Node(me),
-            disks: Disks::new(),
-        };
-        if knows_disks {
-            let known = disks_with_tls(
-                &store,
-                me,
-                &hello,
-                &listener,
-                &peers,
-                &settings.transport,
-                tls.as_ref(),
-            );
-            hello.disks = known.await.expect("a disk that works");
-        }
-        Node {
-            protocol,
-            me,
-            store,
-            service,
-            hello,
-            listener,
-            peers,
-            settings,
-            trace,
-        }
+        let listener = bind(&self.address.into(), !self.address.ip().is_loopback()).await;
+        let mut nodes = self.peers;
+        nodes.insert(self.node, self.address);
+        let nodes = nodes.into_values().map(Into::into).collect();
+        let (me, listener) = (ProcessId(self.node), listener.expect("an address"));
+        let mut site = Site::new(CLUSTER, handshake, me, nodes, store, listener);
+        site.settings.log_bytes_max = LOG_BYTES_MAX;
+        (site.tls, site.trace) = (tls, trace);
+        site
     }
 }
