@@ -19,6 +19,7 @@ pub(super) enum Caller {
 
 /// The machine that belongs to an id.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "hosts are interned")]
 pub(super) enum Host {
     /// It has no store yet.
     Empty,

@@ -6,8 +6,10 @@ use std::path::PathBuf;
 use quorate::protocol::ProcessId;
 use thiserror::Error;
 
+use crate::runtime;
+use crate::storage;
+use crate::tls;
 use crate::transport::{self, Address, CallError, NotAnAddress};
-use crate::{runtime, storage, tls};
 
 /// Why a deployment is invalid, a node does not run, or a request fails.
 #[derive(Debug, Error)]
