@@ -43,6 +43,32 @@ fn only(node: ProcessId) -> ProcessSet {
     ProcessSet::from_iter([node])
 }
 
+impl Roster {
+    /// Checks that a member may have an address. The members in `except` may have it already.
+    ///
+    /// # Errors
+    ///
+    /// If the port is 0, the address is remote although that is not allowed, or it is in use.
+    pub fn check_address(
+        &self,
+        address: &Address,
+        except: ProcessSet,
+        allows_remote: bool,
+    ) -> Result<(), Objection> {
+        if address.port() == 0 {
+            return Err(Objection::NoPort(address.clone()));
+        }
+        if !address.is_local() && !allows_remote {
+            return Err(Objection::Remote(address.clone()));
+        }
+        let mut others = self.current().filter(|(node, _)| !except.contains(*node));
+        match others.find(|(_, member)| member.address.collides_with(address)) {
+            Some((node, _)) => Err(Objection::AddressInUse(address.clone(), node.0)),
+            None => Ok(()),
+        }
+    }
+}
+
 impl<R: Rules> Planner<'_, R> {
     pub(super) fn next_step(&self, change: Change) -> Plan {
         if self.roster.membership.stage == Stage::Joint {
@@ -91,11 +117,12 @@ impl<R: Rules> Planner<'_, R> {
     fn add_learner(&self, address: Address, replaces: Option<ProcessId>) -> Plan {
         let membership = self.roster.membership;
         self.check_stable()?;
-        self.check_address(&address, replaces)?;
+        let leaving = replaces.into_iter().collect();
+        (self.roster).check_address(&address, leaving, self.conditions.allows_remote)?;
         let mut ids = (0..).map(ProcessId).take(ProcessSet::PROCESSES_MAX);
         let node = ids.find(|id| !membership.used.contains(*id));
         let node = node.ok_or(Objection::NoIds)?;
-        let staying = membership.voters.without(replaces.into_iter().collect());
+        let staying = membership.voters.without(leaving);
         let next = staying.either(only(node));
         self.check_programs(staying)?;
         // The learner is promoted only when it is up.
@@ -139,7 +166,8 @@ impl<R: Rules> Planner<'_, R> {
         if member.address == address {
             return Ok(Next::Done(node));
         }
-        self.check_address(&address, None)?;
+        let nobody = ProcessSet::default();
+        (self.roster).check_address(&address, nobody, self.conditions.allows_remote)?;
         self.check_programs(voters)?;
         if !self.may_move(node) {
             return Err(Objection::Indispensable(node.0));
@@ -197,27 +225,6 @@ impl<R: Rules> Planner<'_, R> {
     fn check_programs(&self, members: ProcessSet) -> Result<(), Objection> {
         let outdated = self.conditions.outdated.both(members).iter().next();
         outdated.map_or(Ok(()), |node| Err(Objection::OutdatedProgram(node.0)))
-    }
-
-    /// Checks that an address is allowed, and that no member other than `leaving` has it.
-    fn check_address(
-        &self,
-        address: &Address,
-        leaving: Option<ProcessId>,
-    ) -> Result<(), Objection> {
-        if address.port() == 0 {
-            return Err(Objection::NoPort(address.clone()));
-        }
-        if !address.is_local() && !self.conditions.allows_remote {
-            return Err(Objection::Remote(address.clone()));
-        }
-        let mut members = self.roster.current();
-        match members
-            .find(|(node, member)| Some(*node) != leaving && member.address.collides_with(address))
-        {
-            Some((node, _)) => Err(Objection::AddressInUse(address.clone(), node.0)),
-            None => Ok(()),
-        }
     }
 
     fn check_quorum(&self, voters: ProcessSet, up: ProcessSet) -> Result<(), Objection> {

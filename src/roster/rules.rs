@@ -4,7 +4,7 @@ use auto_impl::auto_impl;
 
 use super::{Disks, Incarnation, Roster, Route};
 use crate::protocol::{ProcessId, ProcessSet};
-use crate::raft::Membership;
+use crate::raft::{Configuration, Membership};
 
 /// The decisions about members. Nodes use the default methods. The model checker overrides one at
 /// a time, to show that it would notice.
@@ -90,7 +90,7 @@ pub trait Rules: Send + Sync {
 }
 
 fn is_majority(voters: ProcessSet, servers: ProcessSet) -> bool {
-    voters.both(servers).len() > voters.len() / 2
+    Configuration { voters }.is_quorum(servers)
 }
 
 /// The rules of Quorate's nodes: the default of each.

@@ -228,12 +228,16 @@ fn relocate_moves_all_members_of_a_stopped_cluster_and_does_not_undo_a_later_mov
 }
 
 #[test]
-fn relocate_refuses_a_running_node_and_an_unknown_id() {
+fn relocate_refuses_a_running_node_an_unknown_id_and_an_unusable_address() {
     let (cluster, nodes) = with_added_member();
     let address = free_address();
     fails(cluster.relocate(0, &format!("3={address}")), "running");
     stop_all(nodes);
     fails(cluster.relocate(0, &format!("9={address}")), "not a member");
+    let taken = format!("3={}", cluster.addresses()[1]);
+    fails(cluster.relocate(0, &taken), "is the address of node 1");
+    fails(cluster.relocate(0, "3=127.0.0.1:0"), "has port 0");
+    assert!(!cluster.node(0).join("relocation.json").exists());
 }
 
 #[test]

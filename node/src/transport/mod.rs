@@ -31,7 +31,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
-pub(crate) use crate::locks::lock;
+use crate::locks::lock;
 use crate::tls::Tls;
 
 mod agreement;

@@ -220,8 +220,8 @@ fn a_failed_reload_keeps_the_previous_certificates() {
     cluster.does("put key value");
 }
 
-#[tokio::test]
-async fn a_connection_ends_when_its_certificate_expires() {
+/// Checks that a connection ends with its certificate. `amend` receives the certificate's expiry.
+async fn ends_at_expiry(amend: impl Fn(&Cluster, SystemTime)) {
     let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
     let authority = TestAuthority::trusted_by(&cluster);
     let _node = cluster.start(0);
@@ -229,6 +229,7 @@ async fn a_connection_ends_when_its_certificate_expires() {
     for seconds in [1, 10, 60] {
         let end = SystemTime::now() + Duration::from_secs(seconds);
         authority.issue(&cluster, "client-brief", |it| it.not_after = end.into());
+        amend(&cluster, end);
         let tls = cluster.credentials_of("brief");
         if let Ok(mut connection) = cluster.dial(Speaker::Client, Some(&tls)).await {
             until_closed(&mut connection).await;
@@ -243,6 +244,11 @@ async fn a_connection_ends_when_its_certificate_expires() {
     panic!("no certificate was accepted");
 }
 
+#[tokio::test]
+async fn a_connection_ends_when_its_certificate_expires() {
+    ends_at_expiry(|_, _| ()).await;
+}
+
 /// Appends a certificate that no path to an authority needs.
 fn append_spare(cluster: &Cluster, stem: &str, end: SystemTime) {
     TestAuthority::new("spare").issue(cluster, "spare", |it| it.not_after = end.into());
@@ -253,21 +259,11 @@ fn append_spare(cluster: &Cluster, stem: &str, end: SystemTime) {
 
 #[tokio::test]
 async fn a_spare_certificate_that_expires_earlier_does_not_keep_a_connection_open() {
-    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
-    let authority = TestAuthority::trusted_by(&cluster);
-    let _node = cluster.start(0);
-    // On a busy machine, the certificate may expire before the handshake.
-    for seconds in [1, 10, 60] {
-        let end = SystemTime::now() + Duration::from_secs(seconds);
-        authority.issue(&cluster, "client-brief", |it| it.not_after = end.into());
-        append_spare(&cluster, "client-brief", SystemTime::UNIX_EPOCH);
-        append_spare(&cluster, "client-brief", end - Duration::from_secs(1));
-        let tls = cluster.credentials_of("brief");
-        if let Ok(mut connection) = cluster.dial(Speaker::Client, Some(&tls)).await {
-            return until_closed(&mut connection).await;
-        }
-    }
-    panic!("no certificate was accepted");
+    ends_at_expiry(|cluster, end| {
+        append_spare(cluster, "client-brief", SystemTime::UNIX_EPOCH);
+        append_spare(cluster, "client-brief", end - Duration::from_secs(1));
+    })
+    .await;
 }
 
 #[test]

@@ -8,7 +8,7 @@ use quorate::protocol::ProcessId;
 use quorate::roster::Relocation;
 use quorate_node::key_value::PROTOCOL;
 use quorate_node::storage::{self, Store};
-use quorate_node::transport::{self, Address, Roster};
+use quorate_node::transport::{Address, Roster};
 
 use super::config::{Cluster, Protocol};
 use super::output::{Exit, print_line};
@@ -87,7 +87,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     }
     let relocation = Relocation::new(before.as_ref().map(addresses).unwrap_or_default(), to);
     let moved = relocation.applied_to(&known);
-    check(&moved, &cluster)?;
+    for (node, member) in moved.current() {
+        // Of two members, the later one is checked. It may share the address of the one it replaces.
+        let later = moved.membership.servers().iter().filter(|it| *it >= node);
+        let except = later.chain(member.replaces).collect();
+        moved.check_address(&member.address, except, cluster.allows_remote_nodes())?;
+    }
     RosterFile::beside(&arguments.config, &cluster).relocate(&moved)?;
     relocation::write(directory, relocation, None)?;
     last_cluster::keep(directory, &cluster)?;
@@ -96,27 +101,4 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         print_line(format!("node {} is at {address}", node.0))?;
     }
     Ok(Exit::Done)
-}
-
-fn check(roster: &Roster, cluster: &Cluster) -> Result<()> {
-    for (node, member) in roster.current() {
-        let address = member.address.clone();
-        if address.port() == 0 {
-            bail!("{address} has port 0, which peers cannot dial: choose a port");
-        }
-        if !address.is_local() && !cluster.allows_remote_nodes() {
-            return Err(transport::Error::NotLoopback { address }.into());
-        }
-        let mut others = roster.current().filter(|(other, _)| *other < node);
-        let other = others
-            .find(|(it, its)| member.replaces != Some(*it) && its.address.collides_with(&address));
-        if let Some((other, _)) = other {
-            bail!(
-                "nodes {} and {} would both be at {address}",
-                other.0,
-                node.0
-            );
-        }
-    }
-    Ok(())
 }
