@@ -33,6 +33,7 @@ mod refinement;
 mod register;
 mod registers;
 mod replication;
+mod roster;
 mod sketches;
 mod subsets;
 mod swarm;

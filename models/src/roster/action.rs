@@ -36,6 +36,7 @@ pub(super) fn describe(action: Action, message: &str, change: &str) -> (ActionKi
         Action::Campaign(node) => at(ActionKind::Timer, node, "times out"),
         Action::Request(caller, leader) => {
             let caller = match caller {
+                Caller::Preparation => "an operator".to_owned(),
                 Caller::Operator(operator) => format!("operator {}", operator + 1),
                 Caller::Joiner(node) => format!("node {}", node.0),
             };

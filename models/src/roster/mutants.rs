@@ -2,12 +2,13 @@
 //! shows it.
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::raft::{self, Membership};
+use quorate::raft::{self, Index, Membership};
 use quorate::roster::{Disks, Incarnation, Roster, Route, Rules, Standard};
 use quorate_checker::entry::MutantSummary;
 
 use super::properties::{
-    FEW_UPDATES, HAS_DATA, HAS_LEADER, KEEPS_MAJORITY, MEMBERS_START, NO_WRITE_LOST, USABLE,
+    CHANGES_END, FEW_UPDATES, HAS_DATA, HAS_LEADER, KEEPS_MAJORITY, MEMBERS_START, NO_WRITE_LOST,
+    USABLE,
 };
 use crate::mutant::wrong_rule;
 
@@ -105,6 +106,14 @@ impl raft::Rules for LagsByAnySize {
     }
 }
 
+struct NeverPromotes;
+
+impl raft::Rules for NeverPromotes {
+    fn is_caught_up(&self, _: Index, _: Index, _: u64) -> bool {
+        false
+    }
+}
+
 /// The name, the summary, the property, the instance and the bug of each mutant.
 type Row = (&'static str, &'static str, &'static str, &'static str, Bug);
 
@@ -138,6 +147,8 @@ const MUTANTS: &[Row] = &[
         KEEPS_MAJORITY, "moved-learner", IgnoresNextVoters::BUG),
     ("lags-by-any-size", "a learner is promoted while it lacks entries of any size",
         HAS_DATA, "slow-learner", Bug::RaftRule("may_lag", &LagsByAnySize)),
+    ("never-promotes", "a learner that has the whole log is not promoted",
+        CHANGES_END, "slow-learner", Bug::RaftRule("is_caught_up", &NeverPromotes)),
 ];
 
 pub(super) fn summaries(model: &'static str) -> Vec<MutantSummary> {

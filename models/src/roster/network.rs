@@ -7,17 +7,7 @@ use quorate::roster::{Address, Route};
 use super::machine::Machine;
 use super::node::{Host, Process, Sent};
 use super::parameters::is_wrong;
-use super::world::{Cluster, World, ids, intern};
-
-/// A connection carries messages from the node that has dialled it.
-#[derive(Clone, Debug, Eq, Hash, PartialEq)]
-pub(super) struct Connection {
-    /// The route according to the dialling node.
-    outbound: Route,
-    /// The route according to the listening node.
-    inbound: Route,
-    pub(super) messages: Vec<Message<Machine>>,
-}
+use super::world::{Cluster, Connection, World, ids, intern};
 
 impl World {
     pub(super) fn is_connected(&self, from: ProcessId, to: ProcessId) -> bool {

@@ -11,6 +11,8 @@ use super::machine::{Machine, Server};
 /// The sender of a request for a change.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub(super) enum Caller {
+    /// The operator who makes the changes before the search.
+    Preparation,
     /// The operator with this number.
     Operator(usize),
     /// A node that registers its disk.

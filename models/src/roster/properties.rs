@@ -19,6 +19,7 @@ pub(super) const FEW_UPDATES: &str = "each change takes a bounded number of upda
 pub(super) const HAS_LEADER: &str = "a reachable majority eventually has a leader";
 pub(super) const CHANGES_END: &str = "each change completes or can be cancelled";
 pub(super) const MEMBERS_START: &str = "a member that knows its address can be started";
+const IS_PREPARED: &str = "the first write and the earlier changes were accepted";
 const ACCEPTS: &str = "an operator's change is accepted";
 const ACKNOWLEDGES: &str = "a further write is acknowledged";
 
@@ -29,6 +30,7 @@ const UPDATES_PER_CHANGE: usize = 5;
 pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
     let mut properties = vec![
         Property::holds(NO_WRITE_LOST, Condition::always(no_write_is_lost)),
+        Property::holds(IS_PREPARED, Condition::always(is_prepared)),
         Property::holds(HAS_DATA, Condition::always(voters_have_data)),
         Property::holds(USABLE, Condition::always(addresses_are_usable)),
         Property::holds(KEEPS_MAJORITY, Condition::always(keeps_majority)),
@@ -82,6 +84,11 @@ fn fairness() -> Vec<Fairness<Cluster>> {
         Fairness::strong("requests are repeated", request),
         Fairness::weak("nodes are started and reconnected", start),
     ]
+}
+
+/// Otherwise the search would check another scenario than the one that its parameters describe.
+fn is_prepared(model: &Cluster, world: &World) -> bool {
+    world.client.acknowledged.includes(Written(1)) && world.prepared == model.scenario.before.len()
 }
 
 fn no_write_is_lost(_: &Cluster, world: &World) -> bool {

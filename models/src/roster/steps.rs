@@ -14,7 +14,8 @@ use super::node::{Caller, Host, Process, Store, propose};
 use super::parameters::Place;
 use super::world::{Client, Cluster, Faults, World, ids, intern};
 
-/// The most steps of the prepared start.
+/// The most steps of one part of the prepared start. Nodes that cannot reach each other never become
+/// idle. The search then begins in the state that they have reached.
 const PREPARATION_MAX: usize = 1 << 12;
 
 impl Model for Cluster {
@@ -30,6 +31,7 @@ impl Model for Cluster {
             relocation: None,
             responses: vec![0; self.scenario.operators.len()],
             has_accepted: false,
+            prepared: 0,
             client: Client::default(),
             before_joining: [Written::default(); _],
             faults: Faults::default(),
@@ -42,10 +44,8 @@ impl Model for Cluster {
         self.prepare(&mut world, |_, _| ());
         self.prepare(&mut world, |world, leader| self.write(world, leader));
         for change in &self.scenario.before {
-            // No operator has this number.
-            let caller = Caller::Operator(usize::MAX);
             self.prepare(&mut world, |world, leader| {
-                self.request(world, leader, change.clone(), caller);
+                self.request(world, leader, change.clone(), Caller::Preparation);
             });
         }
         if self.parameters.returns {
@@ -186,6 +186,7 @@ impl Cluster {
     /// The change that a caller requests now.
     pub(super) fn change_of(&self, world: &World, caller: Caller) -> Change {
         match caller {
+            Caller::Preparation => self.scenario.before[world.prepared].clone(),
             Caller::Operator(it) => self.scenario.operators[it][world.responses[it]].clone(),
             Caller::Joiner(node) => Change::Join {
                 node,
@@ -396,11 +397,10 @@ impl Cluster {
         roster: Arc<Roster>,
     ) {
         match caller {
+            Caller::Preparation => world.prepared += usize::from(result.is_ok()),
             Caller::Operator(operator) => {
-                if let Some(responses) = world.responses.get_mut(operator) {
-                    *responses += 1;
-                    world.has_accepted |= result.is_ok();
-                }
+                world.responses[operator] += 1;
+                world.has_accepted |= result.is_ok();
             }
             Caller::Joiner(node) if result.is_ok() => {
                 let store = Store::new(world.new_disk(node), roster);

@@ -6,12 +6,11 @@ use std::num::NonZeroU16;
 use std::sync::Arc;
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::raft::{self, ENTRY_BYTES, Extensions, Limits, Raft, Term};
-use quorate::roster::{Disks, Incarnation, Relocation, Roster, Rules};
+use quorate::raft::{self, ENTRY_BYTES, Extensions, Limits, Message, Raft, Term};
+use quorate::roster::{Disks, Incarnation, Relocation, Roster, Route, Rules};
 use quorate_system::{Interned, Interner};
 
-use super::machine::{Server, Written};
-use super::network::Connection;
+use super::machine::{Machine, Server, Written};
 use super::node::{Host, Process};
 use super::parameters::{IDS, Parameters, Place, Scenario};
 
@@ -51,10 +50,22 @@ pub(super) struct World {
     /// The number of each operator's changes that have a response.
     pub(super) responses: Vec<usize>,
     pub(super) has_accepted: bool,
+    /// The number of changes of the prepared start that were accepted.
+    pub(super) prepared: usize,
     pub(super) client: Client,
     /// For each node, the writes that were acknowledged before it joined.
     pub(super) before_joining: [Written; IDS],
     pub(super) faults: Faults,
+}
+
+/// A connection carries messages from the node that has dialled it.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(super) struct Connection {
+    /// The route according to the dialling node.
+    pub(super) outbound: Route,
+    /// The route according to the listening node.
+    pub(super) inbound: Route,
+    pub(super) messages: Vec<Message<Machine>>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
@@ -124,17 +135,13 @@ impl Cluster {
         let nodes = || (0..parameters.nodes).map(ProcessId);
         let addresses = Vec::from_iter(nodes().map(|node| Place::First.address(node.0)));
         let disks: Disks = nodes().map(|node| (node, disk(node, false))).collect();
-        let limits = match parameters.slow {
-            true => Limits {
-                message_bytes_max: ENTRY_BYTES,
-                in_flight_messages_max: 1,
-                ..Limits::default()
-            },
-            false => Limits {
-                in_flight_messages_max: 1,
-                ..Limits::default()
-            },
+        let mut limits = Limits {
+            in_flight_messages_max: 1,
+            ..Limits::default()
         };
+        if parameters.slow {
+            limits.message_bytes_max = ENTRY_BYTES;
+        }
         let server = Raft::with_rules(IDS, limits, raft_rules);
         let server = server.and_then(|server| server.with_voters(nodes().collect()));
         let server = server.expect("the parameters are valid");
