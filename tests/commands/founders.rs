@@ -102,6 +102,35 @@ fn a_second_founder_exits_when_a_peer_returns() {
 }
 
 #[test]
+fn two_wiped_founders_stop_when_an_added_member_reaches_them() {
+    let cluster = Cluster::new();
+    write_file(&cluster, &cluster.addresses()[..2], "");
+    let found_both = |file: &Path| {
+        [0, 1].map(|node| {
+            let mut command = serve(file, node, &cluster.node(node));
+            command.arg("--new");
+            Running::start(command)
+        })
+    };
+    let founders = found_both(&cluster.file());
+    cluster.rows("put k old");
+    let _added = cluster.enlist(&format!("member add {}", free_address()), 2);
+    drop(founders);
+    for node in [0, 1] {
+        fs::remove_dir_all(cluster.node(node)).unwrap();
+    }
+    // A founder that stops may leave the other waiting for its introduction.
+    let mut founders = found_both(&cluster.file_without_roster());
+    let stopped = || (0..2).find(|node| cluster.node(*node).join("contradicted").exists());
+    eventually(|| stopped().is_some());
+    let (status, error) = founders[stopped().unwrap()].ends();
+    assert!(
+        !status.success() && error.contains("has a different store"),
+        "{error}"
+    );
+}
+
+#[test]
 fn the_error_of_a_node_that_has_never_run_names_the_flags_that_may_be_wrong() {
     for nodes in [1, 3] {
         let cluster = Cluster::new();

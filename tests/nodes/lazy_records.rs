@@ -183,3 +183,15 @@ async fn a_node_that_is_stopped_has_written_what_nothing_waited_for() {
 async fn what_nothing_waits_for_is_written_in_time() {
     assert_eq!(left_behind(Duration::from_millis(1), false).await, [1]);
 }
+
+#[tokio::test]
+#[should_panic(expected = "NothingFits { limit: \"turn_max\" }")]
+async fn a_node_refuses_a_limit_under_which_it_could_receive_nothing() {
+    let stop = CancellationToken::new();
+    let stops = Some(stop.clone());
+    let settings = NodeSettings {
+        turn_max: 0,
+        ..NodeSettings::default()
+    };
+    run_alone(Diary, NoClients { stops }, settings, None, stop).await;
+}
