@@ -12,7 +12,7 @@ use crate::storage::DiskSpace;
 /// connection that has broken since.
 const REJECTIONS: u32 = 3;
 
-/// The number of turns whose hashes a node remembers.
+/// The number of hashes that a node remembers: one for each advance of its commit index.
 const HASHES_MAX: usize = 1 << 10;
 
 #[derive(Debug, Default)]

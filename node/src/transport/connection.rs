@@ -92,7 +92,7 @@ impl Connection {
         within(settings.hello_timeout, dial).await.map_err(explain)
     }
 
-    /// Answers whoever has dialled, unless `check` refuses it. `check` must
+    /// Responds to the hello of the dialling side, unless `check` refuses it. `check` must
     /// [compare](Hello::check) the hellos, and returns the answer.
     pub(super) async fn answer(
         stream: TcpStream,
