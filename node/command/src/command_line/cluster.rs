@@ -21,6 +21,7 @@ use super::output::{Exit, Format, note, print_json};
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
 use super::running::{Running, data};
+use super::services::{all_answer, is_response};
 use super::store::{self, Data};
 use super::{data_loss, single_threaded};
 
@@ -445,6 +446,18 @@ fn make_with(
     Ok(cluster)
 }
 
+/// Waits until the local voters of Raft respond. A majority serves without them, and a node that
+/// cannot listen asks the leader for its address before it exits.
+async fn voters_respond(cluster: &Cluster, lost: &[u16]) -> bool {
+    if cluster.protocol != Protocol::Raft {
+        return true;
+    }
+    let (client, local) = (cluster.key_client(NOTE_INTERVAL), local_members(cluster));
+    let responds =
+        async |node: ProcessId| !local.contains(&node.0) || is_response(client.status(node).await);
+    all_answer(cluster, lost, responds).await
+}
+
 /// Waits until the cluster serves, and prints commands to try.
 async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) -> Result<()> {
     // As whoever started it has called it.
@@ -454,7 +467,7 @@ async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) 
         false => format!(" --config {}", file.display()),
     };
     let service = cluster.service();
-    while !service.serves(cluster, lost).await {
+    while !(service.serves(cluster, lost).await && voters_respond(cluster, lost).await) {
         note(format_args!(
             "still waiting for the nodes: the machine may be busy, or see their logs"
         ));

@@ -253,18 +253,22 @@ impl Cluster {
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
 /// A denial shows that a node runs, so `quorate cluster` also starts with a revoked identity.
-fn is_response<T>(result: Result<T, CallError>) -> bool {
+pub(super) fn is_response<T>(result: Result<T, CallError>) -> bool {
     result.map_or_else(|error| error.is_denied(), |_| true)
 }
 
-/// Waits until each node but the `lost` ones answers, or for too long: then it returns false.
-async fn all_answer(
+/// Waits until each voter but the `lost` ones answers, or for too long: then it returns false.
+pub(super) async fn all_answer(
     cluster: &Cluster,
     lost: &[u16],
     answers: impl AsyncFn(ProcessId) -> bool,
 ) -> bool {
     let deadline = Instant::now() + SERVES_WITHIN;
-    for node in cluster.numbers().filter(|node| !lost.contains(node)) {
+    for node in cluster
+        .voters()
+        .into_iter()
+        .filter(|node| !lost.contains(node))
+    {
         while !answers(ProcessId(node)).await {
             if Instant::now() > deadline {
                 return false;
