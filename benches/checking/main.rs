@@ -7,6 +7,8 @@
 //! crashes and a buffered disk, and Gray and Lamport's abstract two-phase commit with 8 resource
 //! managers, a model that knows nothing of Quorate.
 //!
+//! The last group compares the full search, subsumption and Stateright on one instance of Raft.
+//!
 //! All searches share one allocator: the system's.
 
 use std::fmt::Debug;
@@ -21,15 +23,17 @@ use criterion::{
     criterion_main,
 };
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
+use quorate_checker::entry::no_flags;
+use quorate_checker::report::{Engine, Outcome};
 use quorate_checker::{
-    Claimed, Condition, Exploration, Fairness, Options, Property, StaterightSearch,
-    check_with_stateright, explore,
+    Claimed, Condition, Exploration, Fairness, Options, Property, Search, Settings,
+    StaterightSearch, check_with_stateright, explore,
 };
 use quorate_models::atomic_commit::actor_model::{Actors, actor_model};
 use quorate_models::framework::{Framework, RequestOrder};
-use quorate_models::system;
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self as model_of, Model};
+use quorate_models::{catalogue, system};
 use stateright::Model as StaterightModel;
 
 mod gray_lamport;
@@ -210,5 +214,28 @@ fn large(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, small, large);
+/// The time to decide the safety of one instance, whatever number of states a search needs for it.
+fn subsumption(criterion: &mut Criterion) {
+    let mut group = group(criterion, "raft replication");
+    let raft = catalogue::model("raft").expect("a listed model");
+    for (name, engine, search) in [
+        ("full search", Engine::Quorate, Search::Full),
+        ("subsumption", Engine::Quorate, Search::Subsumption),
+        ("stateright-dfs", Engine::StaterightDfs, Search::Full),
+    ] {
+        let (mut settings, flags) = (Settings::default(), no_flags(raft));
+        (settings.options.threads, settings.search) = (2, search);
+        group.bench_function(name, |bencher| {
+            bencher.iter(|| {
+                let report = raft.check_with("replication", &flags, engine, &settings);
+                let report = report.expect("a listed instance");
+                assert_eq!(report.outcome(), Outcome::AsExpected);
+                assert_eq!(report.tuples().is_some(), search == Search::Subsumption);
+            });
+        });
+    }
+    group.finish();
+}
+
+criterion_group!(benches, small, large, subsumption);
 criterion_main!(benches);

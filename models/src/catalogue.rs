@@ -26,9 +26,9 @@ use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
 /// All models. A static, so that all their code is compiled here, and not again in each crate that names them.
 pub static MODELS: &[&dyn Entry] = &[
     &Refined::<TwoPhaseCommitEntry>(PhantomData),
-    &ThreePhaseCommitEntry,
     &Refined::<PaxosEntry>(PhantomData),
     &Refined::<RaftEntry>(PhantomData),
+    &ThreePhaseCommitEntry,
     &MembershipEntry,
     &RosterEntry,
     &RegistersEntry,

@@ -117,7 +117,7 @@ pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use search::explore::{explore, explore_with, panic_message};
 pub use search::simulate::{simulate, simulate_with};
 pub use search::stateright_engine::{StaterightSearch, check_with_stateright};
-pub use search::{FingerprintBits, Options, Settings, Walks, quotient};
+pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
 #[doc(hidden)]
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
 

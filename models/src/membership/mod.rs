@@ -74,15 +74,16 @@ pub fn model(parameters: &Parameters, bug: Option<Bug>) -> Claimed<Model> {
         None => Mutated::of(protocol(parameters, rules)),
     };
     let operator = Operator::new(parameters.clone(), rules);
-    let mut model = System::new(protocol, operator, parameters.environment.clone());
-    if let Some(state) = start::prepared(&model) {
-        model.begin_at(state);
-    }
     let mut properties = properties::properties(parameters);
     properties.extend(liveness::properties(parameters));
-    Claimed {
-        model,
+    let mut checked = Claimed {
+        model: System::new(protocol, operator, parameters.environment.clone()),
         properties,
         fairness: liveness::fairness(parameters),
+    };
+    crate::raft::promises::add(&mut checked, parameters.voters.0);
+    if let Some(state) = start::prepared(&checked.model) {
+        checked.model.begin_at(state);
     }
+    checked
 }

@@ -255,6 +255,14 @@ where
         }
     }
 
+    /// What was proposed and accepted defines what is chosen.
+    fn is_recorded(&self, envelope: &Envelope<Message<Value>>) -> bool {
+        matches!(
+            envelope.message,
+            Message::Accept { .. } | Message::Accepted { .. }
+        )
+    }
+
     fn permits(&self, process: ProcessId, knows: &State<Value>, timer: &Timer) -> bool {
         match timer {
             Timer::Campaign => !self.is_out_of_ballots(process, knows),

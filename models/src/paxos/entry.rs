@@ -1,11 +1,13 @@
 //! Paxos on the command line.
 
+use clap::Args;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
+use serde::Serialize;
 
 use super::abstraction::Mapping;
 use super::bounded_liveness::ALL_LEARN;
@@ -19,7 +21,7 @@ use crate::actor_mutants::{Exception, actor_mutants};
 use crate::cost;
 use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
-use crate::refinable::{HasAbstraction, Refinable};
+use crate::refinable::{HasAbstraction, Refinable, Refinement, Restarts};
 use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
@@ -105,29 +107,48 @@ impl Family for PaxosEntry {
     }
 }
 
+/// The parameters that [`Parameters`] cannot gain.
+#[derive(Args, Clone, Debug, Default, Serialize)]
+pub(crate) struct Added {
+    #[serde(flatten)]
+    #[command(flatten)]
+    refinement: Refinement,
+    #[serde(flatten)]
+    #[command(flatten)]
+    restarts: Restarts,
+}
+
 impl HasAbstraction for PaxosEntry {
-    const REFINED_INSTANCES: &'static str = include_str!("refinement.txt");
+    type Added = Added;
+    const REFINED_INSTANCES: &'static str = concat!(
+        include_str!("headlines.txt"),
+        include_str!("refinement.txt")
+    );
     const REFINED_FEATURES: &'static str = concat!(
         include_str!("../environment.txt"),
         include_str!("features.txt"),
-        include_str!("../refinable/features.txt")
+        include_str!("../refinable/features.txt"),
+        include_str!("added.txt")
     );
 
-    fn validate_refinement(parameters: &Refinable<Parameters>) -> Result<(), String> {
-        parameters
-            .added
-            .validate(parameters.framework, parameters.symmetry)?;
-        parameters
-            .added
-            .validate_quorums(parameters.acceptors, parameters.is_unbounded())
+    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
+        let Added {
+            refinement,
+            restarts,
+            ..
+        } = &parameters.added;
+        let has_liveness = parameters.is_unbounded() || parameters.proposers == 1;
+        restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
+        refinement.validate(parameters.framework, parameters.symmetry)?;
+        refinement.validate_quorums(parameters.acceptors, parameters.is_unbounded())
     }
 
-    fn refined_model(parameters: Refinable<Parameters>) -> Box<dyn AnyModel> {
+    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
         of(parameters, unmutated)
     }
 
     fn refined_mutant(
-        parameters: Refinable<Parameters>,
+        parameters: Refinable<Self>,
         name: &str,
     ) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
@@ -137,7 +158,7 @@ impl HasAbstraction for PaxosEntry {
 
 /// The model of a protocol, with a bound on ballots or without.
 fn of<P: AnyPaxos + Send + Sync>(
-    parameters: Refinable<Parameters>,
+    parameters: Refinable<PaxosEntry>,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
 where
@@ -153,7 +174,8 @@ where
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
         let mut checked = model(&parameters, protocol(&parameters));
-        if parameters.added.refinement {
+        parameters.added.restarts.apply(&mut checked.model);
+        if parameters.added.refinement.refinement {
             refine(&mut checked, Box::new(Mapping::new(&parameters)));
         }
         checked

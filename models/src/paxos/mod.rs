@@ -17,6 +17,7 @@ pub mod liveness;
 pub mod mutants;
 mod other_ballots;
 pub mod parameters;
+mod promises;
 pub mod properties;
 pub mod shown;
 
@@ -51,11 +52,13 @@ pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model
     properties.extend(of_fair_runs);
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
-    Claimed {
+    let mut checked = Claimed {
         model,
         properties,
         fairness,
-    }
+    };
+    promises::add(&mut checked);
+    checked
 }
 
 /// The model with any number of ballots, and what is claimed of it.
@@ -64,7 +67,8 @@ pub fn unbounded_model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Cla
     let mut properties = liveness::properties(parameters);
     properties.push(same_steps(&fairness));
     let environment = parameters.environment.clone();
-    let system = System::new(protocol, clients(parameters), environment);
+    let mut system = System::new(protocol, clients(parameters), environment);
+    system.liveness_begins_at_stabilisation();
     let model = liveness::unbounded(system);
     Claimed {
         model,

@@ -13,8 +13,8 @@ use super::application::{Clients, Value, View};
 use super::parameters::Parameters;
 use crate::mutant::Like;
 use crate::register::History;
-use crate::system::scoped::{self, All, Any};
-use crate::system::{Envelope, NetworkKind, Process, SystemState};
+use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::{Envelope, Interned, NetworkKind, Process, SystemState};
 
 /// Paxos, by whatever rules.
 pub trait AnyPaxos: Like<Paxos<Value>> + 'static {
@@ -80,41 +80,36 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
     // There every message that was ever sent is still there, unless it is spent.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
+            Property::holds(CHOSEN_ONCE, scoped::recorded(All, is_chosen_once)),
+            Property::holds(LEARNED_IS_CHOSEN, scoped::recorded(All, learned_is_chosen)),
             Property::holds(
-                CHOSEN_ONCE,
-                Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                    chosen(model, state)
-                        .windows(2)
-                        .all(|two| two[0].1 == two[1].1)
-                }),
+                HIGHER_BALLOTS,
+                scoped::recorded(All, higher_ballots_propose_it),
             ),
             Property::holds(
-                LEARNED_IS_CHOSEN,
-                Condition::always(|model: &Model<P>, state: &ModelState<P>| {
-                    let chosen = chosen(model, state);
-                    let mut learned = state.view.values().into_iter();
-                    learned.all(|value| chosen.iter().any(|(_, chosen)| *chosen == value))
-                }),
+                ONE_VALUE_A_BALLOT,
+                scoped::recorded(All, one_value_a_ballot),
             ),
-            Property::holds(HIGHER_BALLOTS, Condition::always(higher_ballots_propose_it)),
-            Property::holds(ONE_VALUE_A_BALLOT, Condition::always(one_value_a_ballot)),
             Property::holds(
                 ANSWERS_ARE_DURABLE,
                 scoped::messages(All, answers_are_durable),
             ),
             Property::holds(
                 CHOSEN,
-                Condition::sometimes(|model: &Model<P>, state: &ModelState<P>| {
-                    !chosen(model, state).is_empty()
+                scoped::recorded(Any, |model: &Model<P>, _, sent| {
+                    !chosen_by(model, sent).is_empty()
                 }),
             ),
         ]);
         if parameters.proposers > 1 {
             properties.extend([
-                Property::holds(ADOPTS, Condition::sometimes(adopts_anothers)),
+                without_network(Property::holds(
+                    ADOPTS,
+                    Condition::sometimes(adopts_anothers),
+                )),
                 Property::holds(
                     "two ballots propose different values",
-                    Condition::sometimes(two_values),
+                    scoped::recorded(Any, two_values),
                 ),
             ]);
         }
@@ -133,22 +128,36 @@ pub(super) fn agree<P: AnyPaxos>(_: &Model<P>, view: &View) -> bool {
     view.values().len() <= 1
 }
 
+/// Messages in flight. The Accept and Accepted messages among them are all that were ever sent.
+type Sent = [Interned<Envelope<Message<Value>>>];
+
 /// All proposals that were ever sent: by ballot.
-fn proposals<P: AnyPaxos>(state: &ModelState<P>) -> impl Iterator<Item = (Ballot, Value)> + '_ {
-    state
-        .network
-        .in_flight()
-        .filter_map(|envelope| match &envelope.message {
-            Message::Accept { ballot, value } => Some((*ballot, *value)),
-            _ => None,
-        })
+fn proposals(sent: &Sent) -> impl Iterator<Item = (Ballot, Value)> + '_ {
+    sent.iter().filter_map(|envelope| match &envelope.message {
+        Message::Accept { ballot, value } => Some((*ballot, *value)),
+        _ => None,
+    })
 }
 
 /// The ballots in which something was chosen, in order, and what: a quorum has accepted it, at whatever time.
 pub fn chosen<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> Vec<(Ballot, Value)> {
+    chosen_by(model, &state.network.in_flight().collect::<Vec<_>>())
+}
+
+fn is_chosen_once<P: AnyPaxos>(model: &Model<P>, _: &View, sent: &Sent) -> bool {
+    (chosen_by(model, sent).windows(2)).all(|two| two[0].1 == two[1].1)
+}
+
+fn learned_is_chosen<P: AnyPaxos>(model: &Model<P>, view: &View, sent: &Sent) -> bool {
+    let chosen = chosen_by(model, sent);
+    let mut learned = view.values().into_iter();
+    learned.all(|value| chosen.iter().any(|(_, chosen)| *chosen == value))
+}
+
+fn chosen_by<P: AnyPaxos>(model: &Model<P>, sent: &Sent) -> Vec<(Ballot, Value)> {
     let protocol = model.protocol();
     let mut accepted: BTreeMap<(Ballot, Value), ProcessSet> = BTreeMap::new();
-    for envelope in state.network.in_flight() {
+    for envelope in sent {
         if let Message::Accepted { ballot, value } = &envelope.message
             && protocol.quorums().contains(envelope.from)
         {
@@ -169,18 +178,18 @@ pub(super) fn is_valid<P: AnyPaxos>(model: &Model<P>, view: &View) -> bool {
     view.values().iter().all(proposed)
 }
 
-fn higher_ballots_propose_it<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> bool {
-    let chosen = chosen(model, state);
+fn higher_ballots_propose_it<P: AnyPaxos>(model: &Model<P>, _: &View, sent: &Sent) -> bool {
+    let chosen = chosen_by(model, sent);
     let Some((first, value)) = chosen.first() else {
         return true;
     };
-    let mut higher = proposals(state).filter(|(ballot, _)| ballot > first);
+    let mut higher = proposals(sent).filter(|(ballot, _)| ballot > first);
     higher.all(|(_, proposed)| proposed == *value)
 }
 
-fn one_value_a_ballot<P: AnyPaxos>(_: &Model<P>, state: &ModelState<P>) -> bool {
+fn one_value_a_ballot<P: AnyPaxos>(_: &Model<P>, _: &View, sent: &Sent) -> bool {
     let mut values = BTreeMap::new();
-    proposals(state).all(|(ballot, value)| *values.entry(ballot).or_insert(value) == value)
+    proposals(sent).all(|(ballot, value)| *values.entry(ballot).or_insert(value) == value)
 }
 
 fn answers_are_durable<P: AnyPaxos>(
@@ -243,9 +252,9 @@ fn adopts_anothers<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> bool
     })
 }
 
-fn two_values<P: AnyPaxos>(_: &Model<P>, state: &ModelState<P>) -> bool {
-    let first = proposals(state).next();
-    first.is_some_and(|(_, value)| proposals(state).any(|(_, other)| other != value))
+fn two_values<P: AnyPaxos>(_: &Model<P>, _: &View, sent: &Sent) -> bool {
+    let first = proposals(sent).next();
+    first.is_some_and(|(_, value)| proposals(sent).any(|(_, other)| other != value))
 }
 
 fn is_in_mid_ballot<P: AnyPaxos>(process: &Process<P>) -> bool {

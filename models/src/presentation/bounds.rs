@@ -23,11 +23,14 @@ const MAIN: [Count; 7] = [
 
 const COMMANDS: Count = ("commands", "command", "commands");
 
-const OTHER: [Count; 14] = [
+const PROCESSES: [Count; 4] = [
     ("nodes", "node", "nodes"),
     ("processes", "process", "processes"),
     ("replicas", "replica", "replicas"),
     ("members", "member", "members"),
+];
+
+const OTHER: [Count; 10] = [
     ("learners", "learner", "learners"),
     ("writers", "writer", "writers"),
     ("readers", "reader", "readers"),
@@ -56,19 +59,39 @@ fn count(parameters: &Value, count: Count) -> Option<String> {
     counted(parameters[count.0].as_u64()?, count)
 }
 
-/// The largest value of each main bound. No single instance need have them all.
-pub(super) fn largest(instances: &[&Value]) -> String {
-    let largest = |count: Count| {
-        let values = instances.iter().filter_map(|p| p[count.0].as_u64());
-        counted(values.max()?, count)
-    };
-    let counts = MAIN.into_iter().chain([COMMANDS, CRASHES]);
-    format!("up to {}", counts.filter_map(largest).join(", "))
+/// The main bounds of instances, each in a few words.
+pub(super) fn briefly(instances: &[&Value]) -> String {
+    instances.iter().map(|it| main_bounds(it)).join("; ")
+}
+
+fn main_bounds(parameters: &Value) -> String {
+    let sizes = PROCESSES.into_iter().chain(MAIN).chain([COMMANDS]);
+    // One transaction is the ordinary case.
+    let sizes = sizes.filter(|it| it.0 != "transactions" || parameters[it.0] != 1);
+    let mut bounds = sizes.filter_map(|it| count(parameters, it)).collect_vec();
+    if let (Some(voters), Some(goals)) =
+        (parameters["voters"].as_str(), parameters["goals"].as_str())
+    {
+        bounds.insert(0, format!("{{{voters}}} to {{{goals}}}"));
+    }
+    if parameters["commitment"].is_string() {
+        bounds.insert(0, format!("{SHARDS} shards"));
+    }
+    bounds.extend(match parameters["any_restarts"] == true {
+        true => Some("any restarts".to_owned()),
+        false => count(parameters, CRASHES),
+    });
+    bounds.extend((parameters["network"] == "fifo").then(|| "FIFO".to_owned()));
+    bounds.join(", ")
 }
 
 /// The processes, the workload, the faults, the network, the disks and the timers of an instance.
 pub(super) fn of_instance(parameters: &Value) -> String {
-    let counts = MAIN.into_iter().chain([COMMANDS]).chain(OTHER);
+    let counts = MAIN
+        .into_iter()
+        .chain([COMMANDS])
+        .chain(PROCESSES)
+        .chain(OTHER);
     let mut sizes = counts.filter_map(|it| count(parameters, it)).collect_vec();
     for (generic, specific) in nouns(parameters) {
         sizes = sizes
@@ -103,6 +126,9 @@ pub(super) fn of_instance(parameters: &Value) -> String {
         let lead = ("ahead_max", "term", "terms");
         let lead = count(parameters, lead);
         sizes.extend(lead.map(|lead| format!("a lead of at most {lead}")));
+    }
+    if parameters["batches"] == true {
+        sizes.push("batches".to_owned());
     }
     if parameters["replicates"] == false {
         sizes.push("elections only".to_owned());
@@ -168,7 +194,10 @@ fn faults(parameters: &Value) -> String {
             "permanent message losses",
         ),
     );
-    let crashes = crashes.unwrap_or_else(|| "no crashes".to_owned());
+    let crashes = match parameters["any_restarts"] == true {
+        true => "any number of restarts".to_owned(),
+        false => crashes.unwrap_or_else(|| "no crashes".to_owned()),
+    };
     [Some(crashes), partitions, drops]
         .into_iter()
         .flatten()

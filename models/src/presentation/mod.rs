@@ -37,25 +37,23 @@ fn with(headlines: Vec<Headline>) -> Presentation {
     presentation.titles = TITLES.as_str();
     presentation.headlines = headlines;
     presentation.bounds = bounds::of_instance;
-    presentation.largest_bounds = Some(bounds::largest);
+    presentation.largest_bounds = Some(bounds::briefly);
     presentation
 }
 
 fn refinement() -> Headline {
-    let text = "Refinement on explored steps: {models}. Proofs: {program} prove";
+    let text = "Explored steps refine the proved {models}";
     Headline::holds(quorate_system::refinement::REFINES, text)
 }
 
 pub(crate) fn two_phase_commit() -> Presentation {
     use two_phase_commit::liveness::{IN_DOUBT_DECIDES, NON_BLOCKING};
     let mut presentation = with(vec![
-        Headline::holds(atomic_commit::AGREEMENT, "agreement"),
-        Headline::holds(atomic_commit::VALIDITY, "validity"),
-        Headline::holds(atomic_commit::STABILITY, "decisions are never reversed"),
-        Headline::holds(
-            IN_DOUBT_DECIDES,
-            "prepared participants decide if crashed processes recover",
-        ),
+        Headline::holds(atomic_commit::AGREEMENT, "agreement").with_bounds_of("five"),
+        Headline::holds(atomic_commit::VALIDITY, "validity").with_bounds_of("five"),
+        Headline::holds(atomic_commit::STABILITY, "stability").with_bounds_of("five"),
+        Headline::holds(IN_DOUBT_DECIDES, "the prepared decide if all recover")
+            .with_bounds_of("buffered-disk"),
         Headline::violated_in(
             NON_BLOCKING,
             "gone-for-good",
@@ -72,15 +70,10 @@ pub(crate) fn two_phase_commit() -> Presentation {
 pub(crate) fn three_phase_commit() -> Presentation {
     use three_phase_commit::properties::{AGREEMENT_PARTED, NON_BLOCKING};
     let mut presentation = with(vec![
-        Headline::holds(atomic_commit::VALIDITY, "validity"),
-        Headline::holds(
-            atomic_commit::AGREEMENT,
-            "agreement (accurate timeouts, no partition)",
-        ),
-        Headline::holds(
-            NON_BLOCKING,
-            "non-blocking (accurate timeouts, no partition)",
-        ),
+        Headline::holds(atomic_commit::AGREEMENT, "agreement with accurate timeouts")
+            .with_bounds_of("three"),
+        Headline::holds(NON_BLOCKING, "non-blocking with accurate timeouts")
+            .with_bounds_of("three"),
         Headline::violated_in(
             AGREEMENT_PARTED,
             "partition",
@@ -95,15 +88,11 @@ pub(crate) fn three_phase_commit() -> Presentation {
 
 pub(crate) fn paxos() -> Presentation {
     use paxos::liveness::{LIVELOCK, PROGRESS};
-    use paxos::properties::{AGREEMENT, CHOSEN_ONCE, VALIDITY};
+    use paxos::properties::{AGREEMENT, VALIDITY};
     let mut presentation = with(vec![
-        Headline::holds(AGREEMENT, "agreement"),
-        Headline::holds(VALIDITY, "validity"),
-        Headline::holds(CHOSEN_ONCE, "at most one value is chosen"),
-        Headline::holds(
-            PROGRESS,
-            "a value is eventually learned under partial synchrony",
-        ),
+        Headline::holds(AGREEMENT, "agreement").with_bounds_of("three-ballots-crash"),
+        Headline::holds(VALIDITY, "validity").with_bounds_of("three-ballots-crash"),
+        Headline::holds(PROGRESS, "progress under partial synchrony").with_bounds_of("back-off"),
         Headline::violated_in(
             LIVELOCK,
             "duel",
@@ -120,13 +109,12 @@ pub(crate) fn raft() -> Presentation {
     use raft::liveness::{ELECTED, SPLIT_VOTES};
     use raft::properties::{ELECTION_SAFETY, LEADER_COMPLETENESS, STATE_MACHINE_SAFETY};
     let mut presentation = with(vec![
-        Headline::holds(ELECTION_SAFETY, "Election Safety"),
-        Headline::holds(LEADER_COMPLETENESS, "Leader Completeness"),
-        Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety"),
-        Headline::holds(
-            ELECTED,
-            "a connected majority elects a leader under partial synchrony",
-        ),
+        Headline::holds(ELECTION_SAFETY, "Election Safety").with_bounds_of("four-terms"),
+        Headline::holds(LEADER_COMPLETENESS, "Leader Completeness").with_bounds_of("three-terms"),
+        Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety")
+            .with_bounds_of("two-commands"),
+        Headline::holds(ELECTED, "an election under partial synchrony")
+            .with_bounds_of("elected-recovering"),
         Headline::violated_in(
             SPLIT_VOTES,
             "split-votes",
@@ -134,33 +122,34 @@ pub(crate) fn raft() -> Presentation {
         ),
     ]);
     presentation.heading = Some("Raft");
-    presentation.shared = Some(refinement());
+    presentation.shared = Some(refinement().with_bounds_of("refinement-three-terms"));
     presentation.actor_instance = Some("actor-crash");
     presentation
 }
 
 pub(crate) fn membership() -> Presentation {
-    let (property, text) = (
-        raft::properties::LEADER_COMPLETENESS,
-        "Raft keeps committed entries as members change",
-    );
-    with(vec![Headline::holds(property, text)])
+    let (property, text) = (raft::properties::LEADER_COMPLETENESS, "commits survive");
+    with(vec![
+        Headline::holds(property, text).with_bounds_of("replace"),
+    ])
 }
 
 pub(crate) fn roster() -> Presentation {
-    let text = "operators' changes lose no acknowledged write";
-    let mut presentation = with(vec![Headline::holds(crate::roster::NO_WRITE_LOST, text)]);
+    let text = "operators lose no write";
+    let mut presentation = with(vec![
+        Headline::holds(crate::roster::NO_WRITE_LOST, text).with_bounds_of("replace"),
+    ]);
     presentation.bounds = crate::roster::bounds;
     presentation
 }
 
 pub(crate) fn registers() -> Presentation {
-    let text = "write-once registers on Paxos are linearizable";
+    let text = "linearizable on Paxos";
     with(vec![Headline::holds(registers::LINEARIZABLE, text)])
 }
 
 pub(crate) fn ledger() -> Presentation {
-    let text = "transfers on two-phase commit are atomic";
+    let text = "transfers are atomic";
     with(vec![Headline::holds_in(ledger::ATOMIC, "default", text)])
 }
 
@@ -176,17 +165,17 @@ pub(crate) fn sketches() -> Presentation {
 pub(crate) fn replication(model: &str) -> Presentation {
     let by_default = |property, text| Headline::holds_in(property, "default", text);
     with(vec![match model {
-        "primary-backup" => by_default("linearizable", "linearizable if the primary serves reads"),
+        "primary-backup" => by_default("linearizable", "linearizable reads at the primary"),
         "t-connected" => Headline::holds_in(
             "linearizable",
             "timely",
-            "linearizable while messages arrive in time",
+            "linearizable if messages are timely",
         ),
-        "quorum-registers" => by_default("linearizable", "ABD registers are linearizable"),
-        "log-based" => by_default("linearizable", "objects on a Raft log are linearizable"),
-        "write-once" => by_default("linearizable", "objects on Paxos decrees are linearizable"),
-        "operation-based" => by_default("convergent", "operation-based CRDT sets converge"),
-        "state-based" => by_default("convergent", "state-based CRDT sets converge"),
+        "quorum-registers" => by_default("linearizable", "ABD is linearizable"),
+        "log-based" => by_default("linearizable", "linearizable on a Raft log"),
+        "write-once" => by_default("linearizable", "linearizable on Paxos decrees"),
+        "operation-based" => by_default("convergent", "CRDT sets converge"),
+        "state-based" => by_default("convergent", "CRDT sets converge"),
         _ => return with(Vec::new()),
     }])
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::ops::Deref;
 
 use quorate::protocol::{Permute, ProcessId, ProcessSet, Protocol};
@@ -13,7 +14,7 @@ use quorate_checker::shown::Fact;
 
 use super::other_terms::with_other_terms;
 use super::parameters::Parameters;
-use super::predicates::record;
+use super::predicates::{indexed, record};
 use super::shown;
 use super::spent::{is_late, is_rejected};
 use crate::framework::RequestOrder;
@@ -360,6 +361,9 @@ where
             ("append-at-2", Some(Message::AppendEntries { .. })) => steps::is_at(action, 1),
             ("append-at-3", Some(Message::AppendEntries { .. })) => steps::is_at(action, 2),
             ("transfer-election", Some(Message::RequestVoteInTransfer { .. })) => true,
+            ("batch", _) => {
+                matches!(steps::submitted(action), Some(Request::Propose(all)) if all.len() > 1)
+            }
             ("heartbeat", _) => steps::fired(action) == Some(&Timer::Heartbeat),
             ("denied-vote", _) => steps::sent(events).any(|message| {
                 matches!(
@@ -556,6 +560,30 @@ where
             0 => with_other_terms(sent),
             _ => Vec::new(),
         }
+    }
+
+    /// The keys tell who may be elected, and where in which term each command was appended.
+    fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
+        let hasher = BuildHasherDefault::<DefaultHasher>::new();
+        match &envelope.message {
+            Message::RequestVote { .. }
+            | Message::RequestVoteInTransfer { .. }
+            | Message::Vote { granted: true, .. } => Some(hasher.hash_one(envelope)),
+            Message::AppendEntries {
+                previous, entries, ..
+            } => {
+                let all = indexed(*previous, entries);
+                let commands = all.filter(|(_, _, entry)| **entry != Entry::NoOp);
+                commands.last().map(|command| hasher.hash_one(command))
+            }
+            _ => None,
+        }
+    }
+
+    /// The weight puts a server's term and log before the size of the view.
+    fn progress(&self, server: Knowledge<'_, P>) -> u32 {
+        let Durable { term, log, .. } = server.durable;
+        u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
     }
 
     fn permits(&self, process: ProcessId, knows: &State<Register>, timer: &Timer) -> bool {

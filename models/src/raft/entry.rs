@@ -1,9 +1,11 @@
 //! Raft on the command line.
 
+use clap::{ArgAction, Args};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
+use serde::Serialize;
 
 use super::abstraction::Mapping;
 use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
@@ -14,11 +16,11 @@ use super::parameters::{Parameters, instances};
 use super::properties::{AnyRaft, ELECTION_SAFETY, LOG_TERMS_GROW};
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
-use super::{Model, model, unbounded_model};
+use super::{Model, batches, model, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
-use crate::refinable::{HasAbstraction, Refinable};
+use crate::refinable::{HasAbstraction, Refinable, Refinement, Restarts};
 use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
@@ -139,33 +141,60 @@ impl Family for RaftEntry {
     }
 }
 
+/// The parameters that [`Parameters`] cannot gain.
+#[derive(Args, Clone, Debug, Default, Serialize)]
+pub(crate) struct Added {
+    #[serde(flatten)]
+    #[command(flatten)]
+    refinement: Refinement,
+    #[serde(flatten)]
+    #[command(flatten)]
+    restarts: Restarts,
+    /// Let clients also propose all remaining commands, or request all remaining reads, at once
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    batches: bool,
+}
+
 impl HasAbstraction for RaftEntry {
-    const REFINED_INSTANCES: &'static str = include_str!("refinement.txt");
+    type Added = Added;
+    const REFINED_INSTANCES: &'static str = concat!(
+        include_str!("headlines.txt"),
+        include_str!("refinement.txt")
+    );
     const REFINED_FEATURES: &'static str = concat!(
         include_str!("../environment.txt"),
         include_str!("features.txt"),
-        include_str!("../refinable/features.txt")
+        include_str!("../refinable/features.txt"),
+        include_str!("added.txt")
     );
     const REFINED_SWARM: &'static str = concat!(
         include_str!("swarm.txt"),
-        "sometimes: --refinement true | --refinement true --servers 7\n"
+        "sometimes: --refinement true | --refinement true --servers 7\n",
+        "sometimes: --batches true\n",
+        "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n"
     );
 
-    fn validate_refinement(parameters: &Refinable<Parameters>) -> Result<(), String> {
-        parameters
-            .added
-            .validate(parameters.framework, parameters.symmetry)?;
-        parameters
-            .added
-            .validate_quorums(parameters.servers, parameters.is_unbounded())
+    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
+        let Added {
+            refinement,
+            restarts,
+            ..
+        } = &parameters.added;
+        if parameters.added.batches {
+            batches::validate(parameters)?;
+        }
+        let has_liveness = parameters.is_unbounded();
+        restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
+        refinement.validate(parameters.framework, parameters.symmetry)?;
+        refinement.validate_quorums(parameters.servers, parameters.is_unbounded())
     }
 
-    fn refined_model(parameters: Refinable<Parameters>) -> Box<dyn AnyModel> {
+    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
         of(parameters, unmutated)
     }
 
     fn refined_mutant(
-        parameters: Refinable<Parameters>,
+        parameters: Refinable<Self>,
         name: &str,
     ) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
@@ -175,7 +204,7 @@ impl HasAbstraction for RaftEntry {
 
 /// The model of a protocol, with a bound on terms or without.
 fn of<P: AnyRaft + Send + Sync>(
-    parameters: Refinable<Parameters>,
+    parameters: Refinable<RaftEntry>,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
 where
@@ -191,7 +220,11 @@ where
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
         let mut checked = model(&parameters, protocol(&parameters));
-        if parameters.added.refinement {
+        parameters.added.restarts.apply(&mut checked.model);
+        if parameters.added.batches {
+            batches::allow(&mut checked.model);
+        }
+        if parameters.added.refinement.refinement {
             refine(&mut checked, Box::new(Mapping::new(&parameters)));
         }
         checked

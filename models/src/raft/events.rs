@@ -17,7 +17,7 @@ use super::predicates::{both, leading};
 use super::properties::{AnyRaft, ModelState, leaders, logs};
 use crate::framework::Framework;
 use crate::system::scoped::{self, Any, without_network};
-use crate::system::{Action, Envelope, Process};
+use crate::system::{Action, Envelope, NetworkKind, Process};
 
 pub(super) const LEADERSHIP_PASSES: &str = "different servers lead different terms";
 
@@ -38,7 +38,14 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         framework: Framework::System,
         ..parameters.clone()
     };
-    let parameters = plain(parameters);
+    let mut parameters = plain(parameters);
+    // A set network has every run of the short links on which Figure 8 is named.
+    if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
+        (
+            parameters.environment.network,
+            parameters.environment.link_max,
+        ) = (NetworkKind::Fifo, 1);
+    }
     let instances = instances();
     let same = |instance: &str| {
         let mut named = instances.iter();

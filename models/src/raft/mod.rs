@@ -2,6 +2,7 @@
 
 use std::num::NonZeroU16;
 
+use quorate::protocol::ProcessId;
 use quorate::raft::{ENTRY_BYTES, Extensions, Limits, Raft, Register, Rules};
 use quorate_checker::Claimed;
 
@@ -11,6 +12,7 @@ use crate::system::renumbering::same_steps;
 mod abstraction;
 pub mod actor_model;
 pub mod application;
+mod batches;
 pub mod bounded_liveness;
 pub mod cut;
 mod election_timer;
@@ -23,6 +25,7 @@ pub mod mutants;
 pub mod other_terms;
 pub mod parameters;
 pub(crate) mod predicates;
+pub(crate) mod promises;
 pub mod properties;
 pub mod shown;
 mod sole_candidate;
@@ -94,11 +97,14 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
     properties.extend(events::properties(parameters));
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
-    Claimed {
+    let mut checked = Claimed {
         model,
         properties,
         fairness,
-    }
+    };
+    let voters = (0..parameters.servers).map(ProcessId).collect();
+    promises::add(&mut checked, voters);
+    checked
 }
 
 /// The model of elections with any number of terms, and what is claimed of it.

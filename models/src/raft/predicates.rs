@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
-    Durable, Entry, Index, Leader, Log, Message, Output, Role, State, StateMachine, Term,
+    Durable, Entries, Entry, Index, Leader, Log, Message, Output, Position, Role, State,
+    StateMachine, Term,
 };
 
 use crate::system::{Envelope, Process};
@@ -52,6 +53,18 @@ pub(crate) fn record<M: StateMachine>(
 pub(crate) fn entries<C>(log: &Log<C>) -> impl Iterator<Item = (Index, Term, &Entry<C>)> {
     (log.before().index + 1..)
         .zip(log.entries())
+        .map(|(index, (term, entry))| (index, term, entry))
+}
+
+/// The entries of a message with their indexes and terms.
+pub(crate) fn indexed<C>(
+    previous: Position,
+    entries: &Entries<C>,
+) -> impl Iterator<Item = (Index, Term, &Entry<C>)> {
+    let batches = entries.batches();
+    let all = batches.flat_map(|batch| batch.iter().map(|entry| (batch.term(), entry)));
+    (previous.index + 1..)
+        .zip(all)
         .map(|(index, (term, entry))| (index, term, entry))
 }
 

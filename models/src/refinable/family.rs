@@ -1,32 +1,38 @@
-//! Adds `--refinement` to a family. The released families keep the types of their parameters.
+//! Adds `--refinement` and other flags to a family. The released families keep the types of their parameters.
 
 use std::marker::PhantomData;
 
+use clap::Args;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::{Extended, Instance, read_instances};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
+use serde::Serialize;
 
-use super::Refinable;
+/// All parameters of a family.
+pub(crate) type Refinable<F> = Extended<<F as Family>::Parameters, <F as HasAbstraction>::Added>;
 
 /// A family whose protocol has an abstraction.
-pub(crate) trait HasAbstraction: Family<Parameters: Default> {
-    /// The instances that check the refinement, as [`read_instances`] reads them.
+pub(crate) trait HasAbstraction: Family<Parameters: Default> + Sized {
+    /// The parameters that the released struct cannot have.
+    type Added: Args + Clone + Default + Serialize;
+
+    /// The instances that need them or subsumption, as [`read_instances`] reads them.
     const REFINED_INSTANCES: &'static str;
-    /// [`Family::FEATURES`], with the flag.
+    /// [`Family::FEATURES`], with the added flags.
     const REFINED_FEATURES: &'static str;
-    /// [`Family::SWARM`], with the flag.
+    /// [`Family::SWARM`], with the added flags.
     const REFINED_SWARM: &'static str = "";
 
-    /// Refuses the parameters with which the refinement cannot be checked.
-    fn validate_refinement(parameters: &Refinable<Self::Parameters>) -> Result<(), String>;
+    /// Refuses the parameters that conflict with the added ones.
+    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String>;
 
-    fn refined_model(parameters: Refinable<Self::Parameters>) -> Box<dyn AnyModel>;
+    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel>;
 
     fn refined_mutant(
-        parameters: Refinable<Self::Parameters>,
+        parameters: Refinable<Self>,
         name: &str,
     ) -> Result<Box<dyn AnyModel>, UsageError>;
 }
@@ -35,7 +41,7 @@ pub(crate) trait HasAbstraction: Family<Parameters: Default> {
 pub(crate) struct Refined<F>(pub PhantomData<F>);
 
 impl<F: HasAbstraction> Family for Refined<F> {
-    type Parameters = Refinable<F::Parameters>;
+    type Parameters = Refinable<F>;
     const NAME: &'static str = F::NAME;
     const SUMMARY: &'static str = F::SUMMARY;
     const FEATURES: &'static str = F::REFINED_FEATURES;
@@ -61,7 +67,7 @@ impl<F: HasAbstraction> Family for Refined<F> {
 
     fn validate(parameters: &Self::Parameters) -> Result<(), String> {
         F::validate(&parameters.released)?;
-        F::validate_refinement(parameters)
+        F::validate_added(parameters)
     }
 
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {

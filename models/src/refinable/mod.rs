@@ -5,21 +5,19 @@
 
 use clap::{ArgAction, Args};
 use itertools::Itertools;
-use quorate_checker::instances::Extended;
 use quorate_proofs::{Element, Evaluator, Specification};
 use serde::Serialize;
 
 use crate::framework::Framework;
 
 mod family;
+mod restarts;
 
-pub(crate) use family::{HasAbstraction, Refined};
+pub(crate) use family::{HasAbstraction, Refinable, Refined};
+pub(crate) use restarts::Restarts;
 
 /// The evaluator enumerates quorums, and pairs of them for the axioms.
 const VOTERS_MAX: u16 = 11;
-
-/// The parameters of a model that has an abstract protocol.
-pub(crate) type Refinable<P> = Extended<P, Refinement>;
 
 /// The parameters of the refinement check.
 #[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]

@@ -19,7 +19,7 @@ use crate::cost;
 use crate::entry::{in_actor_system, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
 use crate::mutant::Mutated;
-use crate::refinable::{HasAbstraction, Refinable};
+use crate::refinable::{HasAbstraction, Refinable, Refinement};
 use crate::system::refinement::refine;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
@@ -84,25 +84,30 @@ impl Family for TwoPhaseCommitEntry {
 }
 
 impl HasAbstraction for TwoPhaseCommitEntry {
-    const REFINED_INSTANCES: &'static str = include_str!("refinement.txt");
+    type Added = Refinement;
+    const REFINED_INSTANCES: &'static str = concat!(
+        include_str!("headlines.txt"),
+        include_str!("refinement.txt")
+    );
     const REFINED_FEATURES: &'static str = concat!(
         include_str!("../environment.txt"),
         include_str!("features.txt"),
-        include_str!("../refinable/features.txt")
+        include_str!("../refinable/features.txt"),
+        include_str!("added.txt")
     );
 
-    fn validate_refinement(parameters: &Refinable<Parameters>) -> Result<(), String> {
+    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
         parameters
             .added
             .validate(parameters.framework, parameters.symmetry)
     }
 
-    fn refined_model(parameters: Refinable<Parameters>) -> Box<dyn AnyModel> {
+    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
         of(parameters, unmutated)
     }
 
     fn refined_mutant(
-        parameters: Refinable<Parameters>,
+        parameters: Refinable<Self>,
         name: &str,
     ) -> Result<Box<dyn AnyModel>, UsageError> {
         let mutant = mutant(name, MUTANTS, parameters.framework)?;
@@ -112,7 +117,7 @@ impl HasAbstraction for TwoPhaseCommitEntry {
 
 /// The model of a protocol.
 fn of<P: AnyTwoPhaseCommit + Send + Sync>(
-    parameters: Refinable<Parameters>,
+    parameters: Refinable<TwoPhaseCommitEntry>,
     protocol: impl Fn(&Parameters) -> P + 'static,
 ) -> Box<dyn AnyModel>
 where

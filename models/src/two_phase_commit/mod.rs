@@ -10,6 +10,7 @@ pub mod entry;
 pub mod liveness;
 pub mod mutants;
 pub mod parameters;
+mod promises;
 pub mod properties;
 mod shown;
 
@@ -43,9 +44,11 @@ pub fn model<P: AnyTwoPhaseCommit>(parameters: &Parameters, protocol: P) -> Clai
     properties.extend(liveness::properties(parameters));
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
-    Claimed {
+    let mut checked = Claimed {
         model,
         properties,
         fairness: liveness::fairness(parameters),
-    }
+    };
+    promises::add(&mut checked);
+    checked
 }

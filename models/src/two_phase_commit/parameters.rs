@@ -85,9 +85,14 @@ impl Parameters {
             .validate(1 + usize::from(self.participants))
     }
 
-    /// The sets of processes that are interchangeable among themselves: the participants.
+    /// The sets of processes that are interchangeable among themselves: the participants. More
+    /// than seven have too many permutations, so they are exchanged within groups of four.
     pub fn interchangeable(&self) -> Vec<ProcessSet> {
-        vec![(1..=self.participants).map(ProcessId).collect()]
+        let all: Vec<ProcessId> = (1..=self.participants).map(ProcessId).collect();
+        let groups = all.chunks(if all.len() > 7 { 4 } else { 7 });
+        groups
+            .map(|group| group.iter().copied().collect())
+            .collect()
     }
 }
 

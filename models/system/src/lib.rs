@@ -33,6 +33,7 @@
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
 //! * [`reduction`] checks that symmetry and the removal of spent messages lose no behaviour.
+//! * [`promises`] states what each message and each output implies about the step that makes it.
 //! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.
 //! * [`framework`] chooses between a [`System`] and an [`ActorSystem`], which is the same instance in
@@ -61,7 +62,9 @@ pub use ids::interned::{Interned, Interner, Memo};
 pub use model::diagram::{RecordedStep, Recording, sequence_diagram};
 pub use model::script::{Observed, Script};
 pub use model::shown::{OfSystem, Processes};
-pub use model::{Application, InternedView, Step, System, SystemState, refinement, scoped};
+pub use model::{
+    Application, InternedView, Step, System, SystemState, promises, refinement, scoped,
+};
 pub use processes::{
     Action, Envelope, Envelopes, Event, InternedProcess, Journal, Knowledge, Network, Outbox,
     Process, mutant, other_words,

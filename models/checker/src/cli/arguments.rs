@@ -10,14 +10,14 @@ use itertools::Itertools;
 use super::line::{CommandLine, Format};
 use super::shard::Shard;
 use super::syntax::{
-    ALLOWED_HOSTS, DEEP, FAIL_FAST, SHARD, STATERIGHT, STATES_MAX, STATES_MAX_FLAG, SWARM, command,
-    has_flag, is_refused, search_flags,
+    ALLOWED_HOSTS, DEEP, FAIL_FAST, SEARCH, SHARD, STATERIGHT, STATES_MAX, STATES_MAX_FLAG, SWARM,
+    command, has_flag, is_refused, search_flags,
 };
 use crate::families::entry::{Entry, Subject, find};
 use crate::reports::listed::UsageError;
 use crate::reports::report::Engine;
 use crate::search::limits::Limits;
-use crate::search::{FingerprintBits, Walks};
+use crate::search::{FingerprintBits, Search, Walks};
 
 /// Whether `simulate --swarm` is given.
 pub fn wants_swarm(flags: &ArgMatches) -> bool {
@@ -95,6 +95,11 @@ pub fn given<'a, T: Clone + Send + Sync + 'static>(
 /// Whether `--fail-fast` is given.
 pub fn fails_fast(matches: &ArgMatches) -> bool {
     given(matches, FAIL_FAST) == Some(&true)
+}
+
+/// The value of `--search`.
+pub fn search(matches: &ArgMatches) -> Search {
+    given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
 }
 
 /// Whether `--deep` is given.

@@ -45,6 +45,8 @@ struct Check<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     panic: Option<&'a PanicReport>,
     states: States,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tuples: Option<usize>,
     collision_chance: f64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     fairness: Vec<Titled<'a, FairnessReport>>,
@@ -90,6 +92,7 @@ fn titled<'a>(
         stopped: report.stopped.as_deref(),
         panic: report.panic.as_ref(),
         states: report.states,
+        tuples: report.tuples(),
         collision_chance: report.collision_chance,
         fairness: fairness.collect(),
         seconds: report.seconds,

@@ -25,9 +25,15 @@ pub fn search_line(report: &CheckReport) -> String {
         true => ", within the model's boundary".to_owned(),
         false => format!(", stopped {why}"),
     });
+    let size = match report.tuples().map(|tuples| counted(tuples, "tuple")) {
+        None => counted(states.unique, "state"),
+        Some(tuples) if report.is_merged() => {
+            format!("{} of {tuples}", counted(states.unique, "merged state"))
+        }
+        Some(tuples) => format!("{} of {tuples}", counted(states.unique, "maximal state")),
+    };
     format!(
-        "{}{}, {:.1} s{}",
-        counted(states.unique, "state"),
+        "{size}{}, {:.1} s{}",
         represented.unwrap_or_default(),
         report.seconds,
         stopped.unwrap_or_default(),
@@ -63,11 +69,13 @@ impl<'a> Printer<'a> {
         if let Some(listed) = listed.find(|listed| listed.instance == report.instance) {
             paragraph(&format!("Purpose: {}.", listed.summary));
         }
+        // Subsumption does not search breadth first.
+        let depth = (report.tuples().is_none()).then(|| format!(", depth {}", report.states.depth));
         paragraph(&format!(
-            "Search: {}; {} generated, depth {}.\n",
+            "Search: {}; {} generated{}.\n",
             search_line(report),
             count(report.states.generated),
-            report.states.depth
+            depth.unwrap_or_default(),
         ));
         let mut table = Table::new(["verdict", "kind", "property"]);
         for property in report.properties.iter().sorted_by_key(|p| rank(p)) {
@@ -155,7 +163,8 @@ impl<'a> Printer<'a> {
     pub fn counterexamples(&self, reports: &[CheckReport], with_expected: bool) {
         for report in reports {
             let is_wanted = |property: &PropertyReport| {
-                with_expected && has_shortest_run(reports, report, property)
+                property.holds.is_none()
+                    || with_expected && has_shortest_run(reports, report, property)
             };
             if report.outcome() == Outcome::NotAsExpected
                 || (report.properties.iter()).any(|p| has_evidence(p) && is_wanted(p))
@@ -343,7 +352,8 @@ pub fn failure(report: &CheckReport) -> Option<String> {
 }
 
 fn has_evidence(property: &PropertyReport) -> bool {
-    property.counterexample.is_some() || !property.reason.is_empty()
+    property.counterexample.is_some()
+        || !property.reason.is_empty() && !property.is_of_subsumption()
 }
 
 /// Explains an unexpected verdict that has no counterexample.

@@ -22,7 +22,7 @@ use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::reports::tours::Tour;
-use crate::search::{Options, Settings};
+use crate::search::{Options, Search, Settings};
 
 const SUMMARY: &str = "check every reachable state";
 
@@ -79,7 +79,11 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
             Err(why) => panic!("{why}"),
         };
         let named = named(self.name(), &self.instance(), &self.parameters);
-        model.check_with(named, Engine::Quorate, &Settings::default())
+        let settings = Settings {
+            search: Search::Automatic,
+            ..Settings::default()
+        };
+        model.check_with(named, Engine::Quorate, &settings)
     }
 
     /// Like [`check`](Self::check), for a test.

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::ArgMatches;
+use itertools::Itertools;
 
 use super::cells::Cells;
 use super::json::{self, Seeds};
@@ -23,7 +24,7 @@ use crate::families::swarm;
 use crate::properties::Progress;
 use crate::reports::listed::UsageError;
 use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport, Outcome};
-use crate::search::{FingerprintBits, Options, Settings, Walks};
+use crate::search::{FingerprintBits, Options, Search, Settings, Walks};
 
 /// The most instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
@@ -79,7 +80,29 @@ impl<'a> Session<'a> {
         let part = self.begin(Work::Instances, plan.instances.len() as u64);
         let instances = part.deal(&plan.instances);
         let (written, cells) = instances.split_at(instances.partition_point(|it| !it.is_cell));
-        let reports = self.check_instances(written, engine)?;
+        let models = written.iter().map(|planned| planned.entry);
+        let models = models
+            .dedup_by(|one, next| one.name() == next.name())
+            .collect_vec();
+        // A long run prints each model's part of the summary as soon as it is known.
+        let prints_early = plan.is_whole
+            && part.shard().is_none()
+            && models.len() > 1
+            && self.format == Format::Table
+            && !self.is_verbose;
+        let mut printed = 0;
+        let reports = self.check_instances(written, engine, &mut |reports| {
+            let next = written
+                .get(reports.len())
+                .map(|planned| planned.entry.name());
+            if prints_early && next != reports.last().map(|report| report.model) {
+                let checked = by_model(&models, reports);
+                let (entry, reports) = checked[printed];
+                self.print_model(entry, reports, true, false);
+                summary::model(self.line, &models, &checked);
+                printed += 1;
+            }
+        })?;
         let mut outcomes: Vec<Outcome> = reports.iter().map(CheckReport::outcome).collect();
         let cells = match self.fails_fast && outcomes.contains(&Outcome::NotAsExpected) {
             true => Cells::default(),
@@ -87,10 +110,7 @@ impl<'a> Session<'a> {
         };
         outcomes.extend(&cells.outcomes);
         let skipped = instances.len() - outcomes.len();
-        let mut checked: Vec<(&dyn Entry, &[CheckReport])> = Vec::new();
-        for reports in reports.chunk_by(|one, next| one.model == next.model) {
-            checked.push((find(self.line.models, reports[0].model)?, reports));
-        }
+        let checked = by_model(&models, &reports);
         // The summary and the additional tables describe all default instances and properties.
         let is_whole = plan.is_whole && skipped == 0 && part.shard().is_none();
         let mut tables = Vec::new();
@@ -121,7 +141,7 @@ impl<'a> Session<'a> {
             swarms.iter().for_each(ShortSwarm::print_json);
         }
         if self.format == Format::Table {
-            for &(entry, reports) in &checked {
+            for &(entry, reports) in &checked[printed..] {
                 self.print_model(entry, reports, is_whole, checked.len() == 1);
             }
             output::tables(&tables);
@@ -132,7 +152,10 @@ impl<'a> Session<'a> {
             let has_headlines =
                 |(entry, _): &(&dyn Entry, _)| !entry.presentation().headlines.is_empty();
             if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
-                summary::models(self.line, &checked);
+                for count in printed + 1..=checked.len() {
+                    summary::model(self.line, &models, &checked[..count]);
+                }
+                summary::legend(&models);
             }
             super::swarm::print_summary(&swarms);
             cells.print_summary();
@@ -190,11 +213,13 @@ impl<'a> Session<'a> {
         tables
     }
 
-    /// Checks instances, and prints their JSON and their lines of progress in order.
+    /// Checks instances, and prints their JSON and their lines of progress in order. After each,
+    /// `so_far` receives all reports up to it.
     pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
         engine: Engine,
+        so_far: &mut dyn FnMut(&[CheckReport]),
     ) -> Result<Vec<CheckReport>, UsageError> {
         let count = instances.len();
         let lanes = match arguments::searches_alone(self.matches) {
@@ -219,26 +244,28 @@ impl<'a> Session<'a> {
             watch.finish();
             (what, planned.entry, report)
         };
-        let mut reports = Vec::new();
+        let (mut reports, mut error) = (Vec::new(), None);
         lanes::in_order(count, lanes, check, |(what, entry, report)| {
-            let goes_on = report.as_ref().is_ok_and(|report| {
-                progress::print_between(|| {
-                    if is_logged {
-                        eprintln!("{what}: {}", output::search_line(report));
-                    }
-                    if self.format == Format::Json {
-                        json::check(&entry.presentation(), report, None);
-                    }
-                });
-                !self.fails_fast || report.outcome() != Outcome::NotAsExpected
+            let Ok(report) = report.map_err(|why| error = Some(why)) else {
+                return ControlFlow::Break(());
+            };
+            let stops = self.fails_fast && report.outcome() == Outcome::NotAsExpected;
+            progress::print_between(|| {
+                if is_logged {
+                    eprintln!("{what}: {}", output::search_line(&report));
+                }
+                if self.format == Format::Json {
+                    json::check(&entry.presentation(), &report, None);
+                }
+                reports.push(report);
+                so_far(&reports);
             });
-            reports.push(report);
-            match goes_on {
-                true => ControlFlow::Continue(()),
-                false => ControlFlow::Break(()),
+            match stops {
+                true => ControlFlow::Break(()),
+                false => ControlFlow::Continue(()),
             }
         });
-        reports.into_iter().collect()
+        error.map_or(Ok(reports), Err)
     }
 
     /// Looks for a mutant in its own instance.
@@ -445,13 +472,25 @@ impl<'a> Session<'a> {
             walks: None,
             progress: Some(progress),
         };
+        let search = arguments::search(self.matches);
         Settings {
+            search,
+            explains_search: search != Search::Automatic,
             caches_properties: self.caches_properties,
             fails_fast: self.fails_fast,
             states_max: arguments::states_max(self.matches),
             ..options.into()
         }
     }
+}
+
+/// The reports of each model that has any. They are in the order of the models.
+fn by_model<'a>(
+    models: &[&'a dyn Entry],
+    reports: &'a [CheckReport],
+) -> Vec<(&'a dyn Entry, &'a [CheckReport])> {
+    let chunks = reports.chunk_by(|one, next| one.model == next.model);
+    models.iter().copied().zip(chunks).collect()
 }
 
 fn worst(outcomes: impl Iterator<Item = Outcome>) -> Outcome {

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use console::{measure_text_width, style};
 use itertools::Itertools;
-use serde_json::Value;
 
 use super::cells::Cells;
 use super::layout::{self, counted, paragraph, print};
@@ -19,15 +18,17 @@ use crate::reports::report::{CheckReport, Engine, Outcome};
 const WIDTH_MAX: usize = 80;
 
 /// A headline property with the verdict of this run.
-pub struct Judged {
+pub struct Judged<'a> {
     pub headline: Headline,
     pub kind: &'static str,
     pub shown: Shown,
+    /// If the property holds: an exhausted instance in which it does.
+    example: Option<&'a CheckReport>,
 }
 
-impl Judged {
+impl<'a> Judged<'a> {
     /// `None` if the run did not check the property.
-    pub fn of(headline: Headline, reports: &[CheckReport]) -> Option<Self> {
+    pub fn of(headline: Headline, reports: &'a [CheckReport]) -> Option<Self> {
         let is_named = |report: &&CheckReport| {
             (headline.instance).is_none_or(|instance| instance == report.instance)
         };
@@ -42,19 +43,36 @@ impl Judged {
                     Shown::Holds if report.outcome() == Outcome::NotAsExpected => Shown::Undecided,
                     shown => shown,
                 };
-                verdicts.push((kind(property), shown));
+                verdicts.push((kind(property), shown, report));
             }
         }
-        let (kind, shown) = verdicts.into_iter().max_by_key(|(_, shown)| match shown {
-            Shown::Holds | Shown::ViolatedAsExpected => 0,
-            Shown::Undecided => 1,
-            Shown::Vacuous | Shown::HoldsUnexpectedly | Shown::Violated => 2,
-        })?;
+        let examples = verdicts.iter().map(|(.., report)| *report);
+        let example = examples.max_by_key(|report| {
+            (
+                headline.bounds_of == Some(&report.instance),
+                report.states.unique,
+            )
+        });
+        let (kind, shown, _) = verdicts
+            .into_iter()
+            .max_by_key(|(_, shown, _)| match shown {
+                Shown::Holds | Shown::ViolatedAsExpected => 0,
+                Shown::Undecided => 1,
+                Shown::Vacuous | Shown::HoldsUnexpectedly | Shown::Violated => 2,
+            })?;
         Some(Self {
             headline,
             kind,
             shown,
+            example: example.filter(|_| shown == Shown::Holds),
         })
+    }
+
+    /// The end of its line: the main bounds of the instance that it names.
+    fn bounds(&self, presentation: &Presentation) -> String {
+        let bounds = self.example.zip(presentation.largest_bounds);
+        let bounds = bounds.map(|(report, describe)| describe(&[&report.parameters]));
+        bounds.map_or(String::new(), |bounds| format!(": {bounds}"))
     }
 
     fn text(&self) -> String {
@@ -83,75 +101,80 @@ fn print_with_states(text: &str, reports: &[CheckReport]) {
     paragraph(&format!("{text}{}{states}", " ".repeat(gap)));
 }
 
-/// Prints the headline properties of the models that were checked.
-pub fn models(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) {
-    let is_brief = |entry: &dyn Entry| entry.presentation().headlines.len() < 2;
-    let (brief, full): (Vec<_>, Vec<_>) = checked.iter().partition(|(entry, _)| is_brief(*entry));
-    let shared = shared_line(line, checked);
-    for (place, &(entry, reports)) in (1..).zip(&full) {
-        in_full(line, entry, reports);
-        // The summary of all models has no blank lines, so that it fits a screen.
-        match &shared {
-            Some(shared) if place == full.len() => paragraph(shared),
-            _ if brief.is_empty() => print(""),
-            _ => {}
-        }
+type Checked<'a> = (&'a dyn Entry, &'a [CheckReport]);
+
+fn is_brief(entry: &dyn Entry) -> bool {
+    entry.presentation().headlines.len() < 2
+}
+
+/// Prints the headline properties of the last model of `checked`, which is a prefix of `all`.
+pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
+    let &(entry, reports) = checked.last().expect("a model was checked");
+    let brief = all.iter().filter(|entry| is_brief(**entry));
+    let name_width = brief.map(|entry| measure_text_width(entry.name())).max();
+    if let Some(width) = name_width.filter(|_| is_brief(entry)) {
+        let (name, presentation) = (entry.name(), entry.presentation());
+        let text = format!("{name:width$} {}", in_a_line(&presentation, reports));
+        return match presentation.largest_bounds {
+            Some(_) => paragraph(&text),
+            None => print_with_states(&text, reports),
+        };
     }
-    let names = brief
-        .iter()
-        .map(|(entry, _): &(&dyn Entry, _)| entry.name());
-    let name_width = names.map(measure_text_width).max().unwrap_or(0);
-    for &(entry, reports) in &brief {
-        let text = in_a_line(&entry.presentation(), reports);
-        print_with_states(&format!("{:name_width$} {text}", entry.name()), reports);
+    in_full(line, entry, reports);
+    let is_last = all[checked.len()..].iter().all(|later| is_brief(*later));
+    // The summary of all models has no blank lines, so that it fits a screen.
+    match shared_line(line, checked).filter(|_| is_last) {
+        Some(shared) => paragraph(&shared),
+        None if name_width.is_none() => print(""),
+        None => {}
     }
-    let has_bounds = |(entry, _): &(&dyn Entry, _)| entry.presentation().largest_bounds.is_some();
-    match full.iter().any(has_bounds) {
-        true => paragraph("✓ holds, ✗ violated. The largest bounds were not all checked together."),
+}
+
+/// Explains the marks of the summary.
+pub fn legend(all: &[&dyn Entry]) {
+    match (all.iter()).any(|entry| entry.presentation().largest_bounds.is_some()) {
+        true => paragraph(
+            "✓ holds, ✗ violated. Each ✓ names the main bounds of one exhausted instance.",
+        ),
         false => print("✓ holds, ✗ violated."),
     }
 }
 
 /// The line of the property that models share, if this run checked it.
-fn shared_line(line: &CommandLine, checked: &[(&dyn Entry, &[CheckReport])]) -> Option<String> {
+fn shared_line(line: &CommandLine, checked: &[Checked<'_>]) -> Option<String> {
     let judged = checked.iter().filter_map(|&(entry, reports)| {
         let presentation = entry.presentation();
+        let judged = Judged::of(presentation.shared?, reports)?;
         let name = presentation.alias.unwrap_or(entry.name());
-        Some((name, Judged::of(presentation.shared?, reports)?))
+        Some((name, judged.bounds(&presentation), judged))
     });
-    let worst = judged.max_set_by_key(|(_, judged)| judged.shown != Shown::Holds);
-    let (models, (_, judged)) = (worst.iter().map(|it| it.0).join(", "), worst.first()?);
+    let worst = judged.max_set_by_key(|(.., judged)| judged.shown != Shown::Holds);
+    let (models, (_, bounds, judged)) = (worst.iter().map(|it| it.0).join(", "), worst.last()?);
     let text = judged.text().replace("{models}", &models);
     let text = text.replace("{program}", line.name);
-    Some(format!("{} {text}", judged.shown.mark()))
+    Some(format!("{} {text}{bounds}", judged.shown.mark()))
 }
 
 fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[CheckReport]) {
     let presentation = entry.presentation();
     let heading = style(presentation.heading.unwrap_or(entry.name())).bold();
-    let parameters: Vec<&Value> = reports.iter().map(|report| &report.parameters).collect();
-    let bounds = match presentation.largest_bounds {
-        Some(describe) => describe(&parameters),
-        None => counted(reports.len(), "instance"),
-    };
-    print_with_states(&format!("{heading}: {bounds}"), reports);
+    let instances = counted(reports.len(), "instance");
+    print_with_states(&format!("{heading}: {instances}"), reports);
     let headlines = presentation.headlines.iter();
     let judged = headlines.filter_map(|headline| Judged::of(*headline, reports));
     let mut judged = judged.peekable();
     while let Some(first) = judged.next() {
-        let mut text = format!(
-            "  {} {:<9} {}",
-            first.shown.mark(),
-            first.kind,
-            first.text()
-        );
-        // Properties of one kind that hold share a line.
+        let (mark, bounds) = (first.shown.mark(), first.bounds(&presentation));
+        let mut text = format!("  {mark} {:<9} {}", first.kind, first.text());
+        // Properties of one kind that hold within the same bounds share a line.
         while let Some(next) = judged.next_if(|next| {
             (first.shown, next.shown, next.kind) == (Shown::Holds, Shown::Holds, first.kind)
-                && measure_text_width(&text) + 2 + next.headline.text.len() <= WIDTH_MAX
+                && next.bounds(&presentation) == bounds
+                && measure_text_width(&format!("{text}, {}{bounds}", next.text())) <= WIDTH_MAX
         }) {
             text = format!("{text}, {}", next.text());
         }
+        text.push_str(&bounds);
         paragraph(&text);
         if let (Shown::ViolatedAsExpected, Some(instance)) = (first.shown, first.headline.instance)
         {
@@ -171,7 +194,8 @@ fn in_a_line(presentation: &Presentation, reports: &[CheckReport]) -> String {
     }
     let headline = presentation.headlines.first();
     if let Some(judged) = headline.and_then(|headline| Judged::of(*headline, reports)) {
-        return format!("{} {}", judged.shown.mark(), judged.text());
+        let (mark, bounds) = (judged.shown.mark(), judged.bounds(presentation));
+        return format!("{mark} {}{bounds}", judged.text());
     }
     let properties = reports.iter().flat_map(|report| &report.properties);
     let (hold, violated): (Vec<_>, Vec<_>) = properties.partition(|p| p.holds == Some(true));

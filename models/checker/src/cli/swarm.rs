@@ -94,7 +94,7 @@ pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
         };
         let walks = count(last_seed as usize + 1);
         paragraph(&format!(
-            "Not exhaustive: {walks} random walks {models}, {result}."
+            "In addition, {walks} random walks {models}: {result}."
         ));
     }
 }

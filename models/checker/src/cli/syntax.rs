@@ -13,6 +13,7 @@ use crate::explorer::hosts::host_name;
 use crate::families::entry::Entry;
 use crate::reports::address::{DEFAULT_ADDRESS, RunNumbers};
 use crate::reports::report::Engine;
+use crate::search::Search;
 
 pub const COMPLETIONS: &str = "completions";
 pub const COVERAGE: &str = "coverage";
@@ -25,6 +26,7 @@ pub const FAIL_FAST: &str = "fail-fast";
 pub const DEEP: &str = "deep-tier";
 pub const STATES_MAX: &str = "states-of-search";
 pub const STATES_MAX_FLAG: &str = "stop-at-states";
+pub const SEARCH: &str = "kind-of-search";
 pub const SHARD: &str = "shard-of-run";
 pub const ALLOWED_HOSTS: &str = "allowed-hosts";
 pub const STATERIGHT: &str = "stateright-page";
@@ -33,7 +35,7 @@ pub const STATERIGHT: &str = "stateright-page";
 pub fn command(line: &CommandLine) -> Command {
     let mut flags = Vec::from(search_flags());
     flags.retain(|flag| {
-        ![FAIL_FAST, SHARD, DEEP, STATES_MAX].contains(&flag.get_id().as_str())
+        ![FAIL_FAST, SHARD, DEEP, STATES_MAX, SEARCH].contains(&flag.get_id().as_str())
             || !is_taken(line, flag)
     });
     let without_search_flags = |command| without_flags(line, command, &flags);
@@ -79,7 +81,7 @@ pub fn command(line: &CommandLine) -> Command {
 }
 
 /// The flags of the commands that search. They are global, so they may come before the command.
-pub fn search_flags() -> [Arg; 10] {
+pub fn search_flags() -> [Arg; 11] {
     let flag = |name: &'static str| Arg::new(name).long(name).global(true);
     [
         flag("threads")
@@ -100,6 +102,12 @@ pub fn search_flags() -> [Arg; 10] {
             .help("Stop each search beyond this many states; with --deep, each cell's search")
             .value_name("COUNT")
             .value_parser(value_parser!(NonZeroUsize)),
+        flag(SEARCH)
+            .long("search")
+            .help("Kind of search; a model that subsumption does not apply to gets the full one")
+            .value_name("KIND")
+            .value_parser(EnumValueParser::<Search>::new())
+            .default_value("auto"),
         flag("fingerprint")
             .help("Size of a state's fingerprint; more bits make collisions less likely")
             .value_name("BITS")

@@ -39,6 +39,12 @@ pub trait AnyModel {
         None
     }
 
+    /// Whether the environment and the selected properties allow subsumption.
+    #[doc(hidden)]
+    fn allows_subsumption(&self, _settings: &Settings<'_>) -> bool {
+        false
+    }
+
     /// The model as the Explorer shows it. If it is a mutant's, the claim that this breaks is among those that are shown.
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit;
 }
@@ -52,6 +58,11 @@ pub trait Runner {
     /// See [`AnyModel::occur_together`].
     fn shows_all(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
         None
+    }
+
+    /// See [`AnyModel::allows_subsumption`].
+    fn admits_subsumption(&self, _settings: &Settings<'_>) -> bool {
+        false
     }
 
     /// See [`AnyModel::exhibit`].
@@ -79,6 +90,10 @@ impl<R: Runner> AnyModel for R {
 
     fn occur_together(&self, signs: &[Sign], states_max: usize) -> Option<bool> {
         self.shows_all(signs, states_max)
+    }
+
+    fn allows_subsumption(&self, settings: &Settings<'_>) -> bool {
+        self.admits_subsumption(settings)
     }
 
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {

@@ -1,19 +1,20 @@
 //! A family of models with typed parameters, and the [`Entry`] that every family is.
 
 use clap::{ArgMatches, Args, Command};
+use itertools::Itertools;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::check::AnyModel;
 use super::entry::{ActorMutant, Entry, Subject, parsed_flags};
-use super::features::Generated;
+use super::features::{Declaration, Generated};
 use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::reports::tours::{Tour, read_tours};
-use crate::search::{Options, Settings};
+use crate::search::{Options, Search, Settings};
 
 /// A family of models, which differ in parameters: all that is particular to it. The rest is [`Entry`].
 pub trait Family: Sync {
@@ -144,6 +145,55 @@ fn choose<F: Family>(
     })
 }
 
+impl<P: Serialize> Chosen<P> {
+    fn is_changed(&self) -> bool {
+        json(&self.parameters) != json(&self.instance.parameters)
+    }
+}
+
+/// The search for an instance. A named instance keeps the search by which its states were counted.
+fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
+    let mut searches = Declaration::of(family).searches.into_iter();
+    let declared = searches.find(|(name, _)| *name == chosen.instance.name);
+    match (wanted, declared) {
+        (Search::Declared | Search::Automatic, Some((_, declared))) => declared,
+        (Search::Automatic, None) if chosen.is_changed() => Search::Subsumption,
+        (Search::Declared | Search::Automatic, None) => Search::Full,
+        (wanted, _) => wanted,
+    }
+}
+
+/// Turns symmetry on for a changed instance that subsumption applies to, unless a flag sets it.
+/// Such a check has no liveness property, so symmetry leaves nothing out.
+fn add_symmetry<F: Family>(
+    family: &F,
+    chosen: &mut Chosen<F::Parameters>,
+    flags: &ArgMatches,
+    settings: &Settings<'_>,
+) {
+    let (declaration, command) = (Declaration::of(family), family.flags(Command::new(F::NAME)));
+    let is_given = |(flag, _): (&str, _)| {
+        let mut arguments = command.get_arguments();
+        let argument = arguments.find(|argument| argument.get_long() == flag.strip_prefix("--"));
+        argument.is_none_or(|argument| flags.contains_id(argument.get_id().as_str()))
+    };
+    if !chosen.is_changed()
+        || declaration.symmetry_flags().any(is_given)
+        || !F::model(&chosen.parameters).allows_subsumption(settings)
+    {
+        return;
+    }
+    let symmetry = declaration.symmetry_flags();
+    let symmetry = symmetry
+        .map(|(flag, value)| format!("{flag} {value}"))
+        .join(" ");
+    let symmetric = parsed_flags(family, &symmetry)
+        .and_then(|symmetry| with_flags(chosen.parameters.clone(), &symmetry));
+    if let Some(parameters) = symmetric.ok().filter(|it| F::validate(it).is_ok()) {
+        chosen.parameters = parameters;
+    }
+}
+
 fn default_with<F: Family>(family: &F, flags: &str) -> Result<F::Parameters, UsageError> {
     Ok(choose(family, DEFAULT, &parsed_flags(family, flags)?)?.parameters)
 }
@@ -246,8 +296,17 @@ impl<F: Family> Entry for F {
         engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<CheckReport, UsageError> {
-        let chosen = choose(self, instance, flags)?;
-        let named = named(F::NAME, &chosen.instance, &chosen.parameters);
+        let mut chosen = choose(self, instance, flags)?;
+        let mut settings = settings.clone();
+        let is_automatic = settings.search == Search::Automatic;
+        settings.search = search_of(self, &chosen, settings.search);
+        if is_automatic && engine == Engine::Quorate && settings.options.walks.is_none() {
+            add_symmetry(self, &mut chosen, flags, &settings);
+        }
+        let (named, settings) = (
+            named(F::NAME, &chosen.instance, &chosen.parameters),
+            &settings,
+        );
         let model = F::model(&chosen.parameters);
         Ok(match chosen.generated {
             None => model.check_with(named, engine, settings),
@@ -286,8 +345,10 @@ impl<F: Family> Entry for F {
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
         let name = mutant::<F>(moved.mutant)?.mutant;
-        let parameters = choose(self, moved.instance, &parsed_flags(self, flags)?)?.parameters;
-        Ok(F::mutant(&parameters, name)?.check_mutant_with(moved, settings))
+        let chosen = choose(self, moved.instance, &parsed_flags(self, flags)?)?;
+        let mut settings = settings.clone();
+        settings.search = search_of(self, &chosen, settings.search);
+        Ok(F::mutant(&chosen.parameters, name)?.check_mutant_with(moved, &settings))
     }
 
     fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {

@@ -160,7 +160,8 @@ pub struct Verdict<M: Model> {
     /// nothing.
     pub is_vacuous: bool,
     /// A run to an example, of a property that asks for one, or to a counterexample, of a property that
-    /// must not have one.
+    /// must not have one. Of a liveness property that a bound leaves undecided, a finite run that
+    /// uses the bound up.
     pub witness: Option<Run<M>>,
 }
 

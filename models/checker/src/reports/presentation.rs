@@ -29,11 +29,12 @@ pub struct Presentation {
     pub headlines: Vec<Headline>,
     /// A property that several models share. The summary gives it one line after the models
     /// with several headlines. In its text, `{models}` stands for the models with the worst
-    /// verdict, and `{program}` for the program's name.
+    /// verdict, and `{program}` for the program's name. The line has the bounds of the last model.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
-    /// Describes the largest bounds among instances, given their parameters.
+    /// Describes the main bounds of instances, given their parameters. The summary passes the one
+    /// instance that a line names.
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
     /// The instance that `explore --stateright` opens if none is named.
     pub actor_instance: Option<&'static str>,
@@ -82,6 +83,7 @@ pub struct Headline {
     pub(crate) text: &'static str,
     pub(crate) instance: Option<&'static str>,
     pub(crate) expected: bool,
+    pub(crate) bounds_of: Option<&'static str>,
 }
 
 impl Headline {
@@ -93,6 +95,16 @@ impl Headline {
             text,
             instance: None,
             expected: true,
+            bounds_of: None,
+        }
+    }
+
+    /// Shows the bounds of this instance. The default is the one with the most states.
+    #[must_use]
+    pub fn with_bounds_of(self, instance: &'static str) -> Self {
+        Self {
+            bounds_of: Some(instance),
+            ..self
         }
     }
 

@@ -16,6 +16,13 @@ use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strengt
 #[doc(hidden)]
 pub const LINK_IS_FULL: &str = "the link is full";
 
+const TO_BOUND: &str = "This run uses up a bound of the model before it reaches the goal:";
+
+/// The verdicts that mark a search by subsumption, without and with merging.
+const SUBSUMED: &str = "no guard or invariant depends on a message's absence";
+const MERGED: &str = "merged states only prove invariants";
+const TUPLES: &str = " tuples";
+
 /// The result of checking one instance of one model.
 #[derive(Clone, Debug, Serialize)]
 pub struct CheckReport {
@@ -233,6 +240,12 @@ pub struct PropertyReport {
     pub address: Option<String>,
 }
 
+impl PropertyReport {
+    pub(crate) fn is_of_subsumption(&self) -> bool {
+        [SUBSUMED, MERGED].contains(&self.name)
+    }
+}
+
 /// The result of looking for one mutant.
 #[derive(Clone, Debug, Serialize)]
 pub struct MutantReport {
@@ -332,6 +345,34 @@ impl Outcome {
 }
 
 impl CheckReport {
+    /// Records a search by subsumption. This struct cannot gain a field, so the verdict on that
+    /// reduction carries the number of tuples.
+    #[doc(hidden)]
+    pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
+        self.properties.push(PropertyReport {
+            name: if is_merged { MERGED } else { SUBSUMED },
+            kind: "reduction",
+            expected: true,
+            holds: self.exhausted.then_some(true),
+            vacuous: false,
+            counterexample: None,
+            reason: vec![format!("{tuples}{TUPLES}")],
+            address: None,
+        });
+    }
+
+    /// If the search used subsumption, the number of tuples: of states that differ in more than
+    /// their messages. [`States::unique`] then counts the maximal states.
+    pub fn tuples(&self) -> Option<usize> {
+        let verdict = self.properties.iter().find(|it| it.is_of_subsumption())?;
+        verdict.reason.first()?.strip_suffix(TUPLES)?.parse().ok()
+    }
+
+    /// Whether the search used merging, so that not all of its states are reachable.
+    pub fn is_merged(&self) -> bool {
+        self.properties.iter().any(|verdict| verdict.name == MERGED)
+    }
+
     /// How it came out.
     pub fn outcome(&self) -> Outcome {
         let properties = self.properties.iter().map(|p| self.outcome_of(p));
@@ -416,6 +457,9 @@ where
     let panic = panic.map(|panic| PanicReport::new(panic, model, &describe));
     let property = |verdict: &Verdict<M>| {
         let run = verdict.counterexample();
+        let to_bound = (verdict.witness.as_ref()).filter(|_| verdict.answer == Answer::Undecided);
+        let reason =
+            to_bound.map(|run| [vec![TO_BOUND.to_owned()], describe(model, run).actions()]);
         PropertyReport {
             name: verdict.property.name,
             kind: verdict.property.condition.kind(),
@@ -427,8 +471,10 @@ where
             },
             vacuous: verdict.is_vacuous,
             counterexample: run.map(|run| describe(model, run)),
-            reason: Vec::new(),
-            address: run.map(|run| address_of_run(DEFAULT_ADDRESS, model, run)),
+            reason: reason.unwrap_or_default().concat(),
+            address: run
+                .or(to_bound)
+                .map(|run| address_of_run(DEFAULT_ADDRESS, model, run)),
         }
     };
     let names = properties.iter().map(|property| property.name);

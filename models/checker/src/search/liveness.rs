@@ -70,8 +70,9 @@ pub enum Finding {
     Vacuous,
     /// This one does.
     Fails(Lasso),
-    /// None does, but some are cut short by a bound of the model.
-    Bound,
+    /// None does, but some are cut short by a bound of the model, or by its boundary. With a
+    /// shortest way to a state in which a bound is used up.
+    Bound(Option<Vec<Number>>),
 }
 
 impl Space<'_> {
@@ -85,12 +86,11 @@ impl Space<'_> {
                 .steps_of(state)
                 .any(|step| step.target == OUTSIDE)
         };
-        let mut is_bounded = self.has_boundary && region.iter().any(leaves);
-        if let Some(bound) = claim.bound {
-            for state in bound.iter() {
-                is_bounded |= region.contains(state);
-                region.remove(state);
-            }
+        let meets_boundary = self.has_boundary && region.iter().any(leaves);
+        let mut meets_bound = false;
+        for state in claim.bound.into_iter().flat_map(BitSet::iter) {
+            meets_bound |= region.contains(state);
+            region.remove(state);
         }
         let without_goal = match claim.kind {
             Kind::EventuallyAlways => {
@@ -103,8 +103,11 @@ impl Space<'_> {
         let fair = fair_states(self.graph, &strengths, &region, without_goal.as_ref());
         let bytes = fair.bytes_peak;
         if fair.is_empty {
-            let finding = match (is_bounded, is_vacuous) {
-                (true, _) => Finding::Bound,
+            let finding = match (meets_bound || meets_boundary, is_vacuous) {
+                (true, _) => {
+                    let bound = claim.bound.filter(|_| meets_bound);
+                    Finding::Bound(bound.and_then(|bound| self.way_to(claim, bound, usize::MAX)))
+                }
                 (false, true) => Finding::Vacuous,
                 (false, false) => Finding::Holds,
             };

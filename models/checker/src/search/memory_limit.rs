@@ -9,6 +9,7 @@ const READ_EVERY_MICROS: u64 = 2_000;
 /// A limit on how much the resident memory of the process may grow during one search.
 ///
 /// Memory that was resident before does not count: earlier searches leave interned values behind.
+#[derive(Debug)]
 pub(crate) struct MemoryLimit {
     bytes_max: usize,
     resident_before: usize,

@@ -17,6 +17,7 @@ mod graph;
 pub(crate) mod limits;
 mod liveness;
 pub(crate) mod memory_limit;
+mod monitor;
 mod options;
 pub mod quotient;
 mod segmented;
@@ -28,4 +29,4 @@ pub(crate) mod together;
 mod visited;
 
 pub use options::{FingerprintBits, Options, Walks};
-pub use settings::Settings;
+pub use settings::{Search, Settings};

@@ -7,6 +7,26 @@ use stateright::Model;
 use super::Options;
 use crate::properties::Exploration;
 
+/// How the states of a protocol's model are searched. A model that does not meet the conditions of
+/// subsumption gets the full search, whatever is asked for.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, clap::ValueEnum)]
+#[non_exhaustive]
+pub enum Search {
+    /// The search that the instance declares, or else the full search.
+    #[default]
+    #[value(skip)]
+    Declared,
+    /// Subsumption, except that a named instance keeps its own search.
+    #[value(name = "auto")]
+    Automatic,
+    /// Visit every state.
+    Full,
+    /// Skip a state if another differs from it only by having more messages.
+    Subsumption,
+    /// Also unite sets of messages. An exact search confirms each violation.
+    Merging,
+}
+
 /// All settings of a search: the [`Options`], and those added since.
 ///
 /// `Options` cannot gain fields, because programs construct it with struct literals. A new search
@@ -43,11 +63,31 @@ pub struct Settings<'a> {
     /// does. A liveness property stays undecided if a run can leave the boundary before it reaches
     /// the goal. If false (the default), no property holds once the boundary excludes a state.
     pub decides_within_boundary: bool,
+    /// The kind of search.
+    pub search: Search,
+    /// Whether to say on standard error why subsumption does not apply.
+    pub(crate) explains_search: bool,
     /// A search with more states than this stops as it does at the memory limit.
     pub(crate) states_max: usize,
 }
 
 impl Settings<'_> {
+    /// The same settings with a limit on states that is at most this one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_states_max(self, states_max: usize) -> Self {
+        let states_max = states_max.min(self.states_max);
+        Self { states_max, ..self }
+    }
+
+    /// Notes that the full search takes the place of subsumption.
+    #[doc(hidden)]
+    pub fn decline(&self, why: &str) {
+        if self.explains_search {
+            eprintln!("note: using the full search instead of subsumption: {why}");
+        }
+    }
+
     /// Reports a search for a mutant to [`mutant_states`](Self::mutant_states).
     #[doc(hidden)]
     pub fn counted<M: Model>(&self, exploration: Exploration<M>) -> Exploration<M> {
@@ -70,6 +110,8 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             walks_taken: None,
             mutant_states: None,
             decides_within_boundary: false,
+            search: Search::default(),
+            explains_search: false,
             states_max: usize::MAX,
         }
     }

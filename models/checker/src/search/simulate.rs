@@ -24,8 +24,9 @@ use fastrand::Rng;
 use foldhash::quality::FixedState;
 use stateright::Model;
 
-use super::explore::{REPORT_EVERY, panic_message};
+use super::explore::panic_message;
 use super::memory_limit::MemoryLimit;
+use super::monitor::REPORT_EVERY;
 use super::{Options, Settings, Walks};
 use crate::properties::validate::validate;
 use crate::properties::{End, Exploration, Memory, Panic, Progress, Property, Run, Verdict};

@@ -11,6 +11,7 @@ use stateright::Model;
 use super::FingerprintBits;
 pub use super::fingerprint::{Fingerprint, fingerprint};
 use super::graph::{Class, Classes, KnownClasses, UNFAIR};
+pub use super::monitor::Monitor;
 use crate::properties::{Fairness, Property};
 
 /// The fairness class of an action: the index of its assumption, and its number there.
@@ -35,6 +36,12 @@ pub trait Stepper<M: Model>: Send {
 
     /// Adds the indexes of the planes that contain a state. The planes are the same in each call.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
+
+    /// Whether liveness needs the steps from a state. If not, no trigger may be true in the state,
+    /// or in one that leads to it.
+    fn keeps_steps(&self, _state: &[Self::Word]) -> bool {
+        true
+    }
 
     /// Reports the steps from a state, in the order of the model's actions.
     fn expand(&mut self, state: &[Self::Word], successors: &mut Successors<'_>);

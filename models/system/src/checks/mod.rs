@@ -5,6 +5,7 @@ pub mod cost;
 pub mod entry;
 pub(crate) mod protocol_check;
 pub(crate) mod subject;
+mod subsumed;
 mod system_model;
 
 /// Titles of the properties and fairness assumptions that this crate defines, in the format of

@@ -3,24 +3,32 @@
 use std::cell::OnceCell;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::atomic::Ordering;
 
 use quorate_checker::check::Runner;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::{DEFAULT_ADDRESS, Exhibit, Found, address_of_run};
 use quorate_checker::features::Sign;
+use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{Engine, PropertyReport, RunReport};
 use quorate_checker::request::{Report, Request, run, run_model, walk_or};
-use quorate_checker::{Claimed, Exploration, Options, Run, Settings};
+use quorate_checker::{Claimed, Exploration, Options, Run, Search, Settings};
 
 use super::subject::{Searchable, Typed, explore_ids};
+use super::subsumed::{self, Notes};
 use crate::ids::model::{IdModel, Reduction, Subject, claimed, describe_turns};
 use crate::ids::signs::are_shown_together;
 use crate::ids::stepper::search;
+use crate::ids::subsumption::Mode;
+use crate::ids::subsumption::admission::{Declined, admit};
 use crate::model::shown::Processes;
-use crate::reductions::reduction::{self, Forgetful, INTERCHANGEABLE, SPENT};
+use crate::reductions::reduction::{self, Forgetful, INTERCHANGEABLE, KIND, SPENT};
 
 /// How many turns are shown of a cycle of classes.
 const TURNS: usize = 3;
+
+const SHORTENED: &str =
+    "This run was shortened by removing steps. --search full finds a shortest one.";
 
 /// A system with its properties, of any type.
 pub(crate) trait Built {
@@ -81,20 +89,56 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     }
 }
 
-/// [`run`] with the search on ids. `inspect` sees the result before the report is made.
+/// [`run`] with a search on ids. `inspect` sees the result before the report is made.
 fn run_on_ids<'a>(
     request: &Request<'_>,
+    mode: Option<Mode>,
     claimed: Claimed<IdModel<'a>>,
     inspect: &mut dyn FnMut(&Exploration<IdModel<'a>>),
 ) -> Report {
     let parts @ (model, properties, fairness) = claimed.parts();
-    run(request, parts, describe, |settings| {
+    let mut notes = None;
+    let mut report = run(request, parts, describe, |settings| {
         let searched = walk_or(parts, settings, || {
+            match mode.map(|mode| subsumed::explore(model, properties, mode, settings)) {
+                Some(Ok((exploration, found))) => {
+                    notes = Some(found);
+                    return exploration;
+                }
+                Some(Err(Declined(why))) => settings.decline(&why),
+                None => {}
+            }
+            // A search that was declined may have counted some orbits.
+            if let Some(symmetry) = &model.model.0.system().tables.symmetry {
+                symmetry.states.store(0, Ordering::Relaxed);
+            }
             search(model, properties, fairness, settings)
         });
         inspect(&searched.0);
         searched
-    })
+    });
+    if let Some(Notes { tuples, shortened }) = notes {
+        let verdicts = report.check.properties.iter_mut();
+        for verdict in verdicts.filter(|verdict| shortened.contains(&verdict.name)) {
+            verdict.reason.push(SHORTENED.to_owned());
+        }
+        (report.check).note_subsumption(tuples, mode == Some(Mode::Merging));
+    }
+    report
+}
+
+fn admits(subject: &dyn Subject) -> bool {
+    admit(subject, usize::MAX).is_ok()
+}
+
+/// The variant of subsumption that settings ask for. Merging finds no violation, so a mutant gets
+/// the exact search.
+fn mode(request: &Request<'_>) -> Option<Mode> {
+    match request.settings.search {
+        Search::Merging if request.target.is_none() => Some(Mode::Merging),
+        Search::Automatic | Search::Subsumption | Search::Merging => Some(Mode::Exact),
+        _ => None,
+    }
 }
 
 impl SystemModel {
@@ -106,12 +150,12 @@ impl SystemModel {
     }
 
     /// Checks that spent messages change nothing, if the subject forgets any. Returns the seconds
-    /// that it took, and the verdict.
+    /// that it took, and the verdict. With `options`, it searches for a run that shows a violation.
     fn check_spent(
         &self,
         subject: &dyn Subject,
         is_exhausted: bool,
-        options: &Options<'_>,
+        options: Option<&Options<'_>>,
     ) -> Option<(f64, PropertyReport)> {
         if subject.system().tables.forgetting.rules == 0 {
             return None;
@@ -125,6 +169,7 @@ impl SystemModel {
         let built = OnceCell::new();
         let whole = OnceCell::new();
         let show = || {
+            let options = options.ok_or("merging may have added the states that show this")?;
             let built = built.get_or_init(|| (self.0)().whole(true));
             let whole = &**whole.get_or_init(|| built.subject());
             let exploration = explore_ids(whole, &reduction::to_first_witness(options));
@@ -156,20 +201,21 @@ impl SystemModel {
     }
 
     /// Checks the selected properties, and then the reductions.
-    fn run_instance(&self, request: &Request<'_>) -> Report {
+    fn run_instance(&self, request: &Request<'_>, mode: Option<Mode>) -> Report {
         let built = self.selected(&request.settings);
         let subject = &*built.subject();
         let (mut symmetry, mut spent) = (None, None);
         // The checks of reductions read the tables, so they come before the report adds to them.
-        let mut report = run_on_ids(request, claimed(subject), &mut |exploration| {
+        let mut report = run_on_ids(request, mode, claimed(subject), &mut |exploration| {
             let (tables, options) = (subject.system().tables, &request.settings.options);
             symmetry = reduction::symmetry(tables, exploration, || subject.check_symmetry());
-            spent = self.check_spent(subject, exploration.exhausted(), options);
+            let shows = mode != Some(Mode::Merging) || !admits(subject);
+            spent = self.check_spent(subject, exploration.exhausted(), shows.then_some(options));
         });
         let check = &mut report.check;
         if let Some(symmetry) = symmetry {
             check.seconds += symmetry.seconds;
-            check.states.in_orbits = symmetry.states;
+            check.states.in_orbits = symmetry.states.filter(|_| check.tuples().is_none());
             check.unchecked.extend(symmetry.left_out);
             check.properties.push(symmetry.claim);
         }
@@ -182,6 +228,34 @@ impl SystemModel {
         report
     }
 
+    /// Proves invariants by merging. An exact search on tables of its own decides the properties
+    /// that had a witness, or all of them if a reduction failed on the merged states.
+    fn run_merging(&self, request: &Request<'_>) -> Report {
+        let mut merged = self.run_instance(request, Some(Mode::Merging));
+        let check = &mut merged.check;
+        if check.tuples().is_none() || !check.exhausted {
+            return merged;
+        }
+        let is_reduction = |it: &PropertyReport| it.kind == KIND || it.name == SAME_STEPS;
+        if (check.properties.iter()).any(|it| is_reduction(it) && it.holds != Some(true)) {
+            return self.run_instance(request, Some(Mode::Exact));
+        }
+        let open = check.properties.iter().filter(|it| it.holds.is_none());
+        let open: Vec<&'static str> = open.map(|it| it.name).collect();
+        let mut request = request.clone();
+        request.settings.properties = Some(&open);
+        let exact = self.run_instance(&request, Some(Mode::Confirming)).check;
+        (check.seconds, check.panic) = (check.seconds + exact.seconds, exact.panic);
+        for found in exact.properties {
+            let is_news = open.contains(&found.name) || found.holds == Some(false);
+            let mut verdicts = check.properties.iter_mut();
+            if let Some(verdict) = verdicts.find(|it| is_news && it.name == found.name) {
+                *verdict = found;
+            }
+        }
+        merged
+    }
+
     /// Looks for a mutant that lets a spent message change something. That needs a whole search.
     fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
         request.settings.options.stop_at = None;
@@ -192,9 +266,10 @@ impl SystemModel {
             fairness: Vec::new(),
             ..claimed(subject)
         };
-        let mut report = run_on_ids(&request, bare, &mut |_| ());
+        let mut report = run_on_ids(&request, mode(&request), bare, &mut |_| ());
         let (check, options) = (&mut report.check, &request.settings.options);
-        if let Some((seconds, verdict)) = self.check_spent(subject, check.exhausted, options) {
+        if let Some((seconds, verdict)) = self.check_spent(subject, check.exhausted, Some(options))
+        {
             check.seconds += seconds;
             check.properties.push(verdict);
         }
@@ -213,17 +288,31 @@ impl SystemModel {
 impl Runner for SystemModel {
     fn run(&self, request: &Request<'_>) -> Report {
         match request.target {
-            None if request.engine == Engine::Quorate => self.run_instance(request),
+            None if request.engine == Engine::Quorate => match mode(request) {
+                Some(Mode::Merging) => self.run_merging(request),
+                mode => self.run_instance(request, mode),
+            },
             None => self.run_by_stateright(request),
             Some(SPENT) if request.settings.options.walks.is_none() => {
                 self.run_spent_mutant(request.clone())
             }
-            target => run_on_ids(
-                request,
-                claimed(&*self.showing(target).subject()),
-                &mut |_| (),
-            ),
+            target => {
+                let mut built = self.showing(target);
+                // The other properties must not keep a mutant from subsumption.
+                let only = target.filter(|_| mode(request).is_some());
+                built.select(only.as_ref().map(std::slice::from_ref));
+                run_on_ids(
+                    request,
+                    mode(request),
+                    claimed(&*built.subject()),
+                    &mut |_| (),
+                )
+            }
         }
+    }
+
+    fn admits_subsumption(&self, settings: &Settings<'_>) -> bool {
+        admits(&*self.selected(settings).subject())
     }
 
     fn shows_all(&self, signs: &[Sign], states_max: usize) -> Option<bool> {

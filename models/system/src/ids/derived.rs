@@ -29,6 +29,8 @@ pub enum Derived {
     Numbers,
     /// The part under a renaming of its numbers.
     Renamed,
+    /// Of an outbox: the outbox after the recorded messages of a list are sent.
+    Recorded,
 }
 
 impl<const INLINE: usize> Row<1, INLINE> {

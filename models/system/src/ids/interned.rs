@@ -65,6 +65,22 @@ pub(crate) fn content_hash<T: Hash>(value: &T) -> u128 {
     u128::from(high) << 64 | u128::from(low)
 }
 
+/// How many numbers a value consists of, as its `Hash` shows them.
+pub(crate) fn size<T: Hash>(value: &T) -> u32 {
+    struct Counter(u32);
+    impl Hasher for Counter {
+        fn write(&mut self, _: &[u8]) {
+            self.0 += 1;
+        }
+        fn finish(&self) -> u64 {
+            self.0.into()
+        }
+    }
+    let mut counter = Counter(0);
+    value.hash(&mut counter);
+    counter.0
+}
+
 impl<T, M> Clone for Interned<T, M> {
     fn clone(&self) -> Self {
         *self

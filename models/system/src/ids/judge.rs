@@ -1,5 +1,7 @@
 //! Evaluates properties on one thread of a search, once for each distinct argument of their scope.
 
+use std::sync::atomic::Ordering;
+
 use quorate_checker::stepper::Plane;
 
 use super::cache::{Cache, Key, key};
@@ -8,7 +10,7 @@ use super::model::{
 };
 use super::scope::{Reads, Scope, scope_of};
 use super::state::{VIEW, parts};
-use super::{Action, Id, IdSystem};
+use super::{Action, Id, IdSystem, Message};
 
 /// At most 64 predicates of one scope, which are evaluated together.
 struct Group<T> {
@@ -18,14 +20,16 @@ struct Group<T> {
     predicates: Vec<T>,
     /// For properties: the arguments without a witness.
     cache: Cache<()>,
-    /// For planes: a bit for each predicate.
+    /// For planes: a bit for each predicate. For [`Judge::messages`]: a bit for each message.
     bits: Cache<u64>,
 }
 
 impl<T> Group<T> {
     fn network(&self) -> Network {
         match self.scope.reads {
-            Reads::Everything | Reads::EachMessage | Reads::SameSteps(_) => Network::Shown,
+            Reads::Everything | Reads::EachMessage | Reads::Recorded | Reads::SameSteps(_) => {
+                Network::Shown
+            }
             _ => Network::Hidden,
         }
     }
@@ -89,31 +93,40 @@ pub struct Judge<'a> {
 impl<'a> Judge<'a> {
     /// A judge of the first `count` properties.
     pub fn new(subject: &'a dyn Subject, count: usize, caches: bool) -> Self {
+        let mut judge = Self::with_scopes(subject, std::iter::empty());
+        judge.caches = caches;
+        for index in 0..count {
+            judge.add(index, judge.scope(Some(judge.outlines[index].goal)));
+        }
+        judge
+    }
+
+    /// A judge of the properties with these indexes, each by the given scope.
+    pub fn with_scopes(
+        subject: &'a dyn Subject,
+        scopes: impl Iterator<Item = (usize, Scope)>,
+    ) -> Self {
         let mut judge = Self {
             subject,
             outlines: outlines(subject).collect(),
-            caches,
+            caches: true,
             of_states: Vec::new(),
             of_steps: Vec::new(),
             planes: Vec::new(),
             missing: Vec::new(),
         };
-        for index in 0..count {
-            let scope = judge.scope(Some(judge.outlines[index].goal));
-            match judge.outlines[index].kind {
-                Kind::Always | Kind::Sometimes => {
-                    add(
-                        &mut judge.of_states,
-                        scope,
-                        index,
-                        Predicate::Witness(index),
-                    );
-                }
-                Kind::EveryStep | Kind::SomeStep => add(&mut judge.of_steps, scope, index, index),
-                _ => {}
-            }
-        }
+        scopes.for_each(|(index, scope)| judge.add(index, scope));
         judge
+    }
+
+    fn add(&mut self, index: usize, scope: Scope) {
+        match self.outlines[index].kind {
+            Kind::Always | Kind::Sometimes => {
+                add(&mut self.of_states, scope, index, Predicate::Witness(index));
+            }
+            Kind::EveryStep | Kind::SomeStep => add(&mut self.of_steps, scope, index, index),
+            _ => {}
+        }
     }
 
     fn scope(&self, address: Option<usize>) -> Scope {
@@ -148,7 +161,7 @@ impl<'a> Judge<'a> {
         for group in &mut self.of_states {
             self.missing.clear();
             let is_settled = match &group.scope.reads {
-                Reads::Everything | Reads::ProcessStep => false,
+                Reads::Everything | Reads::ProcessStep | Reads::Promise => false,
                 Reads::SameSteps(_) => has_same_steps(),
                 reads => {
                     let difference = match group.scope.of_canonical {
@@ -175,9 +188,42 @@ impl<'a> Judge<'a> {
         }
     }
 
+    /// Adds the properties of single messages of which one of these is a witness in a tuple. Each
+    /// message comes with its number on its link, so that one look-up serves 64 messages.
+    pub fn messages(
+        &mut self,
+        system: &IdSystem<'_>,
+        tuple: &[Id],
+        messages: &[(Message, u32)],
+        witnessed: &mut Vec<usize>,
+    ) {
+        let (groups, processes) = (self.of_states.iter_mut(), parts(tuple).0);
+        for group in groups.filter(|group| group.scope.reads == Reads::EachMessage) {
+            for &(Message { id, from, to }, slot) in messages {
+                let key = key(processes[from.index()], processes[to.index()], slot / 64);
+                let known = group.bits.get(key).unwrap_or(0);
+                if known >> (slot % 64) & 1 == 1 {
+                    continue;
+                }
+                let state = &system.joined(tuple, &[id]);
+                let canonical = state;
+                let class = Class { state, canonical };
+                match (self.subject).evaluate(class, Network::Shown, &group.predicates) {
+                    0 => group.bits.insert(key, known | 1 << (slot % 64)),
+                    bits => group.for_each(bits, |index| witnessed.push(index)),
+                }
+            }
+        }
+    }
+
     /// Visits the properties of which a step is a witness.
     #[inline]
-    pub fn step(&mut self, step: ClassStep<'_>, mut witness: impl FnMut(usize)) {
+    pub fn step(
+        &mut self,
+        system: &IdSystem<'_>,
+        step: ClassStep<'_>,
+        mut witness: impl FnMut(usize),
+    ) {
         let (from, to) = (step.0.state, step.2.state);
         for group in &mut self.of_steps {
             let key = match group.scope.reads {
@@ -187,6 +233,10 @@ impl<'a> Judge<'a> {
                         Some((before, after)) => Some(key(*before, *after, 0)),
                         None => continue,
                     }
+                }
+                // The flag is set before a step that breaks a promise is in the tables.
+                Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
+                    continue;
                 }
                 _ => None,
             };
@@ -256,6 +306,19 @@ fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     let counters = u128::from(state[1]) << 32 | u128::from(state[2]);
     let processes = parts(state).0.iter().map(|id| system.process_hash(*id));
     let hash = processes.fold(system.view_hash(state[VIEW]) ^ counters, u128::wrapping_add);
+    [hash as u64, (hash >> 64) as u64 | 1]
+}
+
+/// A 128-bit hash of a state. The hash of an outbox covers its sender, unless it is empty.
+#[inline]
+pub fn whole_key(system: &IdSystem<'_>, state: &[Id]) -> Key {
+    with_outboxes(system, state, all_but_network(system, state))
+}
+
+#[inline]
+fn with_outboxes(system: &IdSystem<'_>, state: &[Id], [low, high]: Key) -> Key {
+    let outboxes = parts(state).1.iter().map(|id| system.outbox_hash(*id));
+    let hash = outboxes.fold(u128::from(high) << 64 | u128::from(low), u128::wrapping_add);
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
@@ -356,6 +419,14 @@ fn new_arguments(
                 }
             }
         }
-        Reads::View | Reads::Everything | Reads::ProcessStep | Reads::SameSteps(_) => {}
+        Reads::Recorded if new.view || new.outboxes != 0 => {
+            visit(with_outboxes(system, state, key(view, 0, 0)));
+        }
+        Reads::View
+        | Reads::Recorded
+        | Reads::Everything
+        | Reads::ProcessStep
+        | Reads::Promise
+        | Reads::SameSteps(_) => {}
     }
 }

@@ -32,11 +32,14 @@ mod spent;
 pub mod state;
 pub mod stepper;
 mod steps;
+pub mod subsumption;
 pub mod tables;
 mod time;
+mod tuples;
 
 use directory::Directory;
 use inquiry::Probed;
+use model::Network;
 use renumbering::NumberCache;
 use spent::PastCache;
 use tables::Tables;
@@ -69,8 +72,29 @@ pub enum Action {
     Stabilise,
 }
 
+impl Action {
+    /// The only process that the action can change, and its input.
+    #[inline]
+    pub fn input(self) -> Option<(ProcessId, Input)> {
+        Some(match self {
+            Self::Deliver(message) => (message.to, Input::Receive(message.id)),
+            Self::Timeout(id, timer) => (id, Input::Timeout(timer)),
+            Self::Submit(id, request) => (id, Input::Submit(request)),
+            Self::Flush(id) => (id, Input::Flush),
+            Self::Crash(id, _) => (id, Input::Crash),
+            Self::Recover(id) => (id, Input::Start),
+            Self::Drop(_) | Self::Partition(_) | Self::Heal | Self::Stabilise => return None,
+        })
+    }
+
+    #[inline]
+    pub fn process(self) -> Option<ProcessId> {
+        self.input().map(|(id, _)| id)
+    }
+}
+
 /// The cause of a step of a process.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Input {
     Start,
     Receive(Id),
@@ -138,7 +162,16 @@ pub trait Code {
     fn timer_kind(&self, process: Id, timer: Id) -> TimerKind;
 
     /// For each of these timers, whether the application withholds it in a state.
-    fn withholds(&self, state: &[Id], timers: &[(ProcessId, Id)], withheld: &mut [bool]);
+    fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
+
+    /// [`crate::Application::is_recorded`].
+    fn is_recorded(&self, message: Id) -> bool;
+
+    /// [`crate::Application::merge_key`].
+    fn merge_key(&self, message: Id) -> Option<u64>;
+
+    /// [`crate::Application::progress`] of a process, or the size of a view.
+    fn progress(&self, part: Part) -> u32;
 
     /// For each part, a bit for each rule whose condition on that part and a message holds.
     fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
@@ -182,6 +215,8 @@ pub struct Scratch {
     trial: Vec<Id>,
     /// What happened, if steps are recorded.
     pub notes: Option<Vec<Note>>,
+    /// Whether states lack messages, so that guards must not read the network.
+    hides_network: bool,
 }
 
 impl Scratch {
@@ -189,6 +224,14 @@ impl Scratch {
     pub fn recording() -> Self {
         Self {
             notes: Some(Vec::new()),
+            ..Self::default()
+        }
+    }
+
+    /// A scratch for stepping tuples.
+    pub fn hiding_network() -> Self {
+        Self {
+            hides_network: true,
             ..Self::default()
         }
     }

@@ -122,6 +122,13 @@ pub struct Outline {
     pub bound: Option<usize>,
 }
 
+impl Outline {
+    /// Whether the expected verdict comes with a run.
+    pub fn expects_witness(&self) -> bool {
+        self.expected == matches!(self.kind, Kind::Sometimes | Kind::SomeStep)
+    }
+}
+
 /// The variant of a [`Condition`].
 #[derive(Clone, Copy)]
 pub enum Kind {

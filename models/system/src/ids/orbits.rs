@@ -18,6 +18,9 @@ use super::row::Row;
 use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
+/// The indexes of permutations.
+pub type Smallest = SmallVec<[usize; 6]>;
+
 /// A part under each permutation.
 #[derive(Clone, Copy)]
 struct Forms<'a> {
@@ -34,6 +37,13 @@ impl<'a> IdSystem<'a> {
 
     /// Writes the representative of a state's orbit, and returns the size of the orbit.
     pub fn orbit(&self, state: &[Id], representative: &mut [Id]) -> usize {
+        let smallest = self.smallest_permutations(state);
+        self.permute(state, smallest[0], representative);
+        self.symmetry().permutations.len() / smallest.len()
+    }
+
+    /// The permutations that turn a state into the representative of its orbit.
+    pub fn smallest_permutations(&self, state: &[Id]) -> Smallest {
         let (tables, symmetry) = (self.tables, self.symmetry());
         let (processes, outboxes) = parts(state);
         let forms: SmallVec<[[Forms<'_>; 2]; 8]> = (processes.iter().zip(outboxes))
@@ -62,20 +72,17 @@ impl<'a> IdSystem<'a> {
             let parts = hashes(one).cmp(hashes(other));
             parts.then_with(|| rest(one).cmp(&rest(other)))
         };
-        let (mut smallest, mut count) = (0, 0);
+        let mut smallest = Smallest::new();
         for &at in self.sorting_permutations(ranks) {
-            let order = match count {
-                0 => Ordering::Less,
-                _ => compare(at as usize, smallest),
-            };
-            match order {
-                Ordering::Less => (smallest, count) = (at as usize, 1),
-                Ordering::Equal => count += 1,
-                Ordering::Greater => {}
+            let first = smallest.first();
+            match first.map_or(Ordering::Less, |first| compare(at as usize, *first)) {
+                Ordering::Less => smallest.clear(),
+                Ordering::Equal => {}
+                Ordering::Greater => continue,
             }
+            smallest.push(at as usize);
         }
-        self.permute(state, smallest, representative);
-        symmetry.permutations.len() / count
+        smallest
     }
 
     /// Another state of the same orbit, if there is one.
@@ -122,7 +129,7 @@ impl<'a> IdSystem<'a> {
     }
 
     /// Writes a state under the permutation of this index.
-    fn permute(&self, state: &[Id], at: usize, permuted: &mut [Id]) {
+    pub fn permute(&self, state: &[Id], at: usize, permuted: &mut [Id]) {
         let (to, from) = &self.symmetry().permutations[at];
         permuted.copy_from_slice(state);
         let ((processes, outboxes), new) = (parts(state), parts_mut(permuted));

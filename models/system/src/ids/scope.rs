@@ -21,8 +21,12 @@ pub enum Reads {
     EachPair,
     /// Each message in flight, with its sender and its receiver.
     EachMessage,
+    /// The view and the recorded messages, together.
+    Recorded,
     /// Of a step: the process that changes, before and after.
     ProcessStep,
+    /// Of a step: whether the process has broken a promise on its input.
+    Promise,
     /// The property that a renumbering preserves steps, under the fairness assumptions with these
     /// addresses. The search compares the steps on ids first.
     SameSteps(Vec<usize>),

@@ -3,7 +3,6 @@
 use std::cell::LazyCell;
 use std::collections::HashMap;
 
-use quorate::protocol::ProcessId;
 use quorate_checker::features::{Sign, occur_together};
 
 use super::judge::action_key;
@@ -45,7 +44,7 @@ pub fn are_shown_together(
             .copied()
             .zip(parts(to).0.iter().copied());
         let changed = processes.find(|(before, after)| before != after);
-        let before = acting_process(*action).map(|id| parts(from).0[id.index()]);
+        let before = action.process().map(|id| parts(from).0[id.index()]);
         let of_process = *known
             .entry((action_key(*action), before, changed))
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
@@ -53,18 +52,6 @@ pub fn are_shown_together(
     });
     // A search that skipped steps does not show that there is no such run.
     found.filter(|is_found| *is_found || !environment.stabilises)
-}
-
-fn acting_process(action: Action) -> Option<ProcessId> {
-    match action {
-        Action::Deliver(message) => Some(message.to),
-        Action::Timeout(id, _)
-        | Action::Submit(id, _)
-        | Action::Flush(id)
-        | Action::Crash(id, _)
-        | Action::Recover(id) => Some(id),
-        Action::Drop(_) | Action::Partition(_) | Action::Heal | Action::Stabilise => None,
-    }
 }
 
 fn of_process(

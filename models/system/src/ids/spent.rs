@@ -70,6 +70,19 @@ impl IdSystem<'_> {
         id
     }
 
+    /// Whether spent messages are removed, and the receiver meets the condition of some rule.
+    pub(super) fn is_past_for_receiver(
+        &self,
+        state: &[Id],
+        message: Message,
+        scratch: &mut Scratch,
+    ) -> bool {
+        let (forgetting, receiver) = (self.tables.forgetting, parts(state).0[message.to.index()]);
+        forgetting.is_on
+            && !forgetting.keeps_spent
+            && self.past(message.id, Party::Receiver, receiver, scratch) != 0
+    }
+
     /// Whether all three conditions of some rule hold of a message.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
         self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)

@@ -4,14 +4,16 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use quorate_checker::quotient::{Representative, is_sampled};
 use quorate_checker::stepper::{ClassName, Fingerprint, Plane, Stepper, Successors, fingerprint};
-use quorate_checker::{Exploration, Fairness, FingerprintBits, Property, Settings, explore_with};
+use quorate_checker::{
+    Condition, Exploration, Fairness, FingerprintBits, Property, Settings, explore_with,
+};
 
 use super::cache::Cache;
 use super::directory::Directory;
 use super::judge::{Judge, action_key};
 use super::model::{Canonicaliser, Class, IdModel, IdState, Reduction, Unreduced};
 use super::renumbering::Form;
-use super::state::{Contents, State, width};
+use super::state::{Contents, Counters, State, width};
 use super::{Action, Id, IdSystem, Scratch};
 
 /// Visits every state of a model. `properties` are the first of its subject's properties, and
@@ -23,7 +25,13 @@ pub fn search<'a>(
     settings: &Settings<'_>,
 ) -> Exploration<IdModel<'a>> {
     let subject = model.model.0;
+    let tables = subject.system().tables;
+    let has_trigger = |it: &Property<_>| matches!(it.condition, Condition::LeadsTo { .. });
+    let mut liveness = properties.iter().filter(|it| it.condition.is_liveness());
+    let skips_unstable_steps =
+        tables.triggers_are_stable && tables.environment.stabilises && liveness.all(has_trigger);
     let stepper = || IdStepper {
+        skips_unstable_steps,
         judge: Judge::new(subject, properties.len(), settings.caches_properties),
         directory: Directory::new(),
         steps: Steps {
@@ -48,6 +56,8 @@ struct IdStepper<'a> {
     steps: Steps<'a>,
     state_width: usize,
     is_reduced: bool,
+    /// Whether the states before stabilisation need only be reached.
+    skips_unstable_steps: bool,
     candidates: Vec<Id>,
     /// How many words of `candidates` are in use.
     used: usize,
@@ -101,6 +111,16 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
             planes,
             containing,
         );
+        let is_triggered =
+            || (containing.iter()).any(|at| matches!(planes[*at], Plane::Trigger(..)));
+        assert!(
+            self.keeps_steps(state) || !is_triggered(),
+            "a trigger is true before stabilisation, despite `liveness_begins_at_stabilisation`"
+        );
+    }
+
+    fn keeps_steps(&self, state: &[Id]) -> bool {
+        !self.skips_unstable_steps || Counters::read(state).stable
     }
 
     fn expand(&mut self, stored: &[Id], successors: &mut Successors<'_>) {
@@ -127,7 +147,7 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
             let to = class_in(candidate, self.state_width);
             let fingerprint = successors.fingerprint(&Contents(system, to.canonical));
             let witness = |property| successors.witness(property, fingerprint);
-            self.judge.step((from, action, to), witness);
+            self.judge.step(system, (from, action, to), witness);
             if self.is_reduced && to.canonical == from.canonical {
                 successors.stutter();
             } else {

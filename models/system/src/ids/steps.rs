@@ -66,7 +66,7 @@ impl IdSystem<'_> {
     }
 
     /// Adds drops, crashes, recoveries, partitions, healing and stabilisation.
-    fn faults(&self, state: &[Id], actions: &mut Vec<Action>) {
+    pub(super) fn faults(&self, state: &[Id], actions: &mut Vec<Action>) {
         let environment = &self.tables.environment;
         let (counters, (processes, outboxes)) = (Counters::read(state), parts(state));
         if counters.drops < environment.drops && !counters.stable {
@@ -215,7 +215,7 @@ impl IdSystem<'_> {
 
     /// The effect of an action outside the processes. Returns the input that it gives to one.
     #[inline]
-    fn apply_to_environment(
+    pub(super) fn apply_to_environment(
         &self,
         state: &mut [Id],
         action: Action,
@@ -228,26 +228,21 @@ impl IdSystem<'_> {
                     let outbox = &mut parts_mut(state).1[message.from.index()];
                     *outbox = self.without(*outbox, message);
                 }
-                return Some((message.to, Input::Receive(message.id)));
             }
-            Action::Timeout(id, timer) => {
-                self.note_campaign(state, id, timer);
-                return Some((id, Input::Timeout(timer)));
-            }
-            Action::Submit(id, request) => {
+            Action::Timeout(id, timer) => self.note_campaign(state, id, timer),
+            Action::Submit(_, request) => {
                 state[VIEW] = self.view_after(state[VIEW], News::Submitted(request));
-                return Some((id, Input::Submit(request)));
             }
-            Action::Flush(id) => return Some((id, Input::Flush)),
+            Action::Flush(_) | Action::Recover(_) => {}
             Action::Crash(id, lost) => {
                 let outbox = &mut parts_mut(state).1[id.index()];
                 *outbox = self.outbox_after(*outbox, Derived::Crashed, lost, |in_flight| {
                     link::remove_last(in_flight, &tables.messages_of(tables.list(lost)));
                 });
-                Counters::update(state, |counters| counters.crashes += 1);
-                return Some((id, Input::Crash));
+                if tables.counts_crashes {
+                    Counters::update(state, |counters| counters.crashes += 1);
+                }
             }
-            Action::Recover(id) => return Some((id, Input::Start)),
             Action::Drop(message) => {
                 let outbox = &mut parts_mut(state).1[message.from.index()];
                 *outbox = self.without(*outbox, message);
@@ -267,7 +262,7 @@ impl IdSystem<'_> {
                 scratch.note(Note::Stabilised);
             }
         }
-        None
+        action.input()
     }
 
     /// Steps a process. Its messages reach its outbox, and its outputs the view.

@@ -2,6 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
+use std::sync::atomic::AtomicBool;
 
 use quorate::protocol::{ProcessId, TimerKind};
 use smallvec::SmallVec;
@@ -23,6 +24,12 @@ pub struct Tables {
     pub environment: Environment,
     pub process_count: usize,
     pub forgetting: Forgetting,
+    /// If not, a process may restart any number of times.
+    pub counts_crashes: bool,
+    /// [`crate::System::liveness_begins_at_stabilisation`].
+    pub triggers_are_stable: bool,
+    /// Whether some step has broken a promise: see [`crate::promises`].
+    pub has_broken_promise: AtomicBool,
     pub symmetry: Option<Symmetry>,
     pub numbers: NumberTables,
     pub processes: boxcar::Vec<ProcessRecord>,
@@ -220,6 +227,9 @@ impl Tables {
             environment,
             process_count,
             forgetting,
+            counts_crashes: true,
+            triggers_are_stable: false,
+            has_broken_promise: AtomicBool::new(false),
             symmetry: None,
             numbers: NumberTables::default(),
             processes: boxcar::Vec::new(),

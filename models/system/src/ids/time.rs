@@ -38,6 +38,7 @@
 use quorate::protocol::{ProcessId, TimerKind};
 use smallvec::SmallVec;
 
+use super::model::Network;
 use super::state::{Counters, parts};
 use super::tables::{ProcessRecord, Timer};
 use super::{Action, Id, IdSystem, Scratch};
@@ -88,7 +89,7 @@ impl IdSystem<'_> {
             }
         });
         if timers.iter().any(|set| set.timer.may_be_withheld) {
-            self.withhold(state, &mut timers);
+            self.withhold(state, &mut timers, scratch);
         }
         if mode == Timers::Accurate {
             let turn = self.next_to_campaign(state, &timers);
@@ -97,6 +98,13 @@ impl IdSystem<'_> {
         for set in &timers {
             actions.push(Action::Timeout(set.owner, set.timer.id));
         }
+    }
+
+    /// Whether a guard is asked about some timer in a state.
+    pub(super) fn has_withheld_timers(&self, state: &[Id]) -> bool {
+        let mut is_asked = false;
+        self.armed(state, |set| is_asked |= set.timer.may_be_withheld);
+        is_asked
     }
 
     /// Visits the timers that are set and permitted at processes that take input.
@@ -123,11 +131,15 @@ impl IdSystem<'_> {
     }
 
     /// Removes the timers that a bound of the model withholds in this state.
-    fn withhold(&self, state: &[Id], timers: &mut SetTimers) {
+    fn withhold(&self, state: &[Id], timers: &mut SetTimers, scratch: &Scratch) {
         let asked = timers.iter().filter(|set| set.timer.may_be_withheld);
         let asked: SmallVec<[_; 8]> = asked.map(|set| (set.owner, set.timer.id)).collect();
         let mut withheld: SmallVec<[bool; 8]> = SmallVec::from_elem(false, asked.len());
-        self.code.withholds(state, &asked, &mut withheld);
+        let network = match scratch.hides_network {
+            true => Network::Hidden,
+            false => Network::Shown,
+        };
+        (self.code).withholds((state, network), &asked, &mut withheld);
         let mut withheld = withheld.iter();
         timers.retain(|set| !set.timer.may_be_withheld || withheld.next() == Some(&false));
     }

@@ -8,7 +8,7 @@ use quorate_checker::shown::{Fact, Value};
 
 use super::SystemState;
 use crate::environment::Environment;
-use crate::ids::interned::Interned;
+use crate::ids::interned::{Interned, size};
 use crate::processes::{Action, Envelope, Event, Knowledge, Process};
 
 /// The application above the processes: what it may ask, and what it remembers of what it was told.
@@ -137,6 +137,27 @@ pub trait Application<P: Protocol> {
         _sent: &[Interned<Envelope<P::Message>>],
     ) -> Vec<Envelope<P::Message>> {
         Vec::new()
+    }
+
+    /// Whether properties may depend on the absence of such a message: see
+    /// [`scoped::recorded`](crate::scoped::recorded). Subsumption compares only states that have
+    /// the same recorded messages.
+    fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
+        false
+    }
+
+    /// The fact about a run that a message gives away, as a hash. Merging unites two states only if
+    /// their messages have the same set of keys. Any choice is sound. Too few keys cause spurious
+    /// violations, and too many cost states.
+    fn merge_key(&self, _envelope: &Envelope<P::Message>) -> Option<u64> {
+        None
+    }
+
+    /// A number that tends to grow as a process runs. Subsumption expands the states with the least
+    /// progress first. Any measure is sound, but a poor one can make the search ten times slower.
+    /// The default is the size of the process's disk.
+    fn progress(&self, process: Knowledge<'_, P>) -> u32 {
+        size(process.durable)
     }
 
     /// Whether a timer that is set may fire: a bound of the model, where what processes number would grow without

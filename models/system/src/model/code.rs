@@ -9,10 +9,12 @@ use quorate_checker::panic_message;
 use super::store::{Reported, Stores};
 use super::{Application, System};
 use crate::ids::inquiry::{Fault, Probed};
-use crate::ids::interned::content_hash;
+use crate::ids::interned::{content_hash, size};
+use crate::ids::model::Network;
 use crate::ids::state::cut_set;
 use crate::ids::tables::Tables;
 use crate::ids::{Code, Id, Input, News, Note, Outcome, Part, Party};
+use crate::processes::process::Observer;
 use crate::processes::{Envelope, Event, Process};
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
@@ -21,7 +23,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
     }
 
     fn step(&self, process: Id, input: Input) -> Outcome {
-        let (after, events) = (self.stores).step((&self.protocol, &self.tables), process, input);
+        let (after, events) = self
+            .promises
+            .watch(&self.tables, (process, input), &|observer| {
+                (self.stores).step((&self.protocol, &self.tables), process, input, observer)
+            });
         let message_id = |envelope| self.message_id(envelope);
         let observed = self.refinement.as_ref().map(|it| it.observed(&events));
         let step = (events, observed.unwrap_or_default());
@@ -78,11 +84,34 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
             .timer_kind(state, &self.stores.timers.get(timer))
     }
 
-    fn withholds(&self, state: &[Id], timers: &[(ProcessId, Id)], withheld: &mut [bool]) {
-        let (state, environment) = (self.typed(state), &self.tables.environment);
+    fn withholds(
+        &self,
+        (state, network): (&[Id], Network),
+        timers: &[(ProcessId, Id)],
+        withheld: &mut [bool],
+    ) {
+        let (state, environment) = (self.typed_with(state, network), &self.tables.environment);
         for (at, &(process, timer)) in timers.iter().enumerate() {
             let timer = self.stores.timers.get(timer);
             withheld[at] = (self.application).withholds(environment, &state, process, &timer);
+        }
+    }
+
+    fn is_recorded(&self, message: Id) -> bool {
+        self.application.is_recorded(&self.envelope(message))
+    }
+
+    fn merge_key(&self, message: Id) -> Option<u64> {
+        self.application.merge_key(&self.envelope(message))
+    }
+
+    fn progress(&self, part: Part) -> u32 {
+        match part {
+            Part::Process(id) => {
+                (self.application).progress(self.stores.processes.get(id).knowledge())
+            }
+            Part::View(id) => size(&*self.views.get(id)),
+            Part::Message(_) => 0,
         }
     }
 
@@ -144,9 +173,15 @@ impl<P: Protocol + 'static> Stores<P> {
         (protocol, tables): (&P, &Tables),
         process: Id,
         input: Input,
+        observer: Option<Observer<'_, P>>,
     ) -> (Process<P>, Vec<Event<P>>) {
         let process = self.processes.get(process);
-        process.after(self.happening(input), protocol, &tables.environment)
+        process.after(
+            self.happening(input),
+            protocol,
+            &tables.environment,
+            observer,
+        )
     }
 
     /// The list of the messages among a process's events, and its outputs.
@@ -179,7 +214,7 @@ impl<P: Protocol + 'static> Stores<P> {
             match note {
                 Note::Step(process, input, accepted) => {
                     let mut accepted = accepted.into_iter();
-                    for mut event in self.step(system, process, input).1 {
+                    for mut event in self.step(system, process, input, None).1 {
                         if let Event::Sent(_, went_out) = &mut event {
                             *went_out = accepted.next().expect("steps are deterministic");
                         }

@@ -17,6 +17,7 @@ pub(crate) mod diagram;
 mod fairness;
 mod journal;
 pub(crate) mod numbering;
+pub mod promises;
 pub mod refinement;
 pub mod scoped;
 pub(crate) mod script;
@@ -26,6 +27,7 @@ pub(crate) mod store;
 
 pub use application::Application;
 use numbering::{Numbering, Renumbered};
+use promises::Promises;
 use refinement::Refinement;
 use state::ViewMemo;
 pub use state::{InternedView, SystemState};
@@ -96,7 +98,13 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) numbering: Option<QuotientBy<P, A>>,
     /// Set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
+    pub(crate) promises: Promises<P>,
+    /// Set by [`System::map_requests`].
+    pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
 }
+
+type MoreRequests<P, V> =
+    Box<dyn Fn(&V, &mut Vec<(ProcessId, <P as Protocol>::Request)>) + Send + Sync>;
 
 /// The function by which a quotient finds canonical forms.
 pub(crate) type CanonicalForm<P, A> = fn(&System<P, A>, &SystemState<P, A>) -> SystemState<P, A>;
@@ -141,7 +149,41 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             permuting: None,
             numbering: None,
             refinement: None,
+            promises: Promises::default(),
+            more_requests: None,
         }
+    }
+
+    /// Stops counting crashes, so that a process may restart any number of times.
+    /// [`Environment::down_max`] still applies.
+    ///
+    /// The states are finite only if a recovery increments nothing, such as an epoch.
+    ///
+    /// # Panics
+    ///
+    /// If the environment has no crash, or no recovery.
+    pub fn allow_any_restarts(&mut self) {
+        let environment = self.environment();
+        assert!(
+            environment.crashes > 0 && environment.recovery,
+            "any number of restarts needs an environment with a crash and with recovery"
+        );
+        self.tables.counts_crashes = false;
+    }
+
+    /// Declares that no trigger of a *leads to* property is true before stabilisation. If there
+    /// is no other kind of liveness property, the search then stores no steps of unstable states.
+    /// It checks the declaration in each of them, and reports a panic if it is false.
+    pub fn liveness_begins_at_stabilisation(&mut self) {
+        self.tables.triggers_are_stable = true;
+    }
+
+    /// Changes the requests that the application may make in each view. Call it before a search.
+    pub fn map_requests(
+        &mut self,
+        change: impl Fn(&A::View, &mut Vec<(ProcessId, P::Request)>) + Send + Sync + 'static,
+    ) {
+        self.more_requests = Some(Box::new(change));
     }
 
     pub(crate) fn on_ids(&self) -> IdSystem<'_> {

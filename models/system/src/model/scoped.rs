@@ -4,6 +4,9 @@
 //! distinct argument, and millions of states share a few thousand processes and views. The function
 //! of such a property must depend on its arguments alone.
 //!
+//! None of them can depend on the absence of a message that is not recorded, so all allow
+//! subsumption.
+//!
 //! The conditions are ordinary [`Condition`]s, so every other checker accepts them too.
 
 use std::sync::Arc;
@@ -13,6 +16,7 @@ use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, OnCase, OnState, OnStep, Property};
 
 use super::{Application, System, SystemState};
+use crate::ids::interned::Interned;
 use crate::ids::model::outline;
 use crate::ids::scope::{Reads, Scope, address, declare, scope_of};
 use crate::processes::{Envelope, Process};
@@ -143,6 +147,23 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
+/// A condition on the view and on all [recorded](Application::is_recorded) messages in flight. It
+/// may depend on their absence, and still allows subsumption.
+pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
+    quantifier: Quantifier,
+    holds: predicate!(&System<P, A>, &A::View, &[Interned<Envelope<P::Message>>]),
+) -> Condition<System<P, A>> {
+    of_states(
+        quantifier,
+        Reads::Recorded,
+        move |system: &System<P, A>, state, wanted| {
+            let in_flight = state.network.in_flight();
+            let recorded = in_flight.filter(|envelope| system.application().is_recorded(envelope));
+            holds(system, &state.view, &recorded.collect::<Vec<_>>()) == wanted
+        },
+    )
+}
+
 /// A condition on each step that changes a process: on that process before and after the step.
 pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
@@ -222,7 +243,7 @@ pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
         if let Some(Scope { reads, .. }) = old.map(scope_of)
             && reads != Reads::Everything
         {
-            let of_canonical = reads != Reads::ProcessStep;
+            let of_canonical = !matches!(reads, Reads::ProcessStep | Reads::Promise);
             declare(
                 Arc::clone(new),
                 Scope {

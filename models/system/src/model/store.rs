@@ -325,6 +325,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }
         let (mut typed, mut requests) = (Vec::new(), Vec::new());
         self.application.requests(&view, &mut typed);
+        if let Some(change) = &self.more_requests {
+            change(&view, &mut typed);
+        }
         for (process, request) in typed {
             requests.push((process, self.stores.requests.intern(process, request)));
         }

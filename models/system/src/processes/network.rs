@@ -4,6 +4,7 @@
 //! not touch it, so of each process there are few.
 
 use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
 
 use derive_where::derive_where;
 use quorate::protocol::{Data, Permute, ProcessId};
@@ -13,6 +14,7 @@ use smallvec::SmallVec;
 use crate::environment::{Environment, NetworkKind};
 use crate::ids::interned::{Identity, Interned};
 use crate::ids::link::{self, Handle};
+use crate::ids::subsumption::probe;
 
 /// A message on its way.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
@@ -39,10 +41,31 @@ impl<M> Envelope<M> {
 }
 
 /// The messages in flight.
-#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+#[derive(Clone, Eq)]
 pub struct Network<M: 'static> {
     /// By sender.
     pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
+}
+
+// Comparing, hashing and printing a hidden network read it too.
+impl<M: PartialEq> PartialEq for Network<M> {
+    fn eq(&self, other: &Self) -> bool {
+        self.outboxes() == other.outboxes()
+    }
+}
+
+impl<M: Hash> Hash for Network<M> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.outboxes().hash(hasher);
+    }
+}
+
+impl<M: Debug> Debug for Network<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (f.debug_struct("Network")
+            .field("outboxes", &self.outboxes()))
+        .finish()
+    }
 }
 
 impl<M> Network<M> {
@@ -53,10 +76,9 @@ impl<M> Network<M> {
     }
 
     pub(crate) fn outboxes(&self) -> &[InternedOutbox<M>] {
-        assert!(
-            !self.outboxes.is_empty(),
-            "a property reads the network, but is declared `without_network`"
-        );
+        if self.outboxes.is_empty() {
+            probe::on_read();
+        }
         &self.outboxes
     }
 }

@@ -62,6 +62,51 @@ pub enum Happening<P: Protocol + 'static> {
     Crash,
 }
 
+/// One call of [`Protocol::step`]. Its effects include those that wait for the disk.
+#[derive_where(Debug)]
+#[non_exhaustive]
+pub struct ProtocolStep<'a, P: Protocol> {
+    /// The process that takes the step.
+    pub process: ProcessId,
+    /// Its state before the step.
+    pub before: &'a P::State,
+    /// The cause of the step.
+    pub input: &'a Input<P>,
+    /// The effects, in order.
+    pub effects: &'a [Effect<P>],
+    /// Its state after the step.
+    pub after: &'a P::State,
+}
+
+impl<'a, P: Protocol> ProtocolStep<'a, P> {
+    /// The sender and the message, if the input is a message.
+    pub fn received(&self) -> Option<(ProcessId, &'a P::Message)> {
+        match self.input {
+            Input::Receive { from, message } => Some((*from, message)),
+            _ => None,
+        }
+    }
+
+    /// The messages that the step sends, each with its receiver.
+    pub fn sent(&self) -> impl Iterator<Item = (ProcessId, &'a P::Message)> + use<'a, P> {
+        self.effects.iter().filter_map(|effect| match effect {
+            Effect::Send { to, message } => Some((*to, message)),
+            _ => None,
+        })
+    }
+
+    /// The outputs that the step emits.
+    pub fn outputs(&self) -> impl Iterator<Item = &'a P::Output> + use<'a, P> {
+        self.effects.iter().filter_map(|effect| match effect {
+            Effect::Emit(output) => Some(output),
+            _ => None,
+        })
+    }
+}
+
+/// Sees each call of the protocol.
+pub(crate) type Observer<'a, P> = &'a dyn Fn(&ProtocolStep<'_, P>);
+
 impl<P: Protocol> Process<P> {
     /// Before its first start.
     pub(crate) fn blank(id: ProcessId, durable: P::Durable) -> Self {
@@ -113,11 +158,14 @@ impl<P: Protocol> Process<P> {
         happening: Happening<P>,
         protocol: &P,
         environment: &Environment,
+        observer: Option<Observer<'_, P>>,
     ) -> (Self, Vec<Event<P>>)
     where
         P: 'static,
     {
+        let before = || (self.state().cloned()).unwrap_or_else(|| protocol.initial(self.id));
         let mut surroundings = Surroundings {
+            observer: observer.map(|observer| (observer, before())),
             id: self.id,
             protocol,
             environment,
@@ -138,6 +186,8 @@ impl<P: Protocol> Process<P> {
 
 /// The surroundings of a process that takes a step: its disk, and the events so far.
 struct Surroundings<'a, P: Protocol> {
+    /// The observer, and the state before the next call of the protocol.
+    observer: Option<(Observer<'a, P>, P::State)>,
     id: ProcessId,
     protocol: &'a P,
     environment: &'a Environment,
@@ -222,6 +272,16 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
     fn look(&mut self, input: &Input<P>, state: &P::State, effects: &[Effect<P>]) {
         self.timers
             .assert_after(self.protocol, input, state, effects);
+        if let Some((observer, before)) = &mut self.observer {
+            observer(&ProtocolStep {
+                process: self.id,
+                before,
+                input,
+                effects,
+                after: state,
+            });
+            before.clone_from(state);
+        }
         for effect in effects {
             let (record, forced) = match effect {
                 Effect::Persist(record) => (record.clone(), true),

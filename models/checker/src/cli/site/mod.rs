@@ -38,7 +38,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     let mut directory = Directory::open(path)?;
     let session = Session::new(line, all);
     let instances: Vec<_> = plan.instances.iter().collect();
-    let reports = session.check_instances(&instances, Engine::default())?;
+    let reports = session.check_instances(&instances, Engine::default(), &mut |_| ())?;
     let mut outcomes: Vec<Outcome> = reports.iter().map(CheckReport::outcome).collect();
     let mut models = Vec::new();
     for reports in reports.chunk_by(|one, next| one.model == next.model) {

@@ -10,7 +10,10 @@ const HEADER: &str = "\
 # An instance is a line with a name. The other lines are about cells of the matrix.";
 
 const LARGER: &str = "needs a larger size";
-const APART: &str = "never together";
+const APART: &str = "cannot occur together";
+const NOT_FOUND: &str = "the search gave up";
+/// Earlier generators wrote this for both, so it proves nothing.
+const APART_OR_NOT_FOUND: &str = "never together";
 const TOO_LARGE: &str = "left to --deep";
 
 /// An instance of the default run.
@@ -27,8 +30,10 @@ pub struct Array {
     pub rows: Vec<Row>,
     /// The cells whose features first occur together at a size beyond the base, with that size.
     pub larger: Vec<Combination>,
-    /// The cells whose features occur together at no size.
+    /// The cells whose features occur together in no run, by an exhaustive search at each size.
     pub apart: Vec<Combination>,
+    /// The cells for which the search found no such run before it reached its limit.
+    pub not_found: Vec<Combination>,
     /// The required cells that no instance within the limit covers.
     pub too_large: Vec<Combination>,
 }
@@ -46,6 +51,7 @@ impl Array {
             match name {
                 LARGER => array.larger.push(combination),
                 APART => array.apart.push(combination),
+                NOT_FOUND | APART_OR_NOT_FOUND => array.not_found.push(combination),
                 TOO_LARGE => array.too_large.push(combination),
                 _ => array.rows.push(Row {
                     name,
@@ -62,6 +68,7 @@ impl Array {
         let cells = [
             (LARGER, &self.larger),
             (APART, &self.apart),
+            (NOT_FOUND, &self.not_found),
             (TOO_LARGE, &self.too_large),
         ];
         let cells = cells.map(|(name, cells)| cells.iter().map(move |cell| (name, *cell)));
@@ -76,10 +83,15 @@ impl Array {
         text
     }
 
+    /// Whether the features of a part of a combination cannot occur together.
+    pub fn is_apart(&self, combination: Combination) -> bool {
+        self.apart.iter().any(|cell| combination.extends(*cell))
+    }
+
     /// The combination at the largest size that a part of it needs. `None` if the features of a
-    /// part never occur together.
+    /// part were never found together.
     pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
-        if self.apart.iter().any(|cell| combination.extends(*cell)) {
+        if (self.apart.iter().chain(&self.not_found)).any(|cell| combination.extends(*cell)) {
             return None;
         }
         let parts = self

@@ -7,6 +7,7 @@ use itertools::Itertools;
 use super::Combination;
 use crate::families::entry::Entry;
 use crate::reports::listed::UsageError;
+use crate::search::Search;
 use crate::search::together::Sign;
 
 /// The values of each flag. A flag that may be repeated can have several.
@@ -29,6 +30,8 @@ pub struct Declaration {
     pub sizes: Vec<Item>,
     /// The written instances that `--deep` adds.
     pub deep_instances: Vec<&'static str>,
+    /// The written instances that do not use the full search.
+    pub searches: Vec<(&'static str, Search)>,
     /// The most states of one instance of the default run.
     pub instance_states_max: usize,
     /// The generator stops adding optional instances to a column at this number of states.
@@ -98,6 +101,8 @@ impl Declaration {
             ("symmetry", "") => self.symmetry.extend(flags(rest)?),
             ("deep", "") => self.deep.extend(flags(rest)?),
             ("deep", "instances") => self.deep_instances.extend(rest.split_whitespace()),
+            ("subsumption", "instances") => self.declare(rest, Search::Subsumption),
+            ("merging", "instances") => self.declare(rest, Search::Merging),
             ("states", "per instance") => self.instance_states_max = states()?,
             ("states", "per column") => self.column_states_max = states()?,
             (_, "") => return Err("unknown keyword, or a missing name".to_owned()),
@@ -110,6 +115,15 @@ impl Declaration {
             _ => return Err("unknown keyword".to_owned()),
         }
         Ok(())
+    }
+
+    fn declare(&mut self, instances: &'static str, search: Search) {
+        (self.searches).extend(instances.split_whitespace().map(|name| (name, search)));
+    }
+
+    /// The flags that turn symmetry on, each with its value.
+    pub fn symmetry_flags(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        (self.symmetry.iter()).flat_map(|(flag, values)| values.iter().map(|value| (*flag, *value)))
     }
 
     pub fn is_empty(&self) -> bool {

@@ -69,6 +69,7 @@ pub fn generate(
         }
         array.larger.extend(part.larger);
         array.apart.extend(part.apart);
+        array.not_found.extend(part.not_found);
         array.too_large.extend(part.too_large);
     }
     Ok(array)
@@ -132,15 +133,21 @@ impl Column<'_> {
             return false;
         };
         let (entry, declaration) = (self.given.entry, self.given.declaration);
+        let mut is_decided = true;
         let occurs = |size: &usize| {
             let mut sized = least;
             sized.size = *size;
             Generated::new(entry, declaration, sized).is_ok_and(|(generated, model)| {
-                model.occur_together(&generated.signs, TOGETHER_STATES_MAX) == Some(true)
+                let found = model.occur_together(&generated.signs, TOGETHER_STATES_MAX);
+                is_decided &= found.is_some();
+                found == Some(true)
             })
         };
         let Some(size) = (least.size..=declaration.sizes.len()).find(occurs) else {
-            self.array.apart.push(cell);
+            match is_decided {
+                true => self.array.apart.push(cell),
+                false => self.array.not_found.push(cell),
+            }
             return false;
         };
         if size > least.size {

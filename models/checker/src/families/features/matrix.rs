@@ -9,7 +9,8 @@ use crate::families::check::AnyModel;
 use crate::families::entry::Entry;
 
 const NO_LIVENESS: &str = "the model guarantees no liveness property under these assumptions";
-const APART: &str = "no run in which they all occur was found, at any declared size";
+const APART: &str = "they cannot occur together: no run has them all, at any declared size";
+const NOT_FOUND: &str = "the search gave up before it found a run in which they all occur";
 
 /// The run that checks a cell.
 pub enum Coverage {
@@ -55,7 +56,8 @@ impl Matrix<'_> {
             Generated::new(self.entry, self.declaration, combination).map_err(|error| error.0)?;
         match sized {
             _ if generated.lacks_liveness(&*model) => Err(NO_LIVENESS.to_owned()),
-            None => Err(APART.to_owned()),
+            None if self.array.is_apart(combination) => Err(APART.to_owned()),
+            None => Err(NOT_FOUND.to_owned()),
             Some(_) => Ok((combination, generated, model)),
         }
     }

@@ -128,8 +128,8 @@ fn the_generator_covers_each_pair_that_can_occur_at_the_smallest_size() {
         "mix-3: red, crash",
         "mix-4: green, blue, crash, longer",
         "needs a larger size: green, blue, crash, longer",
-        "never together: red, blue",
-        "never together: red, blue, crash",
+        "cannot occur together: red, blue",
+        "cannot occur together: red, blue, crash",
     ];
     assert_eq!(lines(&array), expected);
     let in_parallel = generated(&Colours::<false>, &Array::default(), 3).expect("no bug");

@@ -12,6 +12,7 @@ use crate::properties::{End, Memory};
 use crate::search::liveness::{Claim, Finding, Kind, Lasso, Space};
 use crate::search::segmented::BitSet;
 use crate::search::stepper::Plane;
+use crate::search::visited::Number;
 
 /// The results of a search, by the numbers of states.
 pub(super) struct Searched {
@@ -28,7 +29,9 @@ pub(super) struct Decision {
     pub lasso: Option<Lasso>,
     /// Whether what was not explored could refute it.
     pub is_open: bool,
-    /// Whether nothing could.
+    /// The shortest way on which a bound is used up before the goal is met.
+    pub to_bound: Option<Vec<Number>>,
+    /// Whether nothing could refute it.
     pub is_vacuous: bool,
 }
 
@@ -41,10 +44,11 @@ impl Decision {
         let mut decision = Self {
             lasso: None,
             is_open: false,
+            to_bound: None,
             is_vacuous: true,
         };
         for finding in findings {
-            decision.take(finding.unwrap_or(Finding::Bound));
+            decision.take(finding.unwrap_or(Finding::Bound(None)));
         }
         decision
     }
@@ -53,7 +57,15 @@ impl Decision {
         self.is_vacuous &= matches!(finding, Finding::Vacuous);
         match finding {
             Finding::Holds | Finding::Vacuous => {}
-            Finding::Bound => self.is_open = true,
+            Finding::Bound(way) => {
+                self.is_open = true;
+                self.to_bound = self
+                    .to_bound
+                    .take()
+                    .into_iter()
+                    .chain(way)
+                    .min_by_key(Vec::len);
+            }
             Finding::Fails(lasso) => {
                 let length = |lasso: &Lasso| lasso.stem.len() + lasso.cycle.len();
                 let shortest = self.lasso.as_ref().map(length);

@@ -253,7 +253,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         begin: usize,
         visitor: &mut Visitor<'_>,
     ) {
-        let keeps_steps = !self.search.planes.is_empty();
+        let keeps_steps = !self.search.planes.is_empty() && self.stepper.keeps_steps(state);
         if keeps_steps {
             self.part.expansion.begin(expanded.number);
         }

@@ -9,12 +9,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock};
-use std::time::{Duration, Instant};
 
 use stateright::Model;
 
 use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
-use super::memory_limit::MemoryLimit;
+use super::monitor::{Monitor, REPORT_EVERY};
 use super::segmented::{BitSet, Segmented};
 use super::stepper::{Fingerprint, ModelStepper, Plane, Stepper};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
@@ -31,8 +30,6 @@ use verdicts::Replay;
 
 /// How many states a worker takes from the frontier at a time.
 const CHUNK: usize = 512;
-/// How often progress is reported.
-pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 /// Visits every reachable state of `model` and decides each of `properties`; those about fair runs under the
 /// assumptions of `fairness`.
@@ -215,7 +212,6 @@ struct Search<'a> {
     /// The strength of each fairness assumption.
     strengths: Vec<Strength>,
     options: &'a Options<'a>,
-    states_max: usize,
     planes: Vec<Plane>,
     visited: Visited,
     classes: Classes,
@@ -233,8 +229,7 @@ struct Search<'a> {
     caught: Mutex<Option<Caught>>,
     /// That number.
     caught_at: AtomicU32,
-    memory: MemoryLimit,
-    start: Instant,
+    monitor: Monitor<'a>,
 }
 
 /// A worker beside the first. It lives as long as the search, and so does what its allocator keeps for it.
@@ -277,7 +272,6 @@ impl<'a> Search<'a> {
         }
         Self {
             options,
-            states_max: settings.states_max.min(NUMBERS_MAX / 2),
             planes: planes(&claims, options.stop_at),
             visited: Visited::new(options.fingerprint_bits),
             classes: Classes::default(),
@@ -291,8 +285,7 @@ impl<'a> Search<'a> {
             stopped: OnceLock::new(),
             caught: Mutex::default(),
             caught_at: AtomicU32::new(Number::MAX),
-            memory: MemoryLimit::starting_now(options.memory_max),
-            start: Instant::now(),
+            monitor: Monitor::start(settings),
             claims,
             strengths,
         }
@@ -469,19 +462,10 @@ impl<'a> Search<'a> {
 
     /// Whether the search has been stopped, or is to be.
     fn is_stopped(&self) -> bool {
-        let options = self.options;
-        let is_interrupted = |flag: &AtomicBool| flag.load(Ordering::Relaxed);
-        if options.interrupt.is_some_and(is_interrupted) {
-            self.stop(End::Interrupted);
-        } else if options
-            .time_max
-            .is_some_and(|time| self.start.elapsed() >= time)
-        {
-            self.stop(End::Time);
-        } else if self.memory.is_exceeded(self.visited.bytes_peak())
-            || self.unique.load(Ordering::Relaxed) > self.states_max
-        {
-            self.stop(End::Memory);
+        let states = self.unique.load(Ordering::Relaxed);
+        let limit = self.monitor.limit(states, self.visited.bytes_peak());
+        if let Some(end) = limit.or((states > NUMBERS_MAX / 2).then_some(End::Memory)) {
+            self.stop(end);
         }
         self.stopped.get().is_some()
     }
@@ -505,7 +489,7 @@ impl<'a> Search<'a> {
             generated: self.generated.load(Ordering::Relaxed),
             depth: self.depth.load(Ordering::Relaxed),
             frontier: self.frontier.load(Ordering::Relaxed),
-            elapsed: self.start.elapsed(),
+            elapsed: self.monitor.elapsed(),
         }
     }
 }

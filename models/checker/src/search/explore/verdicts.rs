@@ -43,10 +43,13 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 let lasso = decision.lasso.as_ref();
                 let witness = lasso.map(|lasso| self.replay_lasso(lasso));
                 self.validate(&property, witness.as_ref());
-                return Verdict {
-                    is_vacuous: decision.is_vacuous && is_exhausted,
-                    ..Verdict::new(property, witness, is_exhausted && !decision.is_open)
-                };
+                let mut verdict =
+                    Verdict::new(property, witness, is_exhausted && !decision.is_open);
+                verdict.is_vacuous = decision.is_vacuous && is_exhausted;
+                if verdict.witness.is_none() && is_exhausted {
+                    verdict.witness = decision.to_bound.as_ref().map(|way| self.follow_way(way));
+                }
+                return verdict;
             }
             let witness = *self.search.witnesses[index]
                 .lock()

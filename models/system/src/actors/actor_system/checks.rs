@@ -8,7 +8,9 @@ use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::Exhibit;
 use quorate_checker::report::{CheckReport, Engine, RunReport};
 use quorate_checker::request::{Report, Request, run_model};
-use quorate_checker::{Claimed, Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
+use quorate_checker::{
+    Claimed, Condition, Fairness, OnCase, OnState, OnStep, Property, Run, Search,
+};
 
 use super::ActorSystem;
 use crate::model::shown::{OfSystem, Processes};
@@ -130,6 +132,7 @@ fn without_addresses(mut report: Report) -> Report {
 /// Adds the verdict on obsolete messages.
 fn add_forgetting(report: &mut CheckReport, system: &dyn Runner, mut request: Request<'_>) {
     request.settings.properties = Some(&[]);
+    request.settings.search = Search::Full;
     let checked = without_addresses(system.run(&request)).check;
     report.seconds += checked.seconds;
     let stopped = checked

@@ -108,7 +108,7 @@ where
             Happening::Flush => (Happening::Flush, "a flush".to_owned()),
             Happening::Crash => (Happening::Crash, "a crash".to_owned()),
         };
-        let after = || other.after(happening, &self.protocol, self.environment());
+        let after = || other.after(happening, &self.protocol, self.environment(), None);
         let (after, events) = catch_unwind(AssertUnwindSafe(after))
             .map_err(|panic| format!("{what}: one panics: {}", panic_message(&*panic)))?;
         let stay = self.permutation(0);

@@ -1,0 +1,75 @@
+//! Requests with several proposals or reads, as a node makes them when its clients are concurrent.
+
+use itertools::Itertools;
+use quorate::protocol::ProcessId;
+use quorate::raft::{Proposal, Register, Request, Ticket};
+
+use super::Model;
+use super::application::{Clients, View};
+use super::parameters::Parameters;
+use super::properties::AnyRaft;
+use crate::framework::{Framework, RequestOrder};
+
+type Requests = Vec<(ProcessId, Request<Register>)>;
+
+pub(super) fn validate(parameters: &Parameters) -> Result<(), String> {
+    if parameters.framework != Framework::System || parameters.requests != RequestOrder::Orderly {
+        return Err("--batches needs --framework system and --requests orderly".into());
+    }
+    Ok(())
+}
+
+/// Adds batches to the requests of a model's clients.
+pub(super) fn allow<P: AnyRaft>(model: &mut Model<P>) {
+    let clients = model.application().clone();
+    model.map_requests(move |view, requests| {
+        for server in (0..clients.servers).map(ProcessId) {
+            let proposals = proposals(&clients, view, server, requests);
+            if proposals.len() > 1 {
+                requests.push((server, Request::Propose(proposals)));
+            }
+            let reads = reads(&clients, view, server, requests);
+            if reads.len() > 1 {
+                requests.push((server, Request::Read(reads)));
+            }
+        }
+    });
+}
+
+/// One proposal for each command that a server may be given now.
+fn proposals(
+    clients: &Clients,
+    view: &View,
+    server: ProcessId,
+    requests: &Requests,
+) -> Vec<Proposal<u8>> {
+    let mut single = requests.iter().filter_map(|request| match request {
+        (to, Request::Propose(proposals)) if *to == server => proposals.first(),
+        _ => None,
+    });
+    if clients.proposals > 0 {
+        // A command is sent either in a new session or in that of the previous command.
+        let value = |proposal: &&Proposal<u8>| match **proposal {
+            Proposal::OpenSession { ticket, .. } => ticket + 1,
+            Proposal::Command { command, .. } => command.into(),
+        };
+        return single.unique_by(value).cloned().collect();
+    }
+    let origin = None;
+    let all = (1..=clients.commands).map(|command| Proposal::Command { origin, command });
+    let remaining = all.filter(|command| !view.proposed.contains_key(command));
+    single.next().map_or(Vec::new(), |_| remaining.collect())
+}
+
+fn reads(
+    clients: &Clients,
+    view: &View,
+    server: ProcessId,
+    requests: &Requests,
+) -> Vec<(Ticket, ())> {
+    let is_read = |(to, request): &(_, _)| *to == server && matches!(request, Request::Read(_));
+    let may_read = requests.iter().any(is_read);
+    let tickets = 0..Ticket::from(clients.reads);
+    let remaining = tickets.filter(|ticket| may_read && !view.reads.contains(ticket));
+    remaining.map(|ticket| (ticket, ())).collect()
+}

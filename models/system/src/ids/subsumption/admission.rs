@@ -1,0 +1,66 @@
+//! The environments and properties that cannot depend on the absence of a message.
+
+use quorate_checker::quotient::SAME_STEPS;
+
+use crate::environment::{Environment, NetworkKind, Timers};
+use crate::ids::model::{Kind, Outline, Reduction, Subject, outlines};
+use crate::ids::scope::{Reads, Scope, scope_of};
+
+/// Why a subject needs the full search.
+#[derive(Debug)]
+pub struct Declined(pub String);
+
+/// How a property is evaluated.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Method {
+    /// A witness in a state is one in every state that subsumes it, so the search decides it.
+    Decided(Scope),
+    /// An opaque property that is expected to have a witness. The search can only confirm that.
+    Witnessed,
+    /// The check of symmetry, which is evaluated on a sample of the states.
+    Sample,
+}
+
+/// The method of each of a subject's first `count` properties.
+///
+/// # Errors
+///
+/// If the environment or a property can tell that a message is absent.
+pub fn admit(subject: &dyn Subject, count: usize) -> Result<Vec<Method>, Declined> {
+    let decline = |why: &str| Err(Declined(why.to_owned()));
+    let environment: &Environment = &subject.system().tables.environment;
+    if environment.network != NetworkKind::Set || environment.drops > 0 {
+        return decline("it needs --network set and --drops 0");
+    }
+    if environment.stabilises || !matches!(environment.timers, Timers::Asynchronous | Timers::Never)
+    {
+        return decline("accurate timers wait until no message is in flight");
+    }
+    if !matches!(subject.reduction(), Reduction::None | Reduction::Orbits) {
+        return decline("the only quotient that it supports is symmetry");
+    }
+    let is_symmetric = subject.reduction() == Reduction::Orbits;
+    let properties = outlines(subject).take(count);
+    (properties.map(|outline| match outline.name {
+        SAME_STEPS if is_symmetric => Ok(Method::Sample),
+        _ => method(&outline),
+    }))
+    .collect()
+}
+
+fn method(outline: &Outline) -> Result<Method, Declined> {
+    let (scope, name) = (scope_of(outline.goal), outline.name);
+    let is_opaque = matches!(scope.reads, Reads::Everything | Reads::SameSteps(_));
+    match outline.kind {
+        Kind::Eventually | Kind::LeadsTo(_) | Kind::InfinitelyOften | Kind::EventuallyAlways => {
+            Err(Declined(format!("'{name}' is a liveness property")))
+        }
+        _ if !is_opaque => Ok(Method::Decided(scope)),
+        _ if outline.expects_witness() => Ok(Method::Witnessed),
+        // The network is hidden from it, and the search is declined if it looks.
+        Kind::Always | Kind::Sometimes => Ok(Method::Decided(Scope::of(Reads::AllButNetwork))),
+        Kind::EveryStep | Kind::SomeStep => Err(Declined(format!(
+            "'{name}' is a step property without a scope"
+        ))),
+    }
+}

@@ -1,0 +1,169 @@
+//! Evaluates properties on tuples and their messages, on one thread.
+
+use std::sync::atomic::Ordering;
+
+use quorate::protocol::ProcessId;
+
+use super::admission::Method;
+use super::messages::Catalogue;
+use super::probe::unless_read;
+use crate::ids::judge::Judge;
+use crate::ids::model::{Class, Kind, Network, Predicate, Subject};
+use crate::ids::state::{State, parts};
+use crate::ids::{Action, Id, IdSystem, Message, Scratch};
+
+/// A property that is evaluated as it is, without a cache.
+struct Opaque {
+    index: usize,
+    is_of_steps: bool,
+    /// Whether it has read the network. Until then, it is spared the cost of a whole state.
+    reads_network: bool,
+}
+
+pub struct Evidence<'a> {
+    subject: &'a dyn Subject,
+    judge: Judge<'a>,
+    opaque: Vec<Opaque>,
+    /// The check of symmetry.
+    sampled: Option<usize>,
+    messages: Vec<(Message, u32)>,
+    /// The properties with a witness since this was last emptied.
+    pub witnessed: Vec<usize>,
+}
+
+fn alone(state: &[Id]) -> Class<'_> {
+    let canonical = state;
+    Class { state, canonical }
+}
+
+impl<'a> Evidence<'a> {
+    pub fn new(subject: &'a dyn Subject, methods: &[Method]) -> Self {
+        let indexed = || methods.iter().enumerate();
+        let scopes = indexed().filter_map(|(index, method)| match method {
+            Method::Decided(scope) => Some((index, scope.clone())),
+            Method::Witnessed | Method::Sample => None,
+        });
+        let opaque = indexed().filter(|(_, method)| **method == Method::Witnessed);
+        let opaque = opaque.map(|(index, _)| Opaque {
+            index,
+            is_of_steps: (subject.property(index))
+                .is_some_and(|it| matches!(it.kind, Kind::EveryStep | Kind::SomeStep)),
+            reads_network: false,
+        });
+        Self {
+            subject,
+            judge: Judge::with_scopes(subject, scopes),
+            opaque: opaque.collect(),
+            sampled: methods.iter().position(|method| *method == Method::Sample),
+            messages: Vec::new(),
+            witnessed: Vec::new(),
+        }
+    }
+
+    pub fn look_for(&mut self, open: &[usize]) {
+        self.judge.look_for(open);
+        self.opaque.retain(|opaque| open.contains(&opaque.index));
+        self.sampled = self.sampled.filter(|index| open.contains(index));
+    }
+
+    /// Judges a state by the properties with scopes. If `parent` is given, it was judged, and had
+    /// these messages.
+    pub fn scoped_state(
+        &mut self,
+        system: &IdSystem<'_>,
+        (tuple, messages): (&[Id], &[Id]),
+        parent: Option<&[Id]>,
+        catalogue: &mut Catalogue<'_>,
+    ) {
+        (self.judge).state(
+            system,
+            alone(tuple),
+            parent.map(alone),
+            || false,
+            &mut self.witnessed,
+        );
+        let is_new = |id: ProcessId| {
+            parent.is_none_or(|parent| parts(parent).0[id.index()] != parts(tuple).0[id.index()])
+        };
+        self.messages.clear();
+        for &id in messages {
+            let facts = catalogue.facts(id);
+            if is_new(facts.message.from) || is_new(facts.message.to) {
+                self.messages.push((facts.message, facts.link_slot));
+            }
+        }
+        (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
+    }
+
+    /// Whether a step that changes no process can be a witness.
+    pub fn sees_answers(&self, system: &IdSystem<'_>) -> bool {
+        system.tables.has_broken_promise.load(Ordering::Relaxed)
+            || self.opaque.iter().any(|opaque| opaque.is_of_steps)
+    }
+
+    /// Judges a state by the opaque properties.
+    pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
+        let subject = self.subject;
+        self.evaluate_opaque(false, |index, network| {
+            let state = shown(system, tuple, messages, network);
+            subject.evaluate(alone(&state), network, &[Predicate::Witness(index)])
+        });
+    }
+
+    /// Checks symmetry in a state.
+    pub fn sample(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
+        let Some(index) = self.sampled else {
+            return;
+        };
+        let state = &system.joined(tuple, messages);
+        let canonical = &mut state.clone();
+        system.orbit(state, canonical);
+        let (class, witness) = (Class { state, canonical }, [Predicate::Witness(index)]);
+        if self.subject.evaluate(class, Network::Shown, &witness) != 0 {
+            self.witnessed.push(index);
+        }
+    }
+
+    /// Judges an action that leads from a state to the tuple `next`.
+    #[inline]
+    pub fn step(
+        &mut self,
+        system: &IdSystem<'_>,
+        (tuple, messages): (&[Id], &[Id]),
+        action: Action,
+        next: &[Id],
+    ) {
+        let step = (alone(tuple), action, alone(next));
+        (self.judge).step(system, step, |index| self.witnessed.push(index));
+        let subject = self.subject;
+        self.evaluate_opaque(true, |index, network| {
+            let state = shown(system, tuple, messages, network);
+            let next = match network {
+                Network::Hidden => Some(State::from_slice(next)),
+                Network::Shown => system.after(&state, action, &mut Scratch::default()),
+            };
+            next.map_or(0, |next| {
+                subject.evaluate_step((alone(&state), action, alone(&next)), network, &[index])
+            })
+        });
+    }
+
+    #[inline]
+    fn evaluate_opaque(&mut self, is_of_steps: bool, evaluate: impl Fn(usize, Network) -> u64) {
+        for opaque in (self.opaque.iter_mut()).filter(|it| it.is_of_steps == is_of_steps) {
+            let hidden = || unless_read(|| evaluate(opaque.index, Network::Hidden));
+            let bits = (!opaque.reads_network).then(hidden).flatten();
+            opaque.reads_network = bits.is_none();
+            if bits.unwrap_or_else(|| evaluate(opaque.index, Network::Shown)) != 0 {
+                self.witnessed.push(opaque.index);
+            }
+        }
+    }
+}
+
+fn shown(system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], network: Network) -> State {
+    match network {
+        Network::Hidden => State::from_slice(tuple),
+        Network::Shown => system.joined(tuple, messages),
+    }
+}

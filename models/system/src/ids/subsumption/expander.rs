@@ -1,0 +1,451 @@
+//! The successors of a tuple with its messages, on one thread.
+
+use quorate::protocol::ProcessId;
+use smallvec::SmallVec;
+
+use super::Expansion;
+use super::admission::Method;
+use super::antichains::{Antichains, Candidate, NO_PARENT, Number};
+use super::evidence::Evidence;
+use super::messages::{Catalogue, Delivery};
+use crate::ids::cache::{Cache, Key, key};
+use crate::ids::directory::Directory;
+use crate::ids::judge::whole_key;
+use crate::ids::model::{Reduction, Subject};
+use crate::ids::orbits::Smallest;
+use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
+use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
+
+/// Symmetry is checked in this many first states. Of the later ones, a fraction has its properties
+/// evaluated under a permutation, and a smaller fraction has its steps compared.
+const SAMPLE_FIRST: Number = 4096;
+const PERMUTE_EVERY: Number = 8;
+const COMPARE_EVERY: Number = 1024;
+
+/// A state as its tuple, and the messages that are not recorded.
+#[derive(Clone, Default)]
+pub struct Split {
+    pub tuple: State,
+    pub messages: Vec<Id>,
+    /// If it follows a step of a process from a state to which [`Steps::close`] adds nothing: that
+    /// process, and how many messages stem from that state.
+    inherited: Option<(ProcessId, usize)>,
+}
+
+/// Receives a successor, the actions that lead to it, and whether it is to be kept. One that is not
+/// follows an unnoticed crash, and is only judged.
+type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
+
+pub struct Expander<'a> {
+    directory: Directory<'a>,
+    pub steps: Steps<'a>,
+}
+
+pub struct Steps<'a> {
+    subject: &'a dyn Subject,
+    is_symmetric: bool,
+    scratch: Scratch,
+    catalogue: Catalogue<'a>,
+    evidence: Evidence<'a>,
+    progress: Cache<u32>,
+    /// For a tuple with one smallest permutation: its index, and the key of the canonical form.
+    orbits: Cache<(usize, Key)>,
+    /// Buffers that are not in use.
+    spare: Vec<(Split, Vec<Action>)>,
+    image: Vec<Id>,
+}
+
+impl<'a> Expander<'a> {
+    pub fn new(subject: &'a dyn Subject, methods: &[Method]) -> Self {
+        let steps = Steps {
+            subject,
+            is_symmetric: subject.reduction() == Reduction::Orbits,
+            scratch: Scratch::hiding_network(),
+            catalogue: Catalogue::new(subject),
+            evidence: Evidence::new(subject, methods),
+            progress: Cache::default(),
+            orbits: Cache::default(),
+            spare: Vec::new(),
+            image: Vec::new(),
+        };
+        let directory = Directory::new();
+        Self { directory, steps }
+    }
+
+    pub fn begin_batch(&mut self, open: &[usize]) {
+        self.steps.evidence.look_for(open);
+        self.directory.update(self.steps.subject.system().tables);
+    }
+
+    /// The initial states as candidates.
+    pub(super) fn begin(&mut self) -> Expansion {
+        let (steps, mut expansion) = (&mut self.steps, Expansion::default());
+        let system = &steps.subject.system();
+        for state in steps.subject.init_states() {
+            let mut split = steps.split(system, &state);
+            steps.close(system, &mut split, &mut |_| ());
+            expansion.generated += 1;
+            (expansion.candidates).push(steps.candidate(system, &split, NO_PARENT));
+        }
+        steps.evidence.witnessed.clear();
+        expansion
+    }
+
+    /// Judges these states, and finds their successors that are not subsumed.
+    pub(super) fn expand(&mut self, numbers: &[Number], kept: &Antichains) -> Expansion {
+        let (steps, mut expansion) = (&mut self.steps, Expansion::default());
+        let system = &IdSystem {
+            directory: &self.directory,
+            ..steps.subject.system()
+        };
+        for &number in numbers {
+            let (tuple, messages) = kept.state(number);
+            steps.judge(system, tuple, messages, number);
+            let mut visit = |steps: &mut Steps<'a>,
+                             system: &IdSystem<'_>,
+                             next: &mut Split,
+                             _: &[Action],
+                             is_kept: bool| {
+                expansion.generated += 1;
+                if !is_kept {
+                    steps.judge_as_it_is(system, (&next.tuple, &next.messages), Some(tuple));
+                } else if !steps.is_subsumed(system, next, kept) {
+                    steps.close(system, next, &mut |_| ());
+                    (expansion.candidates).push(steps.candidate(system, next, number));
+                }
+            };
+            steps.successors(system, tuple, messages, &mut visit);
+            let witnessed = steps.evidence.witnessed.drain(..);
+            (expansion.witnesses).extend(witnessed.map(|property| (property, number)));
+        }
+        expansion
+    }
+}
+
+impl<'a> Steps<'a> {
+    /// A state of the system as a tuple and its messages.
+    pub fn split(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Split {
+        let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
+        for outbox in parts_mut(&mut tuple).1 {
+            let in_flight = system.outbox(*outbox).in_flight.iter();
+            let (recorded, others): (Vec<_>, Vec<_>) =
+                in_flight.partition(|message| self.catalogue.facts(message.id).is_recorded);
+            *outbox = system.tables.intern_outbox(&recorded);
+            messages.extend(others.iter().map(|message| message.id));
+        }
+        Split {
+            tuple,
+            messages,
+            inherited: None,
+        }
+    }
+
+    fn judge_as_it_is(
+        &mut self,
+        system: &IdSystem<'_>,
+        state: (&[Id], &[Id]),
+        parent: Option<&[Id]>,
+    ) {
+        (self.evidence).scoped_state(system, state, parent, &mut self.catalogue);
+        self.evidence.opaque_state(system, state.0, state.1);
+    }
+
+    /// Judges a kept state. With symmetry it may also judge another state of the orbit, so that a
+    /// property which prefers a process gets a witness that no run confirms.
+    fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
+        self.judge_as_it_is(system, (tuple, messages), None);
+        let is_sampled =
+            |every| self.is_symmetric && (number < SAMPLE_FIRST || number.is_multiple_of(every));
+        let (permutes, compares) = (is_sampled(PERMUTE_EVERY), is_sampled(COMPARE_EVERY));
+        let others = || {
+            system
+                .symmetry()
+                .others((number / PERMUTE_EVERY + number % PERMUTE_EVERY).into())
+        };
+        if permutes && let Some(at) = others().next() {
+            let mut other = State::from_slice(tuple);
+            system.permute(tuple, at, &mut other);
+            self.catalogue.permute(messages, at, &mut self.image);
+            (self.evidence).scoped_state(system, (&other, &self.image), None, &mut self.catalogue);
+        }
+        if compares {
+            self.evidence.sample(system, tuple, messages);
+        }
+    }
+
+    /// Visits the successors that have another tuple.
+    pub fn successors(
+        &mut self,
+        system: &IdSystem<'_>,
+        tuple: &[Id],
+        messages: &[Id],
+        visit: &mut Visit<'_, 'a>,
+    ) {
+        let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
+        actions.clear();
+        system.actions(tuple, &mut self.scratch, &mut actions);
+        let timeouts = actions
+            .iter()
+            .filter(|it| matches!(it, Action::Timeout(..)));
+        let timeouts: SmallVec<[Action; 8]> = timeouts.copied().collect();
+        for &id in messages {
+            let matters = match self.catalogue.delivery(system, tuple, id) {
+                Delivery::Ignored => false,
+                Delivery::Answered => self.evidence.sees_answers(system),
+                Delivery::Other => true,
+            };
+            if matters {
+                actions.push(Action::Deliver(self.catalogue.facts(id).message));
+            }
+        }
+        for &action in &actions {
+            if !self.step(system, (tuple, messages), action, &mut next) {
+                continue;
+            }
+            match action {
+                Action::Crash(..) if self.is_unnoticed(system, tuple, &timeouts, &next.tuple) => {
+                    self.restart(system, &mut next, &mut vec![action], &timeouts, visit);
+                }
+                _ => visit(self, system, &mut next, &[action], true),
+            }
+        }
+        self.spare.push((next, actions));
+    }
+
+    /// Whether the other processes could have taken all their steps before a crash instead of after
+    /// it: it changes no view, and enables no timer.
+    fn is_unnoticed(
+        &mut self,
+        system: &IdSystem<'_>,
+        before: &[Id],
+        timeouts: &[Action],
+        after: &[Id],
+    ) -> bool {
+        let mut enabled = Vec::new();
+        if system.has_withheld_timers(after) {
+            system.timeouts(after, &mut self.scratch, &mut enabled);
+        }
+        before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
+    }
+
+    /// Visits a state after unnoticed crashes. Only a recovery or another crash follows it.
+    fn restart(
+        &mut self,
+        system: &IdSystem<'_>,
+        down: &mut Split,
+        crashes: &mut Vec<Action>,
+        timeouts: &[Action],
+        visit: &mut Visit<'_, 'a>,
+    ) {
+        visit(self, system, down, crashes, false);
+        let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
+        actions.clear();
+        system.faults(&down.tuple, &mut actions);
+        for &action in &actions {
+            // A recovery between two crashes reaches the same states as one after both.
+            let follows = match action {
+                Action::Recover(id) => crashes.len() == 1 && crashes[0].process() == Some(id),
+                _ => matches!(action, Action::Crash(..)),
+            };
+            if follows && self.step(system, (&down.tuple, &down.messages), action, &mut next) {
+                crashes.push(action);
+                if matches!(action, Action::Crash(..))
+                    && self.is_unnoticed(system, &down.tuple, timeouts, &next.tuple)
+                {
+                    self.restart(system, &mut next, crashes, timeouts, visit);
+                } else {
+                    visit(self, system, &mut next, crashes, true);
+                }
+                crashes.pop();
+            }
+        }
+        self.spare.push((next, actions));
+    }
+
+    /// Takes and judges an action. Returns `false`, and no messages, if the tuple stays the same.
+    #[inline]
+    fn step(
+        &mut self,
+        system: &IdSystem<'_>,
+        state @ (tuple, messages): (&[Id], &[Id]),
+        action: Action,
+        next: &mut Split,
+    ) -> bool {
+        let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
+        let is_changed = *next.tuple != *tuple;
+        // An action that only sends is a step in the subsumed states that lack its messages.
+        if is_changed || sent.iter().any(|id| self.stays(system, tuple, *id)) {
+            self.evidence.step(system, state, action, &next.tuple);
+        }
+        if !is_changed {
+            return false;
+        }
+        next.messages.clear();
+        let actor = action.process();
+        let is_any_touched = system.tables.forgetting.by_view && next.tuple[VIEW] != tuple[VIEW];
+        for &id in messages {
+            let Message { from, to, .. } = self.catalogue.facts(id).message;
+            let is_touched = is_any_touched || actor == Some(from) || actor == Some(to);
+            if !is_touched || !(self.catalogue).is_spent(system, &next.tuple, id, &mut self.scratch)
+            {
+                next.messages.push(id);
+            }
+        }
+        next.inherited = actor.map(|actor| (actor, next.messages.len()));
+        for &id in sent {
+            if !next.messages.contains(&id) && self.stays(system, &next.tuple, id) {
+                next.messages.push(id);
+            }
+        }
+        true
+    }
+
+    /// Writes the tuple after an action, and returns all messages that the action sends.
+    #[inline]
+    fn step_tuple<'s>(
+        &mut self,
+        system: &IdSystem<'s>,
+        tuple: &[Id],
+        action: Action,
+        next: &mut State,
+    ) -> &'s [Id] {
+        next.resize(tuple.len(), 0);
+        let is_recorded = |id| self.catalogue.facts(id).is_recorded;
+        system.step_recording(tuple, action, next, &mut self.scratch, is_recorded)
+    }
+
+    /// Whether a message that was just sent is in flight outside the tuple.
+    #[inline]
+    fn stays(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> bool {
+        let facts = *self.catalogue.facts(id);
+        !facts.is_lost
+            && !facts.is_recorded
+            && !(self.catalogue).is_spent(system, tuple, id, &mut self.scratch)
+    }
+
+    /// Takes every delivery and timeout that only adds messages, and reports each to `taken`.
+    pub fn close(
+        &mut self,
+        system: &IdSystem<'_>,
+        Split {
+            tuple,
+            messages,
+            inherited,
+        }: &mut Split,
+        taken: &mut dyn FnMut(Action),
+    ) {
+        let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
+        actions.clear();
+        system.inputs(tuple, &mut actions);
+        actions.retain(|action| matches!(action, Action::Deliver(_)));
+        system.timeouts(tuple, &mut self.scratch, &mut actions);
+        let mut seen = 0;
+        while !actions.is_empty() || seen < messages.len() {
+            let Some(action) = actions.pop().or_else(|| {
+                let message = self.catalogue.facts(messages[seen]).message;
+                let is_old =
+                    inherited.is_some_and(|(actor, old)| seen < old && message.to != actor);
+                seen += 1;
+                match self.catalogue.delivery(system, tuple, message.id) {
+                    Delivery::Ignored => None,
+                    Delivery::Answered if is_old => None,
+                    Delivery::Answered | Delivery::Other => Some(Action::Deliver(message)),
+                }
+            }) else {
+                continue;
+            };
+            let Some(sent) = system.sent_without_change(tuple, action) else {
+                continue;
+            };
+            let count = messages.len();
+            for &id in sent {
+                if !messages.contains(&id) && self.stays(system, tuple, id) {
+                    messages.push(id);
+                }
+            }
+            if messages.len() > count {
+                self.step_tuple(system, tuple, action, &mut next.tuple);
+                if next.tuple == *tuple {
+                    (self.evidence).step(system, (tuple, &messages[..count]), action, tuple);
+                    taken(action);
+                } else {
+                    messages.truncate(count);
+                }
+            }
+        }
+        self.spare.push((next, actions));
+    }
+
+    /// The canonical form of a tuple, and the permutations that lead to it.
+    #[inline]
+    fn canonical(&self, system: &IdSystem<'_>, tuple: &[Id]) -> (State, Smallest) {
+        let mut canonical = State::from_slice(tuple);
+        if !self.is_symmetric {
+            return (canonical, Smallest::from_slice(&[0]));
+        }
+        let smallest = system.smallest_permutations(tuple);
+        if smallest[0] != 0 {
+            system.permute(tuple, smallest[0], &mut canonical);
+        }
+        (canonical, smallest)
+    }
+
+    #[inline]
+    fn is_subsumed(&mut self, system: &IdSystem<'_>, state: &Split, kept: &Antichains) -> bool {
+        let own = whole_key(system, &state.tuple);
+        let (smallest, key) = match self.is_symmetric.then(|| self.orbits.get(own)) {
+            None => (Smallest::from_slice(&[0]), own),
+            Some(Some((at, key))) => (Smallest::from_slice(&[at]), key),
+            Some(None) => {
+                let (tuple, smallest) = self.canonical(system, &state.tuple);
+                let key = whole_key(system, &tuple);
+                if let [at] = smallest[..] {
+                    self.orbits.insert(own, (at, key));
+                }
+                (smallest, key)
+            }
+        };
+        smallest.iter().any(|at| {
+            let summary = (self.catalogue).permute(&state.messages, *at, &mut self.image);
+            kept.subsumes(key, (summary, &self.image), &mut self.catalogue)
+        })
+    }
+
+    pub fn candidate(&mut self, system: &IdSystem<'_>, state: &Split, parent: Number) -> Candidate {
+        let (tuple, smallest) = self.canonical(system, &state.tuple);
+        let mut images: SmallVec<[(_, Vec<Id>); 1]> = SmallVec::new();
+        for at in smallest {
+            let summary = (self.catalogue).permute(&state.messages, at, &mut self.image);
+            if images.iter().all(|(known, _)| *known != summary) {
+                images.push((summary, self.image.clone()));
+            }
+        }
+        Candidate {
+            parent,
+            key: whole_key(system, &tuple),
+            progress: self.progress(system, &tuple),
+            tuple,
+            images,
+        }
+    }
+
+    /// A measure that mostly grows along a run. States with less are expanded first, so that the
+    /// maximal states of a tuple are usually known before it is expanded.
+    fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
+        let mut of = |kind, id, part| {
+            (self.progress).recall(key(kind, id, 0), || system.code.progress(part))
+        };
+        let mut sum = of(0, tuple[VIEW], Part::View(tuple[VIEW]));
+        let (processes, outboxes) = parts(tuple);
+        for (&process, &outbox) in processes.iter().zip(outboxes) {
+            let recorded = system.outbox(outbox).in_flight.len() as u32;
+            sum = (sum.saturating_add(recorded)).saturating_add(of(
+                1,
+                process,
+                Part::Process(process),
+            ));
+        }
+        let counters = Counters::read(tuple);
+        sum.saturating_add(u32::from(counters.crashes) + u32::from(counters.partitions))
+    }
+}

@@ -1,0 +1,248 @@
+//! Sets of messages as unsorted lists of ids, and one thread's facts about each message.
+//!
+//! The order of a list follows from the run that made it, so it does not depend on the ids.
+
+use foldhash::HashMap;
+use quorate::protocol::ProcessId;
+
+use crate::ids::model::Subject;
+use crate::ids::state::parts;
+use crate::ids::{Id, IdSystem, Input, Message, Scratch};
+
+/// What a search needs to know about a message.
+#[derive(Clone, Copy)]
+pub struct Facts<'a> {
+    pub message: Message,
+    pub hash: u64,
+    /// Its number among the messages to its receiver, and among those on its link.
+    inbox_slot: u32,
+    pub link_slot: u32,
+    /// Whether it is removed as soon as it is sent.
+    pub is_lost: bool,
+    /// [`crate::Application::is_recorded`].
+    pub is_recorded: bool,
+    /// [`crate::Application::merge_key`].
+    key: Option<u64>,
+    /// The message under each permutation; empty until it is needed.
+    forms: &'a [Id],
+}
+
+/// What a delivery does to a process.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Delivery {
+    /// Nothing.
+    Ignored,
+    /// The process only sends messages that are not recorded.
+    Answered,
+    /// The tuple may change.
+    Other,
+}
+
+/// What is known about a message and a state of its receiver.
+#[derive(Clone, Copy, Default)]
+struct Cell {
+    delivery: Option<Delivery>,
+    /// Whether the receiver meets the condition of some rule for spent messages.
+    is_past: Option<bool>,
+}
+
+/// A summary of a set of messages.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub struct Summary {
+    /// One of 128 bits for each message. A subset has a subset of the bits.
+    pub bits: Bits,
+    /// The sum of the hashes.
+    pub hash: u64,
+}
+
+pub type Bits = [u64; 2];
+
+/// Whether a set with the first bits can be a subset of one with the second.
+#[inline]
+pub fn may_be_within(one: Bits, other: Bits) -> bool {
+    one[0] & !other[0] == 0 && one[1] & !other[1] == 0
+}
+
+pub struct Catalogue<'a> {
+    subject: &'a dyn Subject,
+    facts: Vec<Facts<'a>>,
+    /// For each process state, a cell for each message to it. A step asks about many messages of
+    /// one process, and these rows answer from a few cache lines.
+    cells: Vec<Vec<Cell>>,
+    /// The number of known messages on each link.
+    links: HashMap<(ProcessId, ProcessId), u32>,
+    /// A message is marked if it has the current stamp.
+    marks: Vec<u64>,
+    stamp: u64,
+}
+
+impl<'a> Catalogue<'a> {
+    pub fn new(subject: &'a dyn Subject) -> Self {
+        Self {
+            subject,
+            facts: Vec::new(),
+            cells: Vec::new(),
+            links: HashMap::default(),
+            marks: Vec::new(),
+            stamp: 0,
+        }
+    }
+
+    #[inline]
+    pub fn facts(&mut self, id: Id) -> &Facts<'a> {
+        if self.facts.len() <= id as usize {
+            self.learn(id);
+        }
+        &self.facts[id as usize]
+    }
+
+    #[cold]
+    fn learn(&mut self, last: Id) {
+        let IdSystem { tables, code, .. } = self.subject.system();
+        for id in self.facts.len() as Id..=last {
+            let record = tables.message(id);
+            let Message { from, to, .. } = record.message;
+            let inbox = self.links.iter().filter(|((_, other), _)| *other == to);
+            let inbox_slot = inbox.map(|(_, count)| count).sum();
+            let link = self.links.entry((from, to)).or_default();
+            *link += 1;
+            self.facts.push(Facts {
+                message: record.message,
+                hash: record.hash as u64,
+                inbox_slot,
+                link_slot: *link - 1,
+                is_lost: record.is_lost && tables.forgetting.is_on,
+                is_recorded: code.is_recorded(id),
+                key: code.merge_key(id),
+                forms: &[],
+            });
+        }
+        self.marks.resize(self.facts.len(), 0);
+    }
+
+    #[inline]
+    fn cell(&mut self, tuple: &[Id], id: Id) -> (&mut Cell, Message) {
+        let Facts {
+            message,
+            inbox_slot,
+            ..
+        } = *self.facts(id);
+        let receiver = parts(tuple).0[message.to.index()] as usize;
+        if self.cells.len() <= receiver {
+            self.cells.resize(receiver + 1, Vec::new());
+        }
+        let row = &mut self.cells[receiver];
+        if row.len() <= inbox_slot as usize {
+            row.resize(inbox_slot as usize + 1, Cell::default());
+        }
+        (&mut row[inbox_slot as usize], message)
+    }
+
+    /// What a message does to its receiver in a tuple. It does nothing if it cannot be delivered.
+    #[inline]
+    pub fn delivery(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> Delivery {
+        let (&mut Cell { delivery, .. }, message) = self.cell(tuple, id);
+        match delivery {
+            _ if !system.can_deliver(tuple, message) => Delivery::Ignored,
+            Some(delivery) => delivery,
+            None => self.learn_delivery(system, tuple, message),
+        }
+    }
+
+    #[cold]
+    fn learn_delivery(
+        &mut self,
+        system: &IdSystem<'_>,
+        tuple: &[Id],
+        message: Message,
+    ) -> Delivery {
+        let receiver = parts(tuple).0[message.to.index()];
+        let outcome = system.outcome(receiver, Input::Receive(message.id));
+        let sent = outcome
+            .sent
+            .map_or(&[][..], |sent| system.tables.list(sent));
+        let is_quiet = outcome.process == receiver
+            && outcome.outputs.is_none()
+            && sent.iter().all(|id| !self.facts(*id).is_recorded);
+        let delivery = match (is_quiet, sent) {
+            (true, []) => Delivery::Ignored,
+            (true, _) => Delivery::Answered,
+            (false, _) => Delivery::Other,
+        };
+        self.cell(tuple, message.id).0.delivery = Some(delivery);
+        delivery
+    }
+
+    /// Whether a message is removed from a tuple because it is spent.
+    #[inline]
+    pub fn is_spent(
+        &mut self,
+        system: &IdSystem<'_>,
+        tuple: &[Id],
+        id: Id,
+        scratch: &mut Scratch,
+    ) -> bool {
+        let (cell, message) = self.cell(tuple, id);
+        let is_past = || system.is_past_for_receiver(tuple, message, scratch);
+        *cell.is_past.get_or_insert_with(is_past) && system.is_spent(tuple, message, scratch)
+    }
+
+    /// Writes a set under the permutation with this index, and returns its summary.
+    #[inline]
+    pub fn permute(&mut self, messages: &[Id], at: usize, permuted: &mut Vec<Id>) -> Summary {
+        permuted.clear();
+        if at == 0 {
+            permuted.extend_from_slice(messages);
+            return self.summary(messages);
+        }
+        for &id in messages {
+            if self.facts(id).forms.is_empty() {
+                self.facts[id as usize].forms = self.subject.system().message_forms(id);
+            }
+            permuted.push(self.facts[id as usize].forms[at]);
+        }
+        self.summary(permuted)
+    }
+
+    #[inline]
+    pub fn summary(&mut self, messages: &[Id]) -> Summary {
+        let mut summary = Summary::default();
+        for &id in messages {
+            let hash = self.facts(id).hash;
+            summary.bits[(hash >> 63) as usize] |= 1 << (hash >> 57 & 63);
+            summary.hash = summary.hash.wrapping_add(hash);
+        }
+        summary
+    }
+
+    /// Marks these messages and no others.
+    #[inline]
+    pub fn mark(&mut self, messages: &[Id]) {
+        self.stamp += 1;
+        for &id in messages {
+            if self.marks.len() <= id as usize {
+                self.learn(id);
+            }
+            self.marks[id as usize] = self.stamp;
+        }
+    }
+
+    #[inline]
+    pub fn is_marked(&self, id: Id) -> bool {
+        self.marks.get(id as usize) == Some(&self.stamp)
+    }
+
+    /// How many of these messages are marked.
+    #[inline]
+    pub fn marked(&self, messages: &[Id]) -> usize {
+        messages.iter().filter(|id| self.is_marked(**id)).count()
+    }
+
+    /// The set of the keys of these messages.
+    pub fn keys(&mut self, messages: &[Id]) -> Vec<u64> {
+        let mut keys: Vec<u64> = (messages.iter().filter_map(|id| self.facts(*id).key)).collect();
+        keys.sort_unstable();
+        keys.dedup();
+        keys
+    }
+}

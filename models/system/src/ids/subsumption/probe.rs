@@ -1,0 +1,52 @@
+//! Notices that a function reads a network that was hidden from it.
+//!
+//! A function that never reads the network has the same result in all states of a tuple.
+
+use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+use quorate_checker::panic_message;
+
+use super::admission::Declined;
+
+thread_local! {
+    /// Whether a hidden network was read; `None` outside [`unless_read`].
+    static WAS_READ: Cell<Option<bool>> = const { Cell::new(None) };
+}
+
+/// Ends a function that has read a hidden network.
+pub fn on_read() -> ! {
+    assert!(
+        WAS_READ.get().is_some(),
+        "a property reads the network, but is declared `without_network`"
+    );
+    WAS_READ.set(Some(true));
+    // Unlike a panic, this prints nothing.
+    resume_unwind(Box::new(()))
+}
+
+/// The result of `code`, or `None` if it has read a hidden network.
+pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
+    let outer = WAS_READ.replace(Some(false));
+    let result = catch_unwind(AssertUnwindSafe(code));
+    let was_read = WAS_READ.replace(outer) == Some(true);
+    (!was_read).then(|| result.unwrap_or_else(|panic| resume_unwind(panic)))
+}
+
+/// Runs the model's code.
+///
+/// # Errors
+///
+/// If it reads a hidden network, or panics. The full search reports a panic with its run.
+pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
+    match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
+        Ok(Some(result)) => Ok(result),
+        Ok(None) => Err(Declined(
+            "an invariant or a guard without a scope reads the network".to_owned(),
+        )),
+        Err(panic) => Err(Declined(format!(
+            "the model panicked: {}",
+            panic_message(&*panic)
+        ))),
+    }
+}

@@ -1,0 +1,130 @@
+//! Turns the way to a kept state into a run of the system itself, and shortens that run.
+
+use super::antichains::{Antichains, NO_PARENT, Node, Number};
+use super::expander::{Expander, Split, Steps};
+use crate::ids::model::{Canonicaliser, Class, IdRun, Kind, Network, Predicate, Subject};
+use crate::ids::state::State;
+use crate::ids::{Action, Id, IdSystem, Scratch};
+
+/// A run that ends in a witness of a property, which the expansion of a state has met. `None` if
+/// the system has no such run by way of that state.
+pub fn witness(
+    subject: &dyn Subject,
+    kept: &Antichains,
+    property: usize,
+    number: Number,
+) -> Option<IdRun> {
+    let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
+    let way = kept.way_to(number);
+    let (initial, mut state, mut actions) =
+        subject.init_states().into_iter().find_map(|initial| {
+            let (mut state, mut actions) = (steps.split(system, &initial), Vec::new());
+            steps.close(system, &mut state, &mut |action| actions.push(action));
+            is_node(steps, system, &state, way[0]).then_some((initial, state, actions))
+        })?;
+    for &node in &way[1..] {
+        let mut successors = successors(steps, system, &state).into_iter();
+        let (next, taken) = successors.find(|(next, _)| is_node(steps, system, next, node))?;
+        state = next;
+        actions.extend(taken);
+    }
+    let endings = successors(steps, system, &state).into_iter();
+    let mut endings = std::iter::once(Vec::new()).chain(endings.map(|(_, taken)| taken));
+    endings.find_map(|ending| {
+        to_witness(
+            subject,
+            property,
+            &initial,
+            &[&actions[..], &ending].concat(),
+        )
+    })
+}
+
+/// Removes steps from a run for as long as it still reaches a witness.
+pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRun {
+    loop {
+        let length = run.steps.len();
+        for at in (0..length).rev() {
+            let mut actions: Vec<Action> = run.steps.iter().map(|(action, _)| *action).collect();
+            if at < actions.len() {
+                actions.remove(at);
+                run = to_witness(subject, property, &run.initial, &actions).unwrap_or(run);
+            }
+        }
+        if run.steps.len() == length {
+            return run;
+        }
+    }
+}
+
+/// Each successor after the steps that only add messages, with all actions that lead to it.
+fn successors(
+    steps: &mut Steps<'_>,
+    system: &IdSystem<'_>,
+    state: &Split,
+) -> Vec<(Split, Vec<Action>)> {
+    let mut all = Vec::new();
+    let (tuple, messages) = (&state.tuple, &state.messages);
+    steps.successors(
+        system,
+        tuple,
+        messages,
+        &mut |steps, system, next, taken, is_kept| {
+            let mut taken = taken.to_vec();
+            if is_kept {
+                steps.close(system, next, &mut |action| taken.push(action));
+            }
+            all.push((next.clone(), taken));
+        },
+    );
+    all
+}
+
+fn is_node(steps: &mut Steps<'_>, system: &IdSystem<'_>, state: &Split, node: Node) -> bool {
+    let candidate = steps.candidate(system, state, NO_PARENT);
+    let mut images = candidate.images.iter();
+    candidate.key == node.key && images.any(|(summary, _)| summary.hash == node.hash)
+}
+
+/// Takes those of the actions that are steps of the system, up to the first witness of a property.
+fn to_witness(
+    subject: &dyn Subject,
+    property: usize,
+    initial: &State,
+    actions: &[Action],
+) -> Option<IdRun> {
+    let (system, forms) = (&subject.system(), Canonicaliser::of(subject));
+    let canonical = |state: &[Id]| {
+        let mut canonical = State::from_slice(state);
+        forms.write(system, state, &mut canonical, None);
+        canonical
+    };
+    let is_of_steps = matches!(
+        subject.property(property)?.kind,
+        Kind::EveryStep | Kind::SomeStep
+    );
+    let is_witness = |state: &[Id]| {
+        let (canonical, witness) = (&canonical(state), [Predicate::Witness(property)]);
+        !is_of_steps && subject.evaluate(Class { state, canonical }, Network::Shown, &witness) != 0
+    };
+    let is_witness_step = |from: &[Id], action: Action, to: &[Id]| {
+        let forms = [canonical(from), canonical(to)];
+        let class = |state, canonical| Class { state, canonical };
+        let step = (class(from, &forms[0]), action, class(to, &forms[1]));
+        subject.evaluate_step(step, Network::Shown, &[property]) != 0
+    };
+    let (mut states, mut taken) = (vec![initial.clone()], Vec::new());
+    let (mut actions, mut scratch) = (actions.iter(), Scratch::default());
+    let mut is_found = is_witness(initial);
+    while !is_found {
+        let (&action, state) = (actions.next()?, &states[taken.len()]);
+        if system.enabled(state).contains(&action)
+            && let Some(next) = system.after(state, action, &mut scratch)
+        {
+            is_found = is_witness(&next) || is_of_steps && is_witness_step(state, action, &next);
+            states.push(next);
+            taken.push(action);
+        }
+    }
+    Some(IdRun::of(states, taken))
+}

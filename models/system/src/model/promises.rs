@@ -1,0 +1,97 @@
+//! Properties of single calls of a protocol: what each message and each output promises.
+//!
+//! A promise is evaluated once for each distinct step of a process, when the tables learn that
+//! step. It therefore costs a search almost nothing.
+
+use std::cell::Cell;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use derive_where::derive_where;
+use foldhash::HashMap;
+use quorate::protocol::Protocol;
+use quorate_checker::{Claimed, Condition, OnStep, Property};
+
+use super::{Application, System};
+use crate::ids::scope::{Reads, Scope, declare};
+use crate::ids::tables::Tables;
+use crate::ids::{Id, Input};
+use crate::processes::process::Observer;
+pub use crate::processes::process::ProtocolStep;
+use crate::processes::{Event, Process};
+
+type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
+type Stepped<P> = (Process<P>, Vec<Event<P>>);
+
+/// Adds the property that `holds` is true of every call of the protocol.
+///
+/// # Panics
+///
+/// If the system has taken a step already, or has 64 promises.
+pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
+    checked: &mut Claimed<System<P, A>>,
+    name: &'static str,
+    holds: impl Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync + 'static,
+) {
+    let property = checked.model.add_promise(name, Box::new(holds));
+    checked.properties.push(property);
+}
+
+#[derive_where(Default)]
+pub(crate) struct Promises<P: Protocol> {
+    all: Vec<Promise<P>>,
+    /// For each step that breaks promises, a bit for each of them.
+    broken: Mutex<HashMap<(Id, Input), u64>>,
+}
+
+impl<P: Protocol> Promises<P> {
+    fn broken(&self) -> MutexGuard<'_, HashMap<(Id, Input), u64>> {
+        self.broken.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes a step of a process, and records the promises that it breaks.
+    pub fn watch(
+        &self,
+        tables: &Tables,
+        step: (Id, Input),
+        take: &dyn Fn(Option<Observer<'_, P>>) -> Stepped<P>,
+    ) -> Stepped<P> {
+        if self.all.is_empty() {
+            return take(None);
+        }
+        let bits = Cell::new(0);
+        let stepped = take(Some(&|call| {
+            for (at, holds) in self.all.iter().enumerate() {
+                bits.set(bits.get() | u64::from(!holds(call)) << at);
+            }
+        }));
+        if bits.get() != 0 {
+            self.broken().insert(step, bits.get());
+            tables.has_broken_promise.store(true, Ordering::Relaxed);
+        }
+        stepped
+    }
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    fn add_promise(&mut self, name: &'static str, holds: Promise<P>) -> Property<Self> {
+        let at = self.promises.all.len();
+        assert!(at < 64, "a system has at most 64 promises");
+        assert!(
+            self.tables.processes.is_empty(),
+            "the promise {name:?} is added after the system has taken a step"
+        );
+        self.promises.all.push(holds);
+        let is_kept: OnStep<Self> = Arc::new(move |system, state, action, _| {
+            let input = system.id_of_action(*action).input();
+            input.is_none_or(|(id, input)| {
+                let process = system.id_of_process(state.processes[id.index()]);
+                system.on_ids().outcome(process, input);
+                let broken = system.promises.broken().get(&(process, input)).copied();
+                broken.is_none_or(|bits| bits >> at & 1 == 0)
+            })
+        });
+        let is_kept = declare(is_kept, Scope::of(Reads::Promise));
+        Property::holds(name, Condition::EveryStep(is_kept))
+    }
+}

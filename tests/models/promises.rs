@@ -1,0 +1,132 @@
+//! Each promise of a message is violated at the step that a bug makes wrong.
+
+use std::collections::BTreeSet;
+
+use quorate::protocol::{Effect, Protocol};
+use quorate::{paxos as synod, raft as consensus, two_phase_commit as commit};
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::instances::instance;
+use quorate_checker::{Options, Settings};
+use quorate_models::catalogue::model;
+use quorate_models::system::explore;
+use quorate_models::{paxos, raft, two_phase_commit};
+
+/// The names of a model's promises, which end its titles.
+fn promises(titles: &'static str) -> BTreeSet<&'static str> {
+    let (_, promises) = titles.split_once("# Promises").unwrap();
+    let names = promises.lines().filter(|line| !line.starts_with(' '));
+    names.filter(|line| !line.is_empty()).collect()
+}
+
+/// Removes the promise that begins with these words.
+fn take(open: &mut BTreeSet<&'static str>, beginning: &str) -> &'static str {
+    let name = *open.iter().find(|it| it.starts_with(beginning)).unwrap();
+    open.take(name).unwrap()
+}
+
+fn assert_broken_by(name: &str, mutant: &str, breaks: &'static str) {
+    let entry = model(name).unwrap();
+    let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
+    let moved = MutantSummary {
+        breaks,
+        ..listed.unwrap()
+    };
+    let report = entry.check_mutant_in(&moved, "", &Settings::default());
+    assert!(
+        report.unwrap().counterexample.is_some(),
+        "{mutant} keeps: {breaks}"
+    );
+}
+
+fn each<P: Protocol>(mut effects: Vec<Effect<P>>, change: fn(&mut Effect<P>)) -> Vec<Effect<P>> {
+    effects.iter_mut().for_each(change);
+    effects
+}
+
+/// Rewrites the effects that match a pattern, and expects a promise to be violated.
+macro_rules! assert_broken_if {
+    ($protocol:ident, $instance:expr, $breaks:expr, $pattern:pat => $change:expr) => {{
+        let named = instance("", $instance, $protocol::parameters::instances());
+        let (parameters, breaks) = (named.unwrap().parameters, $breaks);
+        let mut protocol = $protocol::mutants::unmutated(&parameters);
+        protocol.effects = Some(|_, _, effects| {
+            each(effects, |effect| {
+                if let $pattern = effect {
+                    $change
+                }
+            })
+        });
+        let checked = $protocol::model(&parameters, protocol);
+        let options = Options {
+            stop_at: Some(breaks),
+            ..Options::default()
+        };
+        let found = explore(&checked.model, &checked.properties, &[], &options);
+        assert!(
+            found.verdict(breaks).unwrap().counterexample().is_some(),
+            "{breaks}"
+        );
+    }};
+}
+
+#[test]
+fn each_promise_of_raft_is_broken_by_some_bug() {
+    use consensus::{Message, Output};
+    let open = &mut promises(include_str!("../../models/src/raft/titles.txt"));
+    for (promise, mutant) in [
+        ("a vote is the only one", "length-before-term"),
+        ("a server leads only", "half-is-a-quorum"),
+        ("a changed term", "entries-not-forced"),
+        ("a leader records", "counts-earlier-answers"),
+        ("a commit index", "figure-8"),
+        ("a read is answered", "reads-without-quorum"),
+    ] {
+        assert_broken_by("raft", mutant, take(open, promise));
+    }
+    assert_broken_if!(raft, "election", take(open, "a message carries"),
+        Effect::Send { message: Message::Vote { term, .. }, .. } => *term += 1);
+    assert_broken_if!(raft, "election", take(open, "a request for votes"),
+        Effect::Send { message: Message::RequestVote { last, .. }, .. } => last.index += 1);
+    assert_broken_if!(raft, "replication", take(open, "a leader sends"),
+        Effect::Send { message: Message::AppendEntries { commit, .. }, .. } => *commit += 1);
+    assert_broken_if!(raft, "replication", take(open, "a response states"),
+        Effect::Send { message: Message::Appended { matched, .. }, .. } => *matched += 1);
+    assert_broken_if!(raft, "stranger", take(open, "a client is answered"),
+        Effect::Emit(Output::Opened { session, .. }) => *session += 1);
+    assert!(open.is_empty(), "{open:?}");
+}
+
+#[test]
+fn each_promise_of_paxos_is_broken_by_some_bug() {
+    use synod::Message;
+    let open = &mut promises(include_str!("../../models/src/paxos/titles.txt"));
+    for (promise, mutant) in [
+        ("an Accept", "adopts-lowest"),
+        ("an acceptor's", "promise-omits-accepted"),
+        ("a ballot, promise", "promise-not-forced"),
+        ("a decision", "counts-across-ballots"),
+    ] {
+        assert_broken_by("paxos", mutant, take(open, promise));
+    }
+    assert_broken_if!(paxos, "two-ballots", take(open, "a Prepare"),
+        Effect::Send { message: Message::Prepare { ballot }, .. } => ballot.round += 1);
+    assert!(open.is_empty(), "{open:?}");
+}
+
+#[test]
+fn each_promise_of_two_phase_commit_is_broken_by_some_bug() {
+    use commit::Message;
+    let open = &mut promises(include_str!("../../models/src/two_phase_commit/titles.txt"));
+    for (promise, mutant) in [
+        ("a coordinator commits", "majority-commits"),
+        ("a coordinator forgets", "forgets-before-all-acknowledge"),
+        ("a vote, decision", "abort-while-voting"),
+        ("a prepared participant", "in-doubt-aborts"),
+        ("a new promise", "promise-not-forced"),
+    ] {
+        assert_broken_by("2pc", mutant, take(open, promise));
+    }
+    assert_broken_if!(two_phase_commit, "no-crash", take(open, "a Prepare"),
+        Effect::Send { message: Message::Prepare { retired_below, .. }, .. } => retired_below.number += 1);
+    assert!(open.is_empty(), "{open:?}");
+}
