@@ -77,7 +77,7 @@ fn each_promise_of_raft_is_broken_by_some_bug() {
         ("a vote is the only one", "length-before-term"),
         ("a server leads only", "half-is-a-quorum"),
         ("a changed term", "entries-not-forced"),
-        ("a leader records", "counts-earlier-answers"),
+        ("a leader records", "confirms-earlier-rounds"),
         ("a commit index", "figure-8"),
         ("a read is answered", "reads-without-quorum"),
     ] {

@@ -278,15 +278,14 @@ fn a_report_does_not_depend_on_the_number_of_threads() {
         .iter()
         .find(|it| it.name == "any-log-will-do");
     let (mutant, parameters) = (mutant.unwrap(), raft::parameters::Parameters::default());
-    let model = in_system_or_orbits(Some(parameters.interchangeable()), move || {
-        raft::model(&parameters, mutant.protocol(&parameters))
-    });
+    let model = in_system(move || raft::model(&parameters, mutant.protocol(&parameters)));
     for search in [Search::Subsumption, Search::Merging] {
         let mut reports = [1, 2, 5].into_iter().map(|threads| {
             let mut settings = settings(search);
             settings.options.threads = threads;
             let mut report = run(&*model, &settings);
-            assert!(report.tuples().is_some() && report.states.unique > 16_384);
+            // Smaller searches have batches for only one thread.
+            assert!(report.tuples() > Some(16_384), "{:?}", report.tuples());
             assert!(verdict(&report, mutant.breaks).counterexample.is_some());
             report.seconds = 0.0;
             serde_json::to_string(&report).unwrap()

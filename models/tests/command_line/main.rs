@@ -13,6 +13,7 @@ mod documentation;
 mod examples;
 mod proofs;
 mod reports;
+mod searches;
 mod serving;
 mod sharing;
 

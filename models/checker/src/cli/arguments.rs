@@ -113,8 +113,19 @@ pub fn searches_alone(matches: &ArgMatches) -> bool {
     is_deep(matches) || is_given("memory") || is_given("time")
 }
 
-/// Refuses `--deep` and the limit on states where they have no meaning.
+/// Refuses `--deep`, `--search` and the limit on states where they have no meaning.
 pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
+    let has_own_search = match matches.subcommand() {
+        Some(("simulate", _)) => true,
+        Some(("check", check)) => {
+            last_given(check, "engine").is_some_and(|it: &Engine| *it != Engine::Quorate)
+        }
+        _ => false,
+    };
+    if has_own_search && matches!(search(matches), Search::Subsumption | Search::Merging) {
+        let why = "--search applies only to check and mutants with the default engine: omit it";
+        return Err(UsageError(why.to_owned()));
+    }
     let flag = match (is_deep(matches), states_max(matches)) {
         (true, _) => "deep",
         (false, usize::MAX) => return Ok(()),

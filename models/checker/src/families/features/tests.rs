@@ -243,3 +243,25 @@ fn a_wrong_declaration_is_refused_with_its_cause() {
         assert!(error.contains(cause), "{error}");
     }
 }
+
+#[test]
+fn an_empty_cell_says_whether_its_features_cannot_occur_together_or_the_search_gave_up() {
+    let (entry, declaration) = (&Colours::<false>, &Declaration::of(&Colours::<false>));
+    for (line, reason) in [
+        ("cannot occur together: red, blue", "cannot occur together"),
+        ("the search gave up: red, blue", "gave up"),
+        ("never together: red, blue", "gave up"),
+    ] {
+        let array = &Array::parse(declaration, line).expect("valid");
+        let matrix = Matrix {
+            entry,
+            declaration,
+            array,
+        };
+        let cell = Combination::parse(declaration, "red,blue").expect("valid");
+        assert!(
+            matches!(matrix.coverage(cell), Coverage::Empty(why) if why.contains(reason)),
+            "{line}"
+        );
+    }
+}

@@ -28,7 +28,8 @@ pub struct Candidate {
 /// A state that was kept at some time.
 #[derive(Clone, Copy)]
 pub struct Node {
-    pub parent: Number,
+    parent: Number,
+    depth: u32,
     is_maximal: bool,
     /// The hashes of its tuple and of its messages.
     pub key: Key,
@@ -79,17 +80,9 @@ impl Antichains {
         way
     }
 
-    /// The number of states on the longest way.
-    pub fn depth(&self) -> usize {
-        let mut depths: Vec<u32> = Vec::with_capacity(self.nodes.len());
-        for node in &self.nodes {
-            depths.push(
-                depths
-                    .get(node.parent as usize)
-                    .map_or(1, |depth| depth + 1),
-            );
-        }
-        depths.into_iter().max().unwrap_or(0) as usize
+    /// The number of states on the way to one; 0 for [`NO_PARENT`].
+    pub fn depth(&self, number: Number) -> u32 {
+        self.nodes.get(number as usize).map_or(0, |node| node.depth)
     }
 
     #[inline]
@@ -125,13 +118,13 @@ impl Antichains {
     }
 
     /// Keeps a candidate in place of the states that it subsumes, unless it is subsumed itself.
-    /// Returns its number, and how many messages it has.
+    /// Returns its number.
     pub fn insert(
         &mut self,
         mut candidate: Candidate,
         merges: bool,
         catalogue: &mut Catalogue<'_>,
-    ) -> Option<(Number, u32)> {
+    ) -> Option<Number> {
         let (key, width) = (candidate.key, candidate.tuple.len());
         self.width = width;
         for (summary, messages) in &candidate.images {
@@ -168,11 +161,12 @@ impl Antichains {
         self.states += states.len();
         self.nodes.push(Node {
             parent: candidate.parent,
+            depth: self.depth(candidate.parent) + 1,
             is_maximal: true,
             key,
             hash: summary.hash,
         });
-        Some((number, messages.len() as u32))
+        Some(number)
     }
 
     /// The messages of a candidate, with those of a maximal state that has the same keys.

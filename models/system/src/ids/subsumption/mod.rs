@@ -8,8 +8,6 @@
 //! States are expanded in batches. The threads only read the kept states, and their results are
 //! inserted in the order of the batch, so nothing depends on the number of threads.
 
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate_checker::stepper::Monitor;
@@ -23,17 +21,15 @@ mod evidence;
 mod expander;
 mod messages;
 pub mod probe;
+mod queue;
 pub mod replay;
 
 use admission::{Declined, Method};
 use antichains::{Antichains, Candidate, Number};
 use expander::Expander;
 use messages::Catalogue;
+use queue::Queue;
 
-/// A batch has this fraction of the states that were expanded before it. A larger batch would
-/// expand states that their successors are about to subsume.
-const BATCH_DIVISOR: usize = 256;
-const BATCH_MAX: usize = 4096;
 /// How many states of a batch a thread takes at a time.
 const CHUNK: usize = 32;
 
@@ -74,8 +70,7 @@ struct Search<'a> {
     settings: &'a Settings<'a>,
     expanders: Vec<Expander<'a>>,
     catalogue: Catalogue<'a>,
-    /// The least progress comes first, then the most messages, and then the oldest state.
-    queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
+    queue: Queue,
     result: Subsumed,
 }
 
@@ -98,7 +93,7 @@ pub fn search<'a>(
         settings,
         expanders: threads.map(|_| Expander::new(subject, &methods)).collect(),
         catalogue: Catalogue::new(subject),
-        queue: BinaryHeap::new(),
+        queue: Queue::default(),
         result: Subsumed {
             end: End::Exhausted,
             progress: Progress::default(),
@@ -108,7 +103,6 @@ pub fn search<'a>(
         },
     };
     search.result.end = search.run()?;
-    search.result.progress.depth = search.result.kept.depth();
     Ok(search.result)
 }
 
@@ -117,7 +111,6 @@ impl Search<'_> {
         let mut monitor = Monitor::start(self.settings);
         let initial = probe::guarded(|| self.expanders[0].begin())?;
         self.insert(initial);
-        let mut expanded = 0;
         loop {
             let progress = &mut self.result.progress;
             (progress.unique, progress.frontier) = (self.result.kept.states(), self.queue.len());
@@ -125,14 +118,13 @@ impl Search<'_> {
             if self.has_found_enough() {
                 return Ok(End::Found);
             }
-            let batch = self.next_batch((expanded / BATCH_DIVISOR).clamp(1, BATCH_MAX));
+            let batch = self.queue.batch(&self.result.kept);
             if batch.is_empty() {
                 return Ok(End::Exhausted);
             }
             if let Some(end) = monitor.limit(self.result.kept.states(), 0) {
                 return Ok(end);
             }
-            expanded += batch.len();
             for expansion in self.expand(&batch)? {
                 self.insert(expansion);
             }
@@ -154,12 +146,6 @@ impl Search<'_> {
                 .all(|(witness, method)| witness.is_some() || *method == Method::Sample),
             Mode::Merging => false,
         }
-    }
-
-    fn next_batch(&mut self, size: usize) -> Vec<Number> {
-        let queued = std::iter::from_fn(|| self.queue.pop()).map(|(.., Reverse(number))| number);
-        let maximal = queued.filter(|number| self.result.kept.is_maximal(*number));
-        maximal.take(size).collect()
     }
 
     /// The expansions of the chunks of a batch, in order.
@@ -201,11 +187,10 @@ impl Search<'_> {
         }
         let merges = self.mode == Mode::Merging;
         for candidate in expansion.candidates {
-            let progress = Reverse(candidate.progress);
-            if let Some((number, size)) =
-                (result.kept).insert(candidate, merges, &mut self.catalogue)
-            {
-                self.queue.push((progress, size, Reverse(number)));
+            let (progress, kept) = (candidate.progress, &mut result.kept);
+            if let Some(number) = kept.insert(candidate, merges, &mut self.catalogue) {
+                self.queue.push(number, progress, kept);
+                result.progress.depth = result.progress.depth.max(kept.depth(number) as usize);
             }
         }
     }

@@ -1,0 +1,61 @@
+//! The kinds of search, and the order in which a run reports.
+
+use std::io::Read;
+use std::process::Command;
+
+use quorate_models::catalogue::MODELS;
+
+/// Standard output and standard error, in the order in which they were written.
+fn interleaved(arguments: &str) -> (Option<i32>, String) {
+    let (mut reader, writer) = std::io::pipe().unwrap();
+    let mut child = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
+        .args(arguments.split_whitespace())
+        .env("COLUMNS", "200")
+        .stdout(writer.try_clone().unwrap())
+        .stderr(writer)
+        .spawn()
+        .unwrap();
+    let mut text = String::new();
+    reader.read_to_string(&mut text).unwrap();
+    (child.wait().unwrap().code(), text)
+}
+
+#[test]
+fn a_model_is_summarised_before_the_next_one_is_reported() {
+    let names = MODELS.iter().map(|model| model.name());
+    assert!(
+        names
+            .clone()
+            .take(3)
+            .eq(["two-phase-commit", "paxos", "raft"])
+    );
+    let others = names.filter(|name| !["three-phase-commit", "ledger"].contains(name));
+    let except: String = others.map(|name| format!(" --except {name}")).collect();
+    let (_, text) = interleaved(&format!("--stop-at-states 100 check{except}"));
+    let (before, after) = text.split_once("Three-phase commit: ").expect(&text);
+    assert!(
+        !before.contains(" ledger ") && after.contains(" ledger default: "),
+        "{text}"
+    );
+    assert!(!after.contains("Three-phase commit: "), "{text}");
+}
+
+#[test]
+fn a_report_names_subsumption_and_a_flag_turns_it_off() {
+    let (status, text) = interleaved("check raft --terms 1");
+    assert!(
+        status == Some(0) && text.contains(" maximal states of "),
+        "{text}"
+    );
+    let (status, text) = interleaved("--search full check raft --terms 1");
+    assert!(
+        status == Some(0) && !text.contains("maximal") && !text.contains("symmetr"),
+        "{text}"
+    );
+    let (_, text) = interleaved("--search subsumption check raft --terms 1 --network fifo");
+    assert!(
+        text.contains("instead of subsumption: it needs --network set"),
+        "{text}"
+    );
+    assert_eq!(interleaved("--search merging simulate raft").0, Some(2));
+}
