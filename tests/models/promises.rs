@@ -24,14 +24,16 @@ fn take(open: &mut BTreeSet<&'static str>, beginning: &str) -> &'static str {
     open.take(name).unwrap()
 }
 
+/// The name of the mutant may be followed by flags.
 fn assert_broken_by(name: &str, mutant: &str, breaks: &'static str) {
+    let (mutant, flags) = mutant.split_once(' ').unwrap_or((mutant, ""));
     let entry = model(name).unwrap();
     let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
     let moved = MutantSummary {
         breaks,
         ..listed.unwrap()
     };
-    let report = entry.check_mutant_in(&moved, "", &Settings::default());
+    let report = entry.check_mutant_in(&moved, flags, &Settings::default());
     assert!(
         report.unwrap().counterexample.is_some(),
         "{mutant} keeps: {breaks}"
@@ -77,7 +79,10 @@ fn each_promise_of_raft_is_broken_by_some_bug() {
         ("a vote is the only one", "length-before-term"),
         ("a server leads only", "half-is-a-quorum"),
         ("a changed term", "entries-not-forced"),
-        ("a leader records", "confirms-earlier-rounds"),
+        (
+            "a leader records",
+            "counts-earlier-answers --forgets-spent false",
+        ),
         ("a commit index", "figure-8"),
         ("a read is answered", "reads-without-quorum"),
     ] {

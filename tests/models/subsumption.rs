@@ -239,23 +239,28 @@ fn finds(entry: &dyn Entry, mutant: &str, instance: &'static str, breaks: Option
         report.counterexample.is_some(),
         "{mutant} survives {instance}"
     );
-    let mut instances = entry.instances().into_iter();
-    assert!(instances.any(|it| it.instance == instance && it.by_default));
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headlines() {
     let entry = model("raft").unwrap();
     let instances = entry.instances();
+    let is_default = |name| {
+        instances
+            .iter()
+            .any(|it| it.instance == name && it.by_default)
+    };
+    assert!(
+        ["four-terms", "three-terms", "refinement-three-terms"]
+            .into_iter()
+            .all(is_default)
+    );
     for mutant in entry.mutants() {
         match mutant.instance {
             "figure-8" => finds(entry, mutant.mutant, "four-terms", None),
             "commands" => finds(entry, mutant.mutant, "three-terms", None),
-            other => assert!(
-                instances
-                    .iter()
-                    .any(|it| it.instance == other && it.by_default)
-            ),
+            other => assert!(is_default(other), "{other}"),
         }
     }
 }

@@ -82,7 +82,10 @@ fn main_bounds(parameters: &Value) -> String {
         false => count(parameters, CRASHES),
     });
     bounds.extend((parameters["network"] == "fifo").then(|| "FIFO".to_owned()));
-    bounds.join(", ")
+    let nouns = nouns(parameters).iter();
+    nouns.fold(bounds.join(", "), |text, (generic, specific)| {
+        text.replace(generic, specific)
+    })
 }
 
 /// The processes, the workload, the faults, the network, the disks and the timers of an instance.

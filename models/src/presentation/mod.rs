@@ -42,7 +42,7 @@ fn with(headlines: Vec<Headline>) -> Presentation {
 }
 
 fn refinement() -> Headline {
-    let text = "Explored steps refine the proved {models}";
+    let text = "Refinement of {models}";
     Headline::holds(quorate_system::refinement::REFINES, text)
 }
 

@@ -121,7 +121,8 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
         };
     }
     in_full(line, entry, reports);
-    let is_last = all[checked.len()..].iter().all(|later| is_brief(*later));
+    let shares = |entry: &&dyn Entry| entry.presentation().shared.is_some();
+    let is_last = shares(&entry) && !all[checked.len()..].iter().any(shares);
     // The summary of all models has no blank lines, so that it fits a screen.
     match shared_line(line, checked).filter(|_| is_last) {
         Some(shared) => paragraph(&shared),
@@ -271,7 +272,13 @@ pub fn totals(
     if (reports.iter()).any(|report| report.exhausted && report.stopped.is_some()) {
         paragraph("The verdicts cover only the states within the model's boundary.");
     }
+    // A run says nothing about an instance that skips liveness if others of its model check it.
+    let checks_liveness = |model: &str| {
+        let own = reports.iter().filter(|report| report.model == model);
+        (own.flat_map(|report| &report.properties)).any(|it| kind(it) == "liveness")
+    };
     let skipping = reports.iter().filter(|report| !report.unchecked.is_empty());
+    let skipping = skipping.filter(|report| !checks_liveness(report.model));
     let notes = skipping.map(|report| match report.engine {
         Engine::Quorate => "Liveness was not checked, because symmetry reduction skips it.",
         Engine::StaterightBfs | Engine::StaterightDfs => {
@@ -300,7 +307,7 @@ mod tests {
         CheckReport {
             model: "model",
             instance: instance.to_owned(),
-            parameters: Value::Null,
+            parameters: serde_json::Value::Null,
             engine: Engine::Quorate,
             exhausted: verdicts.iter().all(|(_, _, holds)| holds.is_some()),
             stopped: None,

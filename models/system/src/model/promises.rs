@@ -42,6 +42,8 @@ pub(crate) struct Promises<P: Protocol> {
     all: Vec<Promise<P>>,
     /// For each step that breaks promises, a bit for each of them.
     broken: Mutex<HashMap<(Id, Input), u64>>,
+    /// Whether a model takes steps without the tables, so that a property must repeat them.
+    pub misses_steps: bool,
 }
 
 impl<P: Protocol> Promises<P> {
@@ -83,6 +85,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         );
         self.promises.all.push(holds);
         let is_kept: OnStep<Self> = Arc::new(move |system, state, action, _| {
+            let is_any_broken = system.tables.has_broken_promise.load(Ordering::Relaxed);
+            if !is_any_broken && !system.promises.misses_steps {
+                return true;
+            }
             let input = system.id_of_action(*action).input();
             input.is_none_or(|(id, input)| {
                 let process = system.id_of_process(state.processes[id.index()]);

@@ -99,7 +99,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
     /// # Panics
     ///
     /// If the disk is buffered, because an actor saves and sends in one step.
-    pub fn new(system: System<P, A>) -> Self {
+    pub fn new(mut system: System<P, A>) -> Self {
+        system.promises.misses_steps = true;
         let environment = system.environment().clone();
         assert!(
             environment.disk == Disk::Atomic,

@@ -13,6 +13,8 @@ const BATCH_MAX: usize = 4096;
 /// One of so many states is chosen by depth. A buggy protocol can have infinitely many states with
 /// little progress, and they must not keep the search from a violation.
 const BY_DEPTH_EVERY: usize = 32;
+/// Once a state is deeper than this, the space is probably infinite, and all are chosen by depth.
+const DEPTH_MAX: u32 = 256;
 
 #[derive(Default)]
 pub struct Queue {
@@ -22,6 +24,7 @@ pub struct Queue {
     /// Whether each state was expanded.
     is_taken: Vec<bool>,
     taken: usize,
+    is_too_deep: bool,
 }
 
 impl Queue {
@@ -36,6 +39,7 @@ impl Queue {
         (self.by_progress).push((Reverse(progress), messages, Reverse(number)));
         self.by_depth.push(Reverse((kept.depth(number), number)));
         self.is_taken.push(false);
+        self.is_too_deep |= kept.depth(number) > DEPTH_MAX;
     }
 
     /// The next maximal states to expand; none if the search is complete.
@@ -44,7 +48,7 @@ impl Queue {
         let mut batch = Vec::with_capacity(size);
         while batch.len() < size {
             // Each waiting state is in both heaps.
-            let next = match self.taken.is_multiple_of(BY_DEPTH_EVERY) {
+            let next = match self.is_too_deep || self.taken.is_multiple_of(BY_DEPTH_EVERY) {
                 true => self.by_depth.pop().map(|Reverse((_, number))| number),
                 false => self.by_progress.pop().map(|(.., Reverse(number))| number),
             };
