@@ -177,7 +177,8 @@ fn add_symmetry<F: Family>(
         let argument = arguments.find(|argument| argument.get_long() == flag.strip_prefix("--"));
         argument.is_none_or(|argument| flags.contains_id(argument.get_id().as_str()))
     };
-    if !chosen.is_changed()
+    if !declaration.has_symmetry()
+        || !chosen.is_changed()
         || declaration.symmetry_flags().any(is_given)
         || !F::model(&chosen.parameters).allows_subsumption(settings)
     {
