@@ -184,7 +184,8 @@ async fn opens_a_mutant(page: &Page) -> Result {
 async fn says_how_claims_stand(page: &Page) -> Result {
     page.show(FIGURE_8).await?;
     let violated = "#claims .standing.violated";
-    assert_eq!(page.browser.count(violated).await?, 1);
+    // The commit violates Leader Completeness, and the promise about commit indexes.
+    assert_eq!(page.browser.count(violated).await?, 2);
     let first = page.text("#claims > li").await?;
     assert!(first.contains("violated: "), "{first}");
     let leaders = page.browser.texts("#cluster .role2 b").await?;
