@@ -5,8 +5,11 @@ use std::collections::{HashSet, VecDeque};
 
 use quorate::paxos::State;
 use quorate_checker::Claimed;
+use quorate_checker::entry::{MutantSummary, UsageError, parsed_flags};
 use quorate_checker::quotient::Quotient;
-use quorate_checker::{Answer, Options};
+use quorate_checker::report::{CheckReport, Engine, Outcome};
+use quorate_checker::{Answer, Options, Settings};
+use quorate_models::catalogue::model;
 use quorate_models::paxos::application::{Clients, Value};
 use quorate_models::paxos::ballots::canonical_with_gaps;
 use quorate_models::paxos::liveness::{LIVELOCK, PROGRESS, PROGRESS_OF_LEADER, Unbounded};
@@ -189,4 +192,51 @@ fn each_assumption_of_fairness_is_needed() {
         }
     }
     assert_eq!(needed.len(), 4);
+}
+
+fn with_live_ballots(flags: &str) -> Result<CheckReport, UsageError> {
+    let entry = model("paxos").unwrap();
+    let flags = parsed_flags(entry, flags).unwrap();
+    entry.check(
+        "back-off-three",
+        &flags,
+        Engine::Quorate,
+        &Options::default(),
+    )
+}
+
+#[test]
+fn more_live_ballots_add_states_until_the_bound_excludes_none() {
+    let states = [2, 3, 30].map(|limit| {
+        let report = with_live_ballots(&format!("--acceptors 2 --live-ballots {limit}")).unwrap();
+        assert_eq!(report.outcome(), Outcome::AsExpected, "{limit}");
+        report.states.unique
+    });
+    assert!(states.is_sorted_by(|a, b| a < b), "{states:?}");
+    assert_eq!(states[2], 327_512, "the count without the bound");
+}
+
+#[test]
+fn three_acceptors_with_few_live_ballots_expose_proposers_that_stop_retrying() {
+    let entry = model("paxos").unwrap();
+    for name in ["never-resends", "never-campaigns-again"] {
+        let listed = entry.mutants().into_iter().find(|it| it.mutant == name);
+        let moved = MutantSummary {
+            instance: "back-off-three",
+            breaks: PROGRESS,
+            ..listed.unwrap()
+        };
+        let flags = "--live-ballots 2 --drops 1";
+        let report = entry.check_mutant_in(&moved, flags, &Settings::default());
+        let run = report.unwrap().counterexample.expect(name);
+        assert!(run.cycle.is_some(), "{name}");
+    }
+}
+
+#[test]
+fn live_ballots_are_refused_without_a_time_before_stabilisation() {
+    for flags in ["--stabilises false", "--ballots 3"] {
+        let refused = with_live_ballots(flags).unwrap_err();
+        assert!(refused.0.contains("--live-ballots"), "{refused}");
+    }
 }

@@ -107,7 +107,7 @@ fn count(numbers: &[Number], mark: u16) -> u64 {
     numbers.iter().filter(|(_, kind)| *kind == mark).count() as u64
 }
 
-fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
+pub(super) fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
     let ballots = numbers.iter().filter(|(_, kind)| *kind < BLIND);
     ballots.map(|&(round, proposer)| Ballot {
         round,

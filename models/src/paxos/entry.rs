@@ -10,6 +10,7 @@ use quorate_checker::report::{AddedTable, CheckReport};
 use serde::Serialize;
 
 use super::abstraction::Mapping;
+use super::ballots::ballots;
 use super::bounded_liveness::ALL_LEARN;
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::Unbounded;
@@ -22,7 +23,9 @@ use crate::cost;
 use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
 use crate::framework::Framework;
 use crate::refinable::{HasAbstraction, Refinable, Refinement, Restarts};
+use crate::system::Timers;
 use crate::system::refinement::refine;
+use crate::system::renumbering::bound_unstable_campaigns;
 
 const IN_ACTOR_MODEL: &[Exception] = &[
     Exception::Buffered("promise-not-forced"),
@@ -116,6 +119,9 @@ pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     restarts: Restarts,
+    /// Before stabilisation, retry only while fewer distinct ballots are stored or in flight (0: no limit)
+    #[arg(long, value_name = "COUNT")]
+    live_ballots: u8,
 }
 
 impl HasAbstraction for PaxosEntry {
@@ -135,8 +141,17 @@ impl HasAbstraction for PaxosEntry {
         let Added {
             refinement,
             restarts,
-            ..
+            live_ballots,
         } = &parameters.added;
+        let environment = &parameters.environment;
+        let is_unstable = environment.stabilises && environment.timers != Timers::Accurate;
+        if *live_ballots > 0 && !(is_unstable && parameters.is_unbounded()) {
+            return Err(
+                "--live-ballots bounds the time before stabilisation: give --ballots 0 \
+                 --stabilises true with inaccurate timers, or --live-ballots 0"
+                    .into(),
+            );
+        }
         let has_liveness = parameters.is_unbounded() || parameters.proposers == 1;
         restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
         refinement.validate(parameters.framework, parameters.symmetry)?;
@@ -166,7 +181,13 @@ where
     Unbounded<P>: Send + Sync,
 {
     if parameters.is_unbounded() {
-        return in_quotient(move || unbounded_model(&parameters, protocol(&parameters)));
+        return in_quotient(move || {
+            let mut checked = unbounded_model(&parameters, protocol(&parameters));
+            if let limit @ 1.. = usize::from(parameters.added.live_ballots) {
+                bound_unstable_campaigns(&mut checked.model, move |it| ballots(it).count() < limit);
+            }
+            checked
+        });
     }
     if parameters.framework == Framework::ActorModel {
         return in_actor_system(move || model(&parameters, protocol(&parameters)));

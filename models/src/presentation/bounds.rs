@@ -11,12 +11,13 @@ type Count = (&'static str, &'static str, &'static str);
 const CRASHES: Count = ("crashes", "crash", "crashes");
 
 /// The counts that the summary also shows.
-const MAIN: [Count; 7] = [
+const MAIN: [Count; 8] = [
     ("participants", "participant", "participants"),
     ("transactions", "transaction", "transactions"),
     ("acceptors", "acceptor", "acceptors"),
     ("proposers", "proposer", "proposers"),
     ("ballots", "ballot", "ballots"),
+    ("live_ballots", "live ballot", "live ballots"),
     ("servers", "server", "servers"),
     ("terms", "term", "terms"),
 ];
@@ -122,6 +123,9 @@ pub(super) fn of_instance(parameters: &Value) -> String {
         sizes.extend(early.map(|early| format!("early timeouts only at {{{early}}}")));
     }
     if parameters["ballots"] == 0 {
+        if let Some(live) = sizes.iter_mut().find(|size| size.contains("live ballot")) {
+            live.push_str(" before stabilisation");
+        }
         sizes.push("any number of ballots".to_owned());
     }
     if parameters["terms"] == 0 && parameters["servers"].is_number() {

@@ -92,7 +92,7 @@ pub(crate) fn paxos() -> Presentation {
     let mut presentation = with(vec![
         Headline::holds(AGREEMENT, "agreement").with_bounds_of("three-ballots-crash"),
         Headline::holds(VALIDITY, "validity").with_bounds_of("three-ballots-crash"),
-        Headline::holds(PROGRESS, "progress under partial synchrony").with_bounds_of("back-off"),
+        Headline::holds(PROGRESS, "partial synchrony").with_bounds_of("back-off-three"),
         Headline::violated_in(
             LIVELOCK,
             "duel",

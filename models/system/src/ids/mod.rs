@@ -164,6 +164,9 @@ pub trait Code {
     /// For each of these timers, whether the application withholds it in a state.
     fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
 
+    /// See [`crate::renumbering::bound_unstable_campaigns`].
+    fn allows_unstable_campaign(&self, state: &[Id]) -> bool;
+
     /// [`crate::Application::is_recorded`].
     fn is_recorded(&self, message: Id) -> bool;
 

@@ -118,7 +118,7 @@ impl Renumberer<'_> {
     }
 
     /// The set of all numbers in a state.
-    fn numbers(self, state: &[Id]) -> Id {
+    pub fn numbers(self, state: &[Id]) -> Id {
         let (processes, outboxes) = parts(state);
         let processes = processes.iter().map(|id| self.in_part(Part::Process(*id)));
         let sets = processes.chain(outboxes.iter().map(|id| self.in_outbox(*id)));

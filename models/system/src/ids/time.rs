@@ -94,6 +94,11 @@ impl IdSystem<'_> {
         if mode == Timers::Accurate {
             let turn = self.next_to_campaign(state, &timers);
             timers.retain(|set| !self.kind(*set).campaigns() || Some(set.owner) == turn);
+        } else if self.tables.environment.stabilises
+            && timers.iter().any(|set| self.kind(*set).campaigns())
+            && !self.code.allows_unstable_campaign(state)
+        {
+            timers.retain(|set| !self.kind(*set).campaigns());
         }
         for set in &timers {
             actions.push(Action::Timeout(set.owner, set.timer.id));

@@ -97,6 +97,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
         }
     }
 
+    fn allows_unstable_campaign(&self, state: &[Id]) -> bool {
+        (self.unstable_campaigns.as_ref()).is_none_or(|allows| allows(self, state))
+    }
+
     fn is_recorded(&self, message: Id) -> bool {
         self.application.is_recorded(&self.envelope(message))
     }

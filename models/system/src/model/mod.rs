@@ -96,12 +96,16 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) permuting: Option<Permuting<P, A>>,
     /// Set by [`crate::renumbering::quotient`].
     pub(crate) numbering: Option<QuotientBy<P, A>>,
+    /// Set by [`crate::renumbering::bound_unstable_campaigns`].
+    pub(crate) unstable_campaigns: Option<Guard<P, A>>,
     /// Set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
     pub(crate) promises: Promises<P>,
     /// Set by [`System::map_requests`].
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
 }
+
+type Guard<P, A> = Box<dyn Fn(&System<P, A>, &[Id]) -> bool + Send + Sync>;
 
 type MoreRequests<P, V> =
     Box<dyn Fn(&V, &mut Vec<(ProcessId, <P as Protocol>::Request)>) + Send + Sync>;
@@ -148,6 +152,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             beginning: None,
             permuting: None,
             numbering: None,
+            unstable_campaigns: None,
             refinement: None,
             promises: Promises::default(),
             more_requests: None,

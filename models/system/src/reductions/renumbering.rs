@@ -27,6 +27,26 @@ pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     Quotient::new(system, canonical)
 }
 
+/// Before stabilisation, lets a campaign timer fire only if `allows` accepts the sorted numbers of
+/// the state. Campaigns after stabilisation have no bound.
+///
+/// `allows` must agree on all states of a class, which [`same_steps`] checks.
+///
+/// # Panics
+///
+/// If the model was not made by [`quotient`].
+pub fn bound_unstable_campaigns<P: Protocol + 'static, A: Application<P> + 'static>(
+    classes: &mut Quotient<System<P, A>>,
+    allows: impl Fn(&[Number]) -> bool + Send + Sync + 'static,
+) {
+    let (numbering, _) = classes.model.numbering.expect("the system has a numbering");
+    classes.model.unstable_campaigns = Some(Box::new(move |typed, state| {
+        let (system, code) = (&typed.on_ids(), &Numbered(typed, numbering));
+        let numbers = Renumberer { system, code }.numbers(state);
+        allows(&typed.tables.numbers.sets.get(numbers).numbers)
+    }));
+}
+
 /// The property that a [`quotient`] preserves transitions: see [`Quotient::same_steps`].
 pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     fairness: &[Fairness<Quotient<System<P, A>>>],
