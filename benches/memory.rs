@@ -14,6 +14,9 @@ use quorate_checker::{
 };
 use stateright::Model;
 
+#[path = "checking/actors.rs"]
+mod actors;
+
 #[global_allocator]
 static ALLOCATOR: PeakAlloc = PeakAlloc;
 
@@ -120,6 +123,15 @@ fn main() -> ExitCode {
         }
     }
     println!("{table}");
+    for (name, search) in actors::SEARCHES {
+        let before = ALLOCATOR.current_usage();
+        ALLOCATOR.reset_peak_usage();
+        let (states, peak) = (search(), ALLOCATOR.peak_usage() - before);
+        println!(
+            "paxos register, {name}: {states} states, {} MiB",
+            peak >> 20
+        );
+    }
     match is_within {
         true => ExitCode::SUCCESS,
         false => {

@@ -80,5 +80,5 @@ fn main() -> ExitCode {
         .property(Always, "at most one leader", |_, s| leaders(s) <= 1)
         .property(Sometimes, "a node can win", |_, s| leaders(s) == 1)
         .property(Eventually, "the election ends", |_, s| leaders(s) == 1);
-    quorate_checker::main(model)
+    quorate_checker::actors(model).main()
 }

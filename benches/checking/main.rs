@@ -7,7 +7,8 @@
 //! crashes and a buffered disk, and Gray and Lamport's abstract two-phase commit with 8 resource
 //! managers, a model that knows nothing of Quorate.
 //!
-//! The last group compares the full search, subsumption and Stateright on one instance of Raft.
+//! One group compares the full search, subsumption and Stateright on one instance of Raft, and one
+//! compares the searches of a user's `ActorModel`.
 //!
 //! All searches share one allocator: the system's.
 
@@ -36,6 +37,7 @@ use quorate_models::two_phase_commit::{self as model_of, Model};
 use quorate_models::{catalogue, system};
 use stateright::Model as StaterightModel;
 
+mod actors;
 mod gray_lamport;
 
 use gray_lamport::TwoPhase;
@@ -237,5 +239,18 @@ fn subsumption(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, small, large, subsumption);
+fn actor_model_of_a_user(criterion: &mut Criterion) {
+    let (mut group, mut states) = (group(criterion, "paxos register"), None);
+    for (name, search) in actors::SEARCHES {
+        group.bench_function(name, |bencher| {
+            bencher.iter(|| {
+                let found = search();
+                assert_eq!(found, *states.get_or_insert(found));
+            });
+        });
+    }
+    group.finish();
+}
+
+criterion_group!(benches, small, large, subsumption, actor_model_of_a_user);
 criterion_main!(benches);

@@ -1,5 +1,6 @@
 //! What a person reads: in the Explorer, in counterexamples, in logs.
 
+use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 
 use super::{
@@ -250,19 +251,20 @@ impl<M: StateMachine> Debug for Installing<M> {
 
 impl<M: StateMachine> Debug for Leader<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "leader, durable {}", self.durable)?;
+        write!(f, "leader, durable through {}, matchIndex ", self.durable)?;
+        let each =
+            |index: fn(&Progress<M>) -> _| self.progress.iter().map(index).collect::<Vec<_>>();
+        write!(
+            f,
+            "{:?}, nextIndex {:?}",
+            each(|it| it.matched),
+            each(|it| it.next)
+        )?;
         for (number, progress) in (1..).zip(&self.progress) {
-            let Progress {
-                matched,
-                next,
-                sending,
-                ..
-            } = progress;
-            write!(f, ", {number}: {matched}/{next}")?;
-            match sending {
-                Sending::Probe => write!(f, "?")?,
-                Sending::Pipeline { .. } => {}
-                Sending::Snapshot(sent) => write!(f, " chunk {}", sent.received + 1)?,
+            match &progress.sending {
+                Sending::Probe => {}
+                Sending::Pipeline { .. } => write!(f, ", pipelining to {number}")?,
+                Sending::Snapshot(sent) => write!(f, ", chunk {} to {number}", sent.received + 1)?,
             }
         }
         if !self.reads.is_empty() {

@@ -30,6 +30,7 @@ use quorate_models::two_phase_commit::{self, Model};
 use serde_json::json;
 use stateright::Model as _;
 
+mod actor_models;
 mod browser;
 mod first_minute;
 mod handing_on;
@@ -106,6 +107,7 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
         page::LARGE,
         first_minute::TESTS,
         handing_on::TESTS,
+        actor_models::TESTS,
     ]
     .concat();
     let of_page = of_page.into_iter();

@@ -1,11 +1,13 @@
 //! The protocols in Stateright's `ActorModel`, compared with the same instances in `System`.
 
+use std::cell::Cell;
 use std::collections::HashSet;
 
 use quorate_checker::entry::{ActorMutant, Entry, Subject, parsed_flags};
 use quorate_checker::report::{CheckReport, Engine, Outcome};
 use quorate_checker::{Options, Settings};
 use quorate_models::catalogue::model;
+use quorate_models::entry::in_actor_system;
 use quorate_models::system::{ActorSystem, Environment, NetworkKind, OfSystem};
 use quorate_models::two_phase_commit;
 
@@ -16,15 +18,23 @@ fn entry(name: &str) -> &'static dyn Entry {
 }
 
 fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
+    check_by(Engine::Quorate, name, instance, flags)
+}
+
+fn check_by(engine: Engine, name: &str, instance: &str, flags: &str) -> CheckReport {
     let flags = parsed_flags(entry(name), flags).expect("valid flags");
-    let report = entry(name).check(instance, &flags, Engine::Quorate, &Options::default());
+    let report = entry(name).check(instance, &flags, engine, &Options::default());
     report.expect("valid parameters")
 }
 
 /// The numbers of states and steps, and each verdict with the length of its counterexample. Names are
 /// left out, because three-phase commit names agreement differently in the two frameworks.
 fn results(report: &CheckReport) -> impl PartialEq + std::fmt::Debug + use<> {
-    let verdicts = report.properties.iter().map(|p| {
+    let own = report
+        .properties
+        .iter()
+        .filter(|p| !p.name.starts_with("the ActorModel") || p.holds != Some(true));
+    let verdicts = own.map(|p| {
         let safety_run = p.counterexample.as_ref().filter(|run| run.cycle.is_none());
         (p.kind, p.holds, safety_run.map(|run| run.steps.len()))
     });
@@ -35,10 +45,31 @@ fn results(report: &CheckReport) -> impl PartialEq + std::fmt::Debug + use<> {
     )
 }
 
+/// Stateright's search steps the `ActorModel` itself, without Quorate's tables.
+fn assert_stateright_confirms(ours: &CheckReport, instance: &str, flags: &str) {
+    let theirs = check_by(Engine::StaterightDfs, ours.model, instance, flags);
+    let counts = |it: &CheckReport| (it.states.unique, it.states.generated);
+    assert!(ours.exhausted && theirs.exhausted, "{instance} {flags}");
+    assert_eq!(
+        counts(ours),
+        counts(&theirs),
+        "{} {instance} {flags}",
+        ours.model
+    );
+    for verdict in &theirs.properties {
+        let own = ours.properties.iter().find(|it| it.name == verdict.name);
+        assert_eq!(own.unwrap().holds, verdict.holds, "{}", verdict.name);
+    }
+}
+
 fn assert_frameworks_agree(name: &str, instance: &str, flags: &str) {
     let [system, actors] = ["system", "actor-model"]
         .map(|framework| check(name, instance, &format!("--framework {framework} {flags}")));
-    assert!(actors.exhausted, "{name} {instance} {flags}");
+    assert_stateright_confirms(
+        &actors,
+        instance,
+        &format!("--framework actor-model {flags}"),
+    );
     assert_eq!(
         results(&system),
         results(&actors),
@@ -96,12 +127,16 @@ fn one_campaigner_raises_no_false_alarm_with_features_that_need_the_timers_of_fo
 
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
-fn both_frameworks_agree_on_the_default_parameters_and_on_every_actor_instance_that_both_express() {
+fn staterights_search_confirms_the_default_parameters_and_every_actor_instance() {
     for name in PROTOCOLS {
         assert_frameworks_agree(name, "default", "");
         for listed in entry(name).instances() {
-            if listed.instance.starts_with("actor-") && listed.parameters["campaigns"] != "leader" {
-                assert_frameworks_agree(name, listed.instance, "");
+            match listed.instance {
+                other if !other.starts_with("actor-") => {}
+                own if listed.parameters["campaigns"] == "leader" => {
+                    assert_stateright_confirms(&check(name, own, ""), own, "");
+                }
+                shared => assert_frameworks_agree(name, shared, ""),
             }
         }
     }
@@ -241,4 +276,39 @@ fn the_actor_model_detects_every_mutant_that_needs_no_buffered_disk() {
         .map(|name| entry(name).mutants().len())
         .sum();
     assert_eq!(assert_found(|_, _| true) + needing, all);
+}
+
+#[test]
+fn tables_that_differ_from_the_actor_model_fail_the_comparison() {
+    // The first build is for the tables, and the later ones are for the `ActorModel`.
+    let violated = |mutant: &'static str, crashes: u8| {
+        let is_first = Cell::new(true);
+        let model = in_actor_system(move || {
+            let mut parameters = two_phase_commit::parameters::Parameters {
+                participants: 2,
+                ..Default::default()
+            };
+            let is_first = is_first.replace(false);
+            parameters.environment.crashes = if is_first { crashes } else { 1 };
+            let mut mutants = two_phase_commit::mutants::MUTANTS.iter();
+            let protocol = match mutants.find(|it| is_first && it.name == mutant) {
+                Some(mutant) => mutant.protocol(&parameters),
+                None => two_phase_commit::mutants::unmutated(&parameters),
+            };
+            two_phase_commit::model(&parameters, protocol)
+        });
+        let named = ("2pc", String::new(), serde_json::Value::Null);
+        let report = model.check(named, Engine::Quorate, &Options::default());
+        let violated = report
+            .properties
+            .iter()
+            .filter(|it| it.holds == Some(false));
+        Vec::from_iter(violated.filter_map(|it| it.name.strip_prefix("the ActorModel ")))
+    };
+    assert_eq!(violated("", 1), [""; 0]);
+    assert_eq!(violated("", 2), ["has the same transitions"]);
+    assert_eq!(
+        violated("any-yes-commits", 1)[0],
+        "takes each step of a process"
+    );
 }

@@ -7,10 +7,12 @@ use quorate_checker::report::{CheckReport, PropertyReport};
 mod actors;
 mod builder;
 mod command_line;
+mod exact;
 mod fairness;
 mod paxos;
 mod program;
 mod same_search;
+mod searches;
 mod view;
 
 fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {

@@ -1,24 +1,23 @@
 //! State counts and safety verdicts equal those of Stateright's own search.
 
-use std::borrow::Cow;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use quorate_checker::{Checkable, ModelCheck};
-use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Out, model_timeout};
+use quorate_checker::CheckableActor;
+use stateright::actor::{ActorModel, LossyNetwork};
 use stateright::{Checker, Expectation, Model};
 
-use crate::actors::{DUPLICATING, NETWORKS, ORDERED, dice, network, register, upload};
+use crate::actors::{DUPLICATING, NETWORKS, dice, register, upload};
+use crate::exact::both_ways;
 use crate::property;
 
 /// The verdicts on the model's properties, on which both searches agree.
 fn verdicts<A, H>(model: ActorModel<A, (), H>) -> Vec<bool>
 where
-    A: Actor<Msg: Ord + Send + Sync, Timer: Ord + Send + Sync> + Clone,
-    H: Clone + Debug + Hash,
-    ActorModel<A, (), H>: Checkable,
+    A: CheckableActor + Clone,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    let report = ModelCheck::new(model.clone()).check();
+    let report = both_ways(&model);
     let properties = model.properties();
     // Stateright stops when every property has a discovery, so it gets one that never has.
     let model = model.property(Expectation::Always, "true", |_, _| true);
@@ -74,45 +73,4 @@ fn both_searches_agree_on_random_choices() {
         let model = dice(network).lossy_network(loss);
         assert_eq!(verdicts(model), [false, false], "{network}");
     }
-}
-
-/// Passes a token, which is a running timer, to the other actor.
-#[derive(Clone)]
-struct Runner;
-
-impl Actor for Runner {
-    type Msg = ();
-    type State = ();
-    type Timer = ();
-    type Storage = ();
-    type Random = ();
-
-    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) {
-        if id == Id::from(0) {
-            out.set_timer((), model_timeout());
-        }
-    }
-
-    fn on_timeout(&self, id: Id, _: &mut Cow<()>, (): &(), out: &mut Out<Self>) {
-        out.send(Id::from(1 - usize::from(id)), ());
-    }
-
-    fn on_msg(&self, _: Id, _: &mut Cow<()>, _: Id, (): (), out: &mut Out<Self>) {
-        out.set_timer((), model_timeout());
-    }
-}
-
-/// `docs/checking.md` lists this limit.
-#[test]
-fn both_searches_confuse_states_that_differ_only_in_the_owner_of_a_timer() {
-    let model = ActorModel::new((), ())
-        .actors([Runner, Runner])
-        .init_network(network(ORDERED))
-        .property(Expectation::Sometimes, "passed", |_, state| {
-            state.timers_set[1].iter().count() == 1
-        });
-    let after_one_step = |state| model.next_states(&state).remove(0);
-    let passed = after_one_step(after_one_step(model.init_states().remove(0)));
-    assert_eq!(passed.timers_set[1].iter().count(), 1);
-    assert_eq!(verdicts(model), [false]);
 }

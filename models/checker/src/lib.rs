@@ -2,9 +2,10 @@
 //!
 //! | to | use |
 //! | --- | --- |
-//! | give a model a command line and the Explorer | [`main`] |
+//! | check an `ActorModel` | [`actors`] |
+//! | give any model a command line and the Explorer | [`main`] |
 //! | check a model in a test | [`assert_properties`] |
-//! | add a [`Property`] or a [`Fairness`] assumption to either | [`ModelCheck`] |
+//! | add a [`Property`] or a [`Fairness`] assumption, symmetry or limits | [`ModelCheck`] |
 //! | give a model flags, named instances and mutants | [`entry::Family`] and [`cli::CommandLine`] |
 //! | get verdicts and runs with the model's own types | [`explore`] |
 //!
@@ -105,7 +106,7 @@ mod search;
 
 pub use stateright;
 
-pub use cli::model_check::{ModelCheck, assert_properties, main};
+pub use cli::model_check::{ModelCheck, actors, assert_properties, main};
 pub use families::{check, instances};
 pub use properties::validate::validate;
 pub use properties::{
@@ -113,8 +114,10 @@ pub use properties::{
     OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
 };
 pub use reports::{presentation, report, shown, svg, tours, words};
+pub use search::actors::CheckableActor;
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
-pub use search::explore::{explore, explore_with, panic_message};
+pub use search::explore::{explore_with, panic_message};
+pub use search::model_stepper::explore;
 pub use search::simulate::{simulate, simulate_with};
 pub use search::stateright_engine::{StaterightSearch, check_with_stateright};
 pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};

@@ -27,6 +27,9 @@ static TITLES: LazyLock<String> = LazyLock::new(|| {
     lists.join("\n")
 });
 
+/// The text of the headlines of instances in Stateright's `ActorModel`.
+const IN_ACTORS: &str = "ActorModel";
+
 /// The title of a property of any model.
 pub(crate) fn title(name: &str) -> &str {
     with(Vec::new()).title(name)
@@ -59,10 +62,12 @@ pub(crate) fn two_phase_commit() -> Presentation {
             "gone-for-good",
             "blocks if the coordinator never recovers",
         ),
+        Headline::holds_in(atomic_commit::AGREEMENT, "actor-three", IN_ACTORS),
+        Headline::holds_in(IN_DOUBT_DECIDES, "actor-three", IN_ACTORS),
     ]);
     presentation.heading = Some("Two-phase commit");
     presentation.shared = Some(refinement());
-    presentation.actor_instance = Some("actor-crash");
+    presentation.actor_instance = Some("actor-three");
     presentation.alias = Some("2pc");
     presentation
 }
@@ -98,10 +103,16 @@ pub(crate) fn paxos() -> Presentation {
             "duel",
             "proposers may duel forever under asynchrony",
         ),
+        Headline::holds_in(AGREEMENT, "actor-three", IN_ACTORS),
+        Headline::holds_in(
+            paxos::bounded_liveness::ALL_LEARN,
+            "actor-progress-three",
+            IN_ACTORS,
+        ),
     ]);
     presentation.heading = Some("Paxos");
     presentation.shared = Some(refinement());
-    presentation.actor_instance = Some("actor-crash");
+    presentation.actor_instance = Some("actor-three");
     presentation
 }
 
@@ -120,10 +131,16 @@ pub(crate) fn raft() -> Presentation {
             "split-votes",
             "votes may split forever under asynchrony",
         ),
+        Headline::holds_in(STATE_MACHINE_SAFETY, "actor-three", IN_ACTORS),
+        Headline::holds_in(
+            raft::sole_candidate::ELECTED,
+            "actor-progress",
+            "ActorModel, 1 candidate",
+        ),
     ]);
     presentation.heading = Some("Raft");
     presentation.shared = Some(refinement().with_bounds_of("refinement-three-terms"));
-    presentation.actor_instance = Some("actor-crash");
+    presentation.actor_instance = Some("actor-three");
     presentation
 }
 

@@ -28,7 +28,7 @@ pub(crate) mod predicates;
 pub(crate) mod promises;
 pub mod properties;
 pub mod shown;
-mod sole_candidate;
+pub(crate) mod sole_candidate;
 pub mod spent;
 pub mod steadiness;
 pub mod terms;

@@ -15,7 +15,7 @@ use crate::system::{NetworkKind, Timers};
 
 const CANDIDATE: ProcessId = ProcessId(0);
 
-pub(super) const ELECTED: &str = "the only candidate is elected unless it crashes";
+pub(crate) const ELECTED: &str = "the only candidate is elected unless it crashes";
 pub(super) const COMMITTED: &str = "all servers commit the only leader's log unless it crashes";
 
 /// The properties that apply under these parameters.

@@ -48,7 +48,7 @@ fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
 }
 
 #[test]
-fn staterights_explorer_opens_on_the_actor_model_with_names_and_its_own_diagram() {
+fn staterights_explorer_opens_on_the_actor_model_with_names_and_three_acceptors() {
     let [page, script, status, states] = explored(
         "explore paxos --stateright",
         ["/", "/app.js", "/.status", "/.states/0/0"],
@@ -58,7 +58,7 @@ fn staterights_explorer_opens_on_the_actor_model_with_names_and_its_own_diagram(
         "{page}"
     );
     let status: Value = serde_json::from_str(&status).expect("JSON");
-    assert_eq!(status["model"], "paxos (actor-crash)");
+    assert_eq!(status["model"], "paxos (actor-three)");
     let first = status["properties"][0][1].as_str().expect("a name");
     assert!(first.starts_with("Agreement"), "{first}");
     let states: Value = serde_json::from_str(&states).expect("JSON");
@@ -74,7 +74,7 @@ fn staterights_explorer_opens_on_the_actor_model_with_names_and_its_own_diagram(
     );
     let svg = delivery["svg"].as_str().expect("a diagram");
     assert!(
-        svg.contains("svg-event-line") && svg.contains(" acceptor 2</text>"),
+        svg.contains(">acceptor 3</text>") && !svg.contains("Timeout("),
         "{svg}"
     );
 }

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use super::json::Seeds;
 use super::layout::{Table, count, counted, paragraph, print};
 use super::line::CommandLine;
-use super::verdict::{Shown, kind, rank};
+use super::verdict::{NOTHING_CHECKED, Shown, kind, rank};
 use crate::families::entry::Entry;
 use crate::families::selection::Selection;
 use crate::families::swarm;
@@ -345,6 +345,9 @@ pub fn failure(report: &CheckReport) -> Option<String> {
             };
             parts.push((format!("{}: {verdict}", property.name), lines));
         }
+    }
+    if report.properties.is_empty() {
+        parts.push((NOTHING_CHECKED.to_owned(), Vec::new()));
     }
     parts.push((format!("Search: {}.", search_line(report)), Vec::new()));
     let text = |(heading, lines)| std::iter::once(heading).chain(lines).join("\n  ");

@@ -10,7 +10,6 @@ use super::line::CommandLine;
 use crate::families::entry::{Entry, Subject, find, no_flags};
 use crate::families::features::{Matrix, declared};
 use crate::families::instances::DEFAULT;
-use crate::properties::End;
 use crate::reports::listed::UsageError;
 use crate::reports::report::{CheckReport, Engine};
 use crate::search::Settings;
@@ -175,12 +174,7 @@ impl Planned<'_> {
             ..settings
         };
         let mut report = (self.entry).check_with(&self.instance, &self.flags, engine, &settings)?;
-        if !report.exhausted
-            && report.states.unique > settings.states_max
-            && report.stopped == End::Memory.stopped()
-        {
-            report.stopped = Some("at the limit on states".to_owned());
-        }
+        report.note_states_max(settings.states_max);
         Ok(report)
     }
 

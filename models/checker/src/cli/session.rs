@@ -18,6 +18,7 @@ use super::plan::{Plan, Planned};
 use super::progress::{self, Watch};
 use super::shard::Work;
 use super::swarm::ShortSwarm;
+use super::verdict::NOTHING_CHECKED;
 use super::{arguments, lanes, summary};
 use crate::families::entry::{ActorMutant, Entry, Subject, find};
 use crate::families::swarm;
@@ -436,7 +437,12 @@ impl<'a> Session<'a> {
                     Format::Table => printer.simulated(&report, seeds()),
                 }
                 // Walks are never exhaustive, so finding no violation is a success.
+                let is_empty = report.properties.is_empty() && report.unchecked.is_empty();
                 Ok(match report.outcome() {
+                    Outcome::NotExhausted if is_empty && !arguments::wants_swarm(flags) => {
+                        eprintln!("{NOTHING_CHECKED}");
+                        Outcome::NotExhausted
+                    }
                     Outcome::NotExhausted => Outcome::AsExpected,
                     outcome => outcome,
                 })

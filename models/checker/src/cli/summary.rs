@@ -9,10 +9,10 @@ use super::cells::Cells;
 use super::layout::{self, counted, paragraph, print};
 use super::line::CommandLine;
 use super::shard::Shard;
-use super::verdict::{Shown, kind};
+use super::verdict::{NOTHING_CHECKED, Shown, kind};
 use crate::families::entry::Entry;
 use crate::reports::presentation::{Headline, Presentation};
-use crate::reports::report::{CheckReport, Engine, Outcome};
+use crate::reports::report::{CheckReport, Engine, Outcome, WHEN_DECIDED};
 
 /// The summary is laid out for this many columns, also on a wider terminal.
 const WIDTH_MAX: usize = 80;
@@ -264,11 +264,25 @@ pub fn totals(
         }
         let passed = shard.map_or("Passed".to_owned(), |shard| format!("Shard {shard} passed"));
         let other = if cells.cut_short > 0 { " other" } else { "" };
-        let text =
-            format!("{passed}: every{other} search was exhaustive, and no verdict was unexpected");
+        let stopped = reports.iter().filter(|report| !report.exhausted);
+        let text = match stopped
+            .filter_map(|report| report.stopped.as_deref())
+            .next()
+        {
+            Some(WHEN_DECIDED) => format!("{passed}: the search stopped {WHEN_DECIDED}"),
+            Some(why) => format!(
+                "{passed} within a bound: the search stopped {why}, and checked no longer run"
+            ),
+            None => format!(
+                "{passed}: every{other} search was exhaustive, and no verdict was unexpected"
+            ),
+        };
         style(text).green().to_string()
     };
     paragraph(&format!("{}.", trouble(reports).unwrap_or_else(passed)));
+    if reports.iter().any(|report| report.properties.is_empty()) {
+        paragraph(NOTHING_CHECKED);
+    }
     if (reports.iter()).any(|report| report.exhausted && report.stopped.is_some()) {
         paragraph("The verdicts cover only the states within the model's boundary.");
     }

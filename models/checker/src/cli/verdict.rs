@@ -5,6 +5,9 @@ use console::{Style, StyledObject};
 use crate::properties::SAME_STEPS;
 use crate::reports::report::{CheckReport, PropertyReport};
 
+pub const NOTHING_CHECKED: &str =
+    "No property was checked. Add one to the model; a wrapper must forward `Model::properties`.";
+
 /// The kind of a property, in the terms of the literature.
 pub fn kind(property: &PropertyReport) -> &'static str {
     match property.kind {
@@ -44,7 +47,7 @@ impl Shown {
             (Some(false), true) => Self::Violated,
             (Some(false), false) => Self::ViolatedAsExpected,
             (None, _) => Self::Undecided,
-            (Some(true), _) if !report.exhausted => Self::Undecided,
+            (Some(true), _) if !report.is_complete() => Self::Undecided,
             (Some(true), _) if property.vacuous => Self::Vacuous,
             (Some(true), true) => Self::Holds,
             (Some(true), false) => Self::HoldsUnexpectedly,

@@ -15,6 +15,7 @@ mod http;
 mod itf;
 mod parameters;
 pub(crate) mod recording;
+mod searches;
 pub(crate) mod server;
 mod site;
 mod state_graph;

@@ -9,10 +9,11 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::assets;
-use super::exhibition::{Exhibition, Search, lock};
+use super::exhibition::Exhibition;
 use super::hosts::Hosts;
 use super::http::{self, Request, Response};
 use super::parameters::parameters;
+use super::searches::Search;
 use super::titled::Titles;
 use crate::families::entry::{Entry, find};
 use crate::families::selection::{Selection, query_value};
@@ -20,6 +21,7 @@ use crate::reports::address::RunNumbers;
 use crate::reports::opened::Opened;
 use crate::reports::report::json_line;
 use crate::reports::shown::Colours;
+use crate::search::distinct::lock;
 use crate::search::explore::panic_message;
 use crate::search::limits::Limits;
 
@@ -173,14 +175,14 @@ impl Server {
                     json!({ "query": selection.query(), "all": parameters(*entry, selection) })
                 }))
             }
-            ("GET", "search", "") => json_response(&exhibition.search_view()),
+            ("GET", "search", "") => json_response(&exhibition.searches.view()),
             ("POST", "search", "") => {
                 self.search(exhibition, query_value(query, "claim"))?;
-                json_response(&exhibition.search_view())
+                json_response(&exhibition.searches.view())
             }
             ("POST", "stop", "") => {
-                exhibition.stop_search();
-                json_response(&exhibition.search_view())
+                exhibition.searches.stop();
+                json_response(&exhibition.searches.view())
             }
             _ => Err(not_found()),
         }
@@ -212,7 +214,7 @@ impl Server {
         });
         // The lock is held throughout, so that concurrent requests agree on the latest search.
         let mut latest = lock(&self.search);
-        let started = exhibition.start_search(claim.transpose()?, self.limits);
+        let started = exhibition.searches.start(claim.transpose()?, self.limits);
         if let Some(previous) = latest.replace(started) {
             previous.stop();
         }
@@ -229,20 +231,17 @@ impl Server {
             ("", Some((_, query))) | (query, _) => query,
         })?;
         let page = exhibition.stateright(self.limits)?;
-        let mut answered = match request.method.as_str() {
+        let about = &exhibition.opened.about;
+        let mutant = about.mutant.as_ref();
+        let mutant = mutant.map_or_else(String::new, |it| format!(", mutant {}", it.mutant));
+        // Under `/stateright/`, programs may match on the names of properties.
+        let entry = find(self.models, about.model).ok();
+        let titles = Titles::of(entry.filter(|_| self.front == Front::Stateright));
+        let model = format!("{} ({}{mutant})", about.model, about.instance);
+        let answered = match request.method.as_str() {
             "POST" => page.post(path),
-            _ => page.get(path),
+            _ => page.get_titled(path, &model, &titles),
         }?;
-        if path.starts_with("/.") {
-            let about = &exhibition.opened.about;
-            let mutant = about.mutant.as_ref();
-            let mutant = mutant.map_or_else(String::new, |it| format!(", mutant {}", it.mutant));
-            // Under `/stateright/`, programs may match on the names of properties.
-            let entry = find(self.models, about.model).ok();
-            let titles = Titles::of(entry.filter(|_| self.front == Front::Stateright));
-            let model = format!("{} ({}{mutant})", about.model, about.instance);
-            answered.rename(&model, &|name| titles.title(name).to_owned());
-        }
         let content_type = match path.rsplit('.').next() {
             Some("css") => "text/css",
             Some("js") => "text/javascript",

@@ -10,7 +10,7 @@ use crate::families::check::any_model;
 use crate::properties::{Claimed, Condition, Fairness, Property, Run};
 use crate::search::Options;
 use crate::search::as_stateright::AsStateright;
-use crate::search::explore::explore;
+use crate::search::model_stepper::explore;
 
 /// Counts to 3 by ones; half of its actions change nothing.
 struct Counter;

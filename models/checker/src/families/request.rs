@@ -14,10 +14,12 @@ use crate::reports::listed::{MutantSummary, Named};
 use crate::reports::report::{CheckReport, Engine, MutantReport, RunReport, report_of_parts};
 use crate::search::Settings;
 use crate::search::erased::check_erased;
-use crate::search::explore::explore_with;
+use crate::search::model_stepper::explore_model;
 use crate::search::simulate::take_walks;
 use crate::search::stateright_engine::StaterightSearch;
-use crate::search::stepper::ModelStepper;
+
+/// Why subsumption does not apply to a model.
+pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment";
 
 const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: use `mutants`.";
 
@@ -186,10 +188,22 @@ pub(crate) fn search_with<M: Checkable>(
     parts @ (_, properties, _): Parts<'_, M>,
     settings: &Settings<'_>,
 ) -> Searched<M> {
+    match engine {
+        Engine::Quorate => explore_or_walk(parts, settings),
+        _ => search_by_stateright(engine, shared, properties, settings),
+    }
+}
+
+/// Searches with one of Stateright's two engines.
+pub fn search_by_stateright<M: Checkable>(
+    engine: Engine,
+    shared: &Arc<M>,
+    properties: &[Property<M>],
+    settings: &Settings<'_>,
+) -> Searched<M> {
     let search = match engine {
-        Engine::Quorate => return explore_or_walk(parts, settings),
-        Engine::StaterightBfs => StaterightSearch::BreadthFirst,
         Engine::StaterightDfs => StaterightSearch::DepthFirst,
+        _ => StaterightSearch::BreadthFirst,
     };
     (
         check_erased(Arc::clone(shared), properties, search, &settings.options),
@@ -198,18 +212,15 @@ pub(crate) fn search_with<M: Checkable>(
 }
 
 /// Quorate's engine for a model without a stepper of its own.
-pub(crate) fn explore_or_walk<M>(
-    parts @ (model, properties, fairness): Parts<'_, M>,
-    settings: &Settings<'_>,
-) -> Searched<M>
+pub(crate) fn explore_or_walk<M>(parts: Parts<'_, M>, settings: &Settings<'_>) -> Searched<M>
 where
     M: Model + Sync,
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
-    let stepper = || ModelStepper::new(model, properties, fairness);
     walk_or(parts, settings, || {
-        explore_with(model, properties, fairness, settings, &stepper)
+        settings.decline(NO_PROTOCOL);
+        explore_model(parts, None, settings)
     })
 }
 

@@ -6,7 +6,7 @@ use super::check::{any_model, check_mutant, check_mutant_by, mutant_report};
 use crate::properties::{Claimed, Condition, Property};
 use crate::reports::listed::MutantSummary;
 use crate::reports::report::{Engine, RunReport};
-use crate::search::explore::explore;
+use crate::search::model_stepper::explore;
 use crate::search::{Options, Settings, Walks};
 
 /// Counts from 0 to 9, and panics on reaching its own number.

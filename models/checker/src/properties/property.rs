@@ -11,6 +11,10 @@ use stateright::Model;
 pub const SAME_STEPS: &str =
     "states that are taken for one have the same steps (one class in eight is asked)";
 
+/// The check of the symmetry that a user declares.
+pub const SYMMETRIC: &str =
+    "a state and its representative agree on properties and enabled actions";
+
 /// A predicate over states.
 pub type OnState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
 /// A predicate over steps: state, action, next state.

@@ -11,7 +11,7 @@ use stateright::Model;
 use super::address::{Leads, NoSuchRun, RunNumbers, numbered};
 use super::claims::{Here, Kept, along, kept};
 use super::shown::{Colours, Intervention, Panel, Scene, ShownAction, Shows};
-use crate::properties::validate::steps;
+use crate::properties::validate::{steps, validate};
 use crate::properties::{
     Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, class_of,
 };
@@ -19,7 +19,7 @@ use crate::search::Options;
 use crate::search::erased::{
     ErasedAction, ErasedModel, ErasedState, erased_claim, erased_fairness, revealed_run,
 };
-use crate::search::explore::explore;
+use crate::search::model_stepper::explore_model;
 
 /// A claim, for people.
 #[derive(Clone, Debug, Serialize)]
@@ -115,7 +115,7 @@ pub struct FoundVerdict {
 /// A model with its claims, of whatever type: all that a page does with it.
 pub struct Exhibit {
     pub(crate) claimed: Claimed<ErasedModel>,
-    pub(crate) typed: Box<dyn Typed>,
+    pub(crate) typed: Arc<dyn Typed>,
 }
 
 /// The picture of a state.
@@ -147,7 +147,8 @@ struct TypedModel<M: Model, S> {
 }
 
 /// Searches a model for its properties.
-type Search<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found;
+type Search<M> =
+    Box<dyn Fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found + Send + Sync>;
 
 impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
     fn panels(&self, state: &ErasedState) -> Vec<Panel> {
@@ -227,13 +228,21 @@ impl Exhibit {
         M::Action: Clone + Debug + PartialEq + Send + Sync,
     {
         Self::with_search(claimed, shows, |model, properties, fairness, options| {
-            Found::of(model, &explore(model, properties, fairness, options))
+            let (parts, settings) = ((model, properties, fairness), options.clone().into());
+            Found::of(model, &explore_model(parts, None, &settings))
         })
     }
 
     /// [`Exhibit::new`] with another search of the same model.
     #[doc(hidden)]
-    pub fn with_search<M>(claimed: Claimed<M>, shows: impl Shows<M>, search: Search<M>) -> Self
+    pub fn with_search<M>(
+        claimed: Claimed<M>,
+        shows: impl Shows<M>,
+        search: impl Fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found
+        + Send
+        + Sync
+        + 'static,
+    ) -> Self
     where
         M: Model + Send + Sync + 'static,
         M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
@@ -249,7 +258,10 @@ impl Exhibit {
         properties: Vec<Property<M>>,
         fairness: Vec<Fairness<M>>,
         shows: impl Shows<M>,
-        search: Search<M>,
+        search: impl Fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found
+        + Send
+        + Sync
+        + 'static,
     ) -> Self {
         Self {
             claimed: Claimed {
@@ -257,14 +269,36 @@ impl Exhibit {
                 properties: properties.iter().map(erased_claim).collect(),
                 fairness: fairness.iter().map(erased_fairness).collect(),
             },
-            typed: Box::new(TypedModel {
+            typed: Arc::new(TypedModel {
                 model,
                 properties,
                 fairness,
                 shows,
-                search,
+                search: Box::new(search),
             }),
         }
+    }
+
+    /// The same model, for another thread.
+    pub(crate) fn shared(&self) -> Arc<Self> {
+        let (model, properties, fairness) = self.claimed.parts();
+        Arc::new(Self {
+            claimed: Claimed {
+                model: model.clone(),
+                properties: properties.to_vec(),
+                fairness: fairness.to_vec(),
+            },
+            typed: Arc::clone(&self.typed),
+        })
+    }
+
+    /// Whether the run with this address is a witness of the property with this name.
+    #[doc(hidden)]
+    pub fn confirms(&self, property: &str, address: &str) -> bool {
+        let (model, properties, fairness) = self.claimed.parts();
+        let run = RunNumbers::of_address(address).and_then(|numbers| numbers.follow(model).ok());
+        let property = properties.iter().find(|it| it.name == property);
+        (property.zip(run)).is_some_and(|(it, run)| validate(model, it, fairness, &run).is_ok())
     }
 
     /// Its claims.

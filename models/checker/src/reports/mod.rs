@@ -2,6 +2,7 @@
 
 pub(crate) mod actors;
 pub(crate) mod address;
+mod changes;
 pub(crate) mod claims;
 pub(crate) mod exhibit;
 pub(crate) mod listed;

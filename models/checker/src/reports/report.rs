@@ -8,9 +8,11 @@ use serde_json::Value;
 use stateright::Model;
 
 use super::address::{DEFAULT_ADDRESS, address_of_run};
+use super::changes::changed_fields;
 use super::listed::Named;
 use super::words::words;
-use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strength, Verdict};
+use crate::properties::validate::steps;
+use crate::properties::{Answer, Claimed, End, Exploration, Panic, Parts, Run, Strength, Verdict};
 
 /// The end of an event in which a full link loses a message.
 #[doc(hidden)]
@@ -22,6 +24,10 @@ const TO_BOUND: &str = "This run uses up a bound of the model before it reaches 
 const SUBSUMED: &str = "no guard or invariant depends on a message's absence";
 const MERGED: &str = "merged states only prove invariants";
 const TUPLES: &str = " tuples";
+
+/// The two reasons for stopping that the user asks for. The second is followed by the bound.
+pub(crate) const WHEN_DECIDED: &str = "when every property was decided";
+pub(crate) const AT_DEPTH: &str = "at the depth bound of ";
 
 /// The result of checking one instance of one model.
 #[derive(Clone, Debug, Serialize)]
@@ -120,11 +126,12 @@ pub struct StepReport {
 }
 
 impl RunReport {
-    /// A run of any model: its actions as the model formats them, its states in words.
+    /// A run of any model: its actions as the model formats them, the fields that each changes, and
+    /// its states in words.
     pub fn of<M: Model<State: Debug, Action: Debug>>(model: &M, run: &Run<M>) -> Self {
-        let steps = run.steps.iter().map(|(action, state)| StepReport {
+        let steps = steps(run).map(|(before, action, state)| StepReport {
             action: model.format_action(action),
-            events: Vec::new(),
+            events: changed_fields(before, state).unwrap_or_default(),
             state: vec![words(state)],
         });
         Self {
@@ -373,10 +380,28 @@ impl CheckReport {
         self.properties.iter().any(|verdict| verdict.name == MERGED)
     }
 
-    /// How it came out.
+    /// Whether the search did all that was asked: it exhausted the states, reached its depth bound,
+    /// or decided every property.
+    pub(crate) fn is_complete(&self) -> bool {
+        let stopped = self.stopped.as_deref();
+        self.exhausted
+            || stopped.is_some_and(|why| why == WHEN_DECIDED || why.starts_with(AT_DEPTH))
+    }
+
+    /// Names the limit on states as the reason for stopping, which a search reports as memory.
+    pub(crate) fn note_states_max(&mut self, states_max: usize) {
+        if self.states.unique > states_max && self.stopped == End::Memory.stopped() {
+            self.stopped = Some("at the limit on states".to_owned());
+        }
+    }
+
+    /// How it came out. A check without a verdict never passes.
     pub fn outcome(&self) -> Outcome {
         let properties = self.properties.iter().map(|p| self.outcome_of(p));
-        let least = match (&self.panic, self.exhausted) {
+        let least = match (
+            &self.panic,
+            self.is_complete() && !self.properties.is_empty(),
+        ) {
             (Some(_), _) => Outcome::NotAsExpected,
             (None, true) => Outcome::AsExpected,
             (None, false) => Outcome::NotExhausted,

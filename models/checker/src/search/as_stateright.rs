@@ -1,11 +1,9 @@
 //! A model with Quorate's claims about its states, as Stateright's checkers and its Explorer evaluate them.
 
 use std::fmt::{self, Debug};
-use std::sync::Arc;
 
 use stateright::{Model, Path, Property as TheirProperty};
 
-use super::limits::Limiter;
 use crate::properties::{Condition, Property};
 
 /// The most claims about states that Stateright can be given: each needs a function of its own.
@@ -21,7 +19,6 @@ pub struct AsStateright<M: Model> {
     /// The claims about states.
     claims: Vec<Property<M>>,
     purpose: Purpose,
-    limiter: Option<Arc<Limiter>>,
 }
 
 /// The part of Stateright that the model is given to.
@@ -73,14 +70,7 @@ impl<M: Model> AsStateright<M> {
             model,
             claims,
             purpose,
-            limiter: None,
         }
-    }
-
-    /// Puts new states outside the boundary once a limit is exceeded, which ends a search.
-    pub(crate) fn limited_by(mut self, limiter: Arc<Limiter>) -> Self {
-        self.limiter = Some(limiter);
-        self
     }
 
     /// Whether the claim of this number is true in a state.
@@ -169,6 +159,5 @@ where
 
     fn within_boundary(&self, state: &M::State) -> bool {
         self.model.within_boundary(state)
-            && self.limiter.as_deref().is_none_or(Limiter::admits_state)
     }
 }

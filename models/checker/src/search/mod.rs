@@ -3,20 +3,25 @@
 //! | job | modules |
 //! | --- | --- |
 //! | safety | `explore`, on `stepper`, `visited` and `fingerprint` |
+//! | steppers | `model_stepper` for any model, on `identities`; `actors` for an `ActorModel` |
 //! | liveness | `liveness`, on `components` and `graph` |
 //! | reductions | `quotient` |
 //! | random walks | `simulate`, `together` |
 //! | Stateright's searches | `stateright_engine`, on `as_stateright` and `erased` |
 
+pub(crate) mod actors;
 pub(crate) mod as_stateright;
 mod components;
+pub(crate) mod distinct;
 pub(crate) mod erased;
 pub(crate) mod explore;
 pub(crate) mod fingerprint;
 mod graph;
+pub(crate) mod identities;
 pub(crate) mod limits;
 mod liveness;
 pub(crate) mod memory_limit;
+pub(crate) mod model_stepper;
 mod monitor;
 mod options;
 pub mod quotient;

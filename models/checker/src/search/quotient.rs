@@ -17,7 +17,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use foldhash::quality::FixedState;
-use stateright::{Model, Path};
+use stateright::{Expectation, Model, Path};
 
 pub use crate::properties::SAME_STEPS;
 use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
@@ -273,6 +273,36 @@ impl<M: Comparable> Quotient<M> {
     }
 }
 
+const NO_HIDDEN_CYCLE: &str =
+    "the quotient hides no cycle: each step before a goal changes the class";
+
+macro_rules! conditions {
+    ($($index:literal)*) => { [$(Self::condition::<$index>),*] };
+}
+
+type OwnCondition<M> = fn(&M, &<M as Model>::State) -> bool;
+
+impl<M: Comparable> Quotient<M> {
+    /// Stateright takes no closures, so each index needs a function.
+    const CONDITIONS: [OwnCondition<Self>; 64] = conditions![
+        0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33
+        34 35 36 37 38 39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63
+    ];
+
+    fn condition<const INDEX: usize>(&self, class: &Representative<M::State>) -> bool {
+        (self.model.properties()[INDEX].condition)(&self.model, class.canonical())
+    }
+
+    fn hides_no_cycle(&self, class: &Representative<M::State>) -> bool {
+        let (model, state) = (&self.model, class.canonical());
+        let is_met = |own: &stateright::Property<M>| {
+            own.expectation != Expectation::Eventually || (own.condition)(model, state)
+        };
+        let is_seen = |next: &M::State| next == state || (self.canonical)(model, next) != *state;
+        model.properties().iter().all(is_met) || model.next_states(state).iter().all(is_seen)
+    }
+}
+
 impl<M: Comparable> Model for Quotient<M> {
     type State = Representative<M::State>;
     type Action = M::Action;
@@ -308,6 +338,28 @@ impl<M: Comparable> Model for Quotient<M> {
         }
         let path = Path::from_actions(&self.model, first.state, &actions)?;
         self.model.as_svg(path)
+    }
+
+    /// The model's own properties, of which there may be 64. An `eventually` property adds the check
+    /// that no step stays within its class, because the quotient would hide a cycle of such steps.
+    fn properties(&self) -> Vec<stateright::Property<Self>> {
+        let own = self.model.properties();
+        assert!(
+            own.len() <= Self::CONDITIONS.len(),
+            "the model has {} properties, but a Quotient takes at most {}",
+            own.len(),
+            Self::CONDITIONS.len(),
+        );
+        let has_liveness = (own.iter()).any(|it| it.expectation == Expectation::Eventually);
+        let check = has_liveness
+            .then(|| stateright::Property::always(NO_HIDDEN_CYCLE, Self::hides_no_cycle));
+        let lifted = own.into_iter().zip(Self::CONDITIONS);
+        let lifted = lifted.map(|(own, condition)| stateright::Property {
+            expectation: own.expectation,
+            name: own.name,
+            condition,
+        });
+        lifted.chain(check).collect()
     }
 
     fn within_boundary(&self, state: &Self::State) -> bool {

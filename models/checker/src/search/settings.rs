@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use stateright::Model;
 
 use super::Options;
+use super::identities::Comparison;
 use crate::properties::Exploration;
 
 /// How the states of a protocol's model are searched. A model that does not meet the conditions of
@@ -69,6 +70,12 @@ pub struct Settings<'a> {
     pub(crate) explains_search: bool,
     /// A search with more states than this stops as it does at the memory limit.
     pub(crate) states_max: usize,
+    /// States that are this many steps from the start are not expanded. The search then ends at a
+    /// boundary, with states in its frontier.
+    pub(crate) depth_max: usize,
+    /// Whether the search stops once every property has a witness.
+    pub(crate) stops_when_decided: bool,
+    pub(crate) comparison: Comparison,
 }
 
 impl Settings<'_> {
@@ -83,7 +90,7 @@ impl Settings<'_> {
     /// Notes that the full search takes the place of subsumption.
     #[doc(hidden)]
     pub fn decline(&self, why: &str) {
-        if self.explains_search {
+        if self.explains_search && self.search != Search::Full {
             eprintln!("note: using the full search instead of subsumption: {why}");
         }
     }
@@ -113,6 +120,9 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             search: Search::default(),
             explains_search: false,
             states_max: usize::MAX,
+            depth_max: usize::MAX,
+            stops_when_decided: false,
+            comparison: Comparison::WhileMemoryLasts,
         }
     }
 }

@@ -25,10 +25,27 @@ pub trait Stepper<M: Model>: Send {
     /// The unit in which states are stored.
     type Word: Send;
 
+    /// Whether [`Stepper::expand`] leaves the model's boundary to [`Stepper::is_within_boundary`].
+    const DEFERS_BOUNDARY: bool = false;
+
+    /// Whether a candidate that was never visited is within the boundary.
+    fn is_within_boundary(&mut self, _candidate: usize) -> bool {
+        true
+    }
+
+    /// The fingerprint that [`Stepper::expand`] reports for a state.
+    fn fingerprint(&mut self, state: &M::State, bits: FingerprintBits) -> Fingerprint
+    where
+        M::State: Hash,
+    {
+        fingerprint(state, bits)
+    }
+
     /// The number of words in a state.
     fn width(&self) -> usize;
 
-    /// Sets the properties, by index, that have no witness yet. The set only shrinks.
+    /// Sets the properties, by index, that have no witness yet. The set only shrinks. This call
+    /// begins each level.
     fn look_for(&mut self, properties: &[usize]);
 
     /// Makes a state a candidate, and returns the candidate's number.
@@ -211,108 +228,5 @@ impl<'a> Successors<'a> {
             class,
             begun: self.begun,
         });
-    }
-}
-
-/// Steps any model through its `stateright::Model` methods.
-pub(crate) struct ModelStepper<'a, M: Model> {
-    model: &'a M,
-    properties: &'a [Property<M>],
-    fairness: &'a [Fairness<M>],
-    open: Vec<usize>,
-    actions: Vec<M::Action>,
-    candidates: Vec<Option<M::State>>,
-}
-
-impl<'a, M: Model> ModelStepper<'a, M> {
-    pub fn new(model: &'a M, properties: &'a [Property<M>], fairness: &'a [Fairness<M>]) -> Self {
-        Self {
-            model,
-            properties,
-            fairness,
-            open: Vec::new(),
-            actions: Vec::new(),
-            candidates: Vec::new(),
-        }
-    }
-}
-
-impl<M> Stepper<M> for ModelStepper<'_, M>
-where
-    M: Model + Sync,
-    M::State: Hash + PartialEq + Send,
-    M::Action: Clone + Send,
-{
-    type Word = M::State;
-
-    fn width(&self) -> usize {
-        1
-    }
-
-    fn look_for(&mut self, properties: &[usize]) {
-        self.open = properties.to_vec();
-    }
-
-    fn propose(&mut self, state: M::State) -> usize {
-        self.candidates.push(Some(state));
-        self.candidates.len() - 1
-    }
-
-    fn mark(&mut self, state: &[M::State], planes: &[Plane], containing: &mut Vec<usize>) {
-        for (index, plane) in planes.iter().enumerate() {
-            if plane.contains(self.properties, self.model, &state[0]) {
-                containing.push(index);
-            }
-        }
-    }
-
-    fn expand(&mut self, state: &[M::State], successors: &mut Successors<'_>) {
-        let (model, fairness, state) = (self.model, self.fairness, &state[0]);
-        let mut actions = std::mem::take(&mut self.actions);
-        model.actions(state, &mut actions);
-        for action in actions.drain(..) {
-            successors.begin_action();
-            let Some(next) = model.next_state(state, action.clone()) else {
-                continue;
-            };
-            let class = || class_of(fairness, model, &action);
-            if !model.within_boundary(&next) {
-                successors.outside(class);
-                continue;
-            }
-            for &index in &self.open {
-                if is_witness_step(&self.properties[index], model, (state, &action, &next)) {
-                    successors.witness(index, successors.fingerprint(&next));
-                }
-            }
-            if next == *state {
-                successors.stutter();
-            } else {
-                let fingerprint = successors.fingerprint(&next);
-                successors.step(self.propose(next), fingerprint, class);
-            }
-        }
-        self.actions = actions;
-    }
-
-    fn keep(
-        &mut self,
-        candidate: usize,
-        _: Option<&[M::State]>,
-        frontier: &mut Vec<M::State>,
-        witnessed: &mut Vec<usize>,
-    ) {
-        let state = self.candidates[candidate].take();
-        let state = state.expect("a candidate is kept at most once");
-        for &index in &self.open {
-            if is_witness(&self.properties[index], self.model, &state) {
-                witnessed.push(index);
-            }
-        }
-        frontier.push(state);
-    }
-
-    fn clear(&mut self) {
-        self.candidates.clear();
     }
 }

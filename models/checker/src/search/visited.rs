@@ -4,7 +4,6 @@
 //! that numbers do not depend on threads. While a level is being generated, its new states have
 //! provisional numbers.
 
-use std::hash::Hash;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
@@ -12,7 +11,7 @@ use std::sync::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
 use prefetch_index::prefetch_index;
 
 use super::FingerprintBits;
-use super::fingerprint::{Fingerprint, fingerprint};
+use super::fingerprint::Fingerprint;
 
 /// As many bits of fingerprints as a table stores.
 trait Stored: Copy + Eq + Ord + Send + Sync {
@@ -359,15 +358,6 @@ impl Visited {
         })
     }
 
-    /// The fingerprint of a state.
-    pub fn fingerprint<S: Hash>(&self, state: &S) -> Fingerprint {
-        let bits = match self.0 {
-            Bits::Bits64(_) => FingerprintBits::Bits64,
-            Bits::Bits128(_) => FingerprintBits::Bits128,
-        };
-        fingerprint(state, bits)
-    }
-
     /// Begins to visit.
     pub fn visitor(&self) -> Visitor<'_> {
         Visitor(match &self.0 {
@@ -403,6 +393,10 @@ impl Visitor<'_> {
     #[inline]
     pub fn prefetch(&self, fingerprint: Fingerprint) {
         of_either!(&self.0, stored: fingerprint, |visitor| visitor.prefetch(stored));
+    }
+
+    pub fn contains(&mut self, fingerprint: Fingerprint) -> bool {
+        of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.contains(stored))
     }
 
     /// Notes that a state is reached from a parent on the level before. Of the parents on that level the
@@ -523,6 +517,11 @@ impl<F: Stored> TableVisitor<'_, F> {
                 prefetch_index(&shard.entries, place + line * 64 / size_of::<Entry<F>>());
             }
         }
+    }
+
+    fn contains(&mut self, fingerprint: F) -> bool {
+        let shards = self.shards.get_or_insert_with(|| self.table.shards());
+        shards[shard_of(fingerprint)].number(fingerprint).is_some()
     }
 
     fn visit(&mut self, fingerprint: F, parent: Number) -> Visit {

@@ -6,12 +6,12 @@ use std::rc::Rc;
 
 use quorate::protocol::{Permute, ProcessSet, Protocol};
 use quorate_checker::Claimed;
-use quorate_checker::check::{AnyModel, Runner, any_model};
+use quorate_checker::check::{AnyModel, any_model};
 use quorate_checker::quotient::{Comparable, Quotient};
 use stateright::Model;
 
+use super::actor_checks::ActorChecks;
 use super::system_model::SystemModel;
-use crate::actors::actor_system::{ActorChecks, ActorSystem};
 use crate::model::{Application, System, SystemState};
 use crate::processes::Action;
 use crate::reductions::symmetry::{Permutable, orbits};
@@ -58,7 +58,7 @@ where
     }
 }
 
-/// The same processes and properties as [`in_system`], in an [`ActorSystem`].
+/// The same processes and properties as [`in_system`], in an [`ActorSystem`](crate::ActorSystem).
 pub fn in_actor_system<P, A>(
     build: impl Fn() -> Claimed<System<P, A>> + 'static,
 ) -> Box<dyn AnyModel>
@@ -66,15 +66,7 @@ where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
     A: Application<P, View: Send + Sync> + Send + Sync + 'static,
 {
-    let (build, forgets) = (Rc::new(build), |system: System<P, A>| {
-        system.application().spent_rules() > 0
-    });
-    let forgetting = forgets(build().model).then(|| {
-        let build = Rc::clone(&build);
-        Box::new(SystemModel(Box::new(move || Box::new(build())))) as Box<dyn Runner>
-    });
-    let build = Box::new(move || ActorSystem::with_properties(build()));
-    Box::new(ActorChecks { build, forgetting })
+    Box::new(ActorChecks(Rc::new(build)))
 }
 
 /// A model in Stateright's `ActorModel`.

@@ -1,5 +1,6 @@
 //! Searches of a system, and their connection to the command line.
 
+mod actor_checks;
 pub mod adversary;
 pub mod cost;
 pub mod entry;

@@ -75,7 +75,7 @@ where
     }
 }
 
-fn found(subject: &dyn Subject, options: &Options<'_>) -> Found {
+pub(super) fn found(subject: &dyn Subject, options: &Options<'_>) -> Found {
     Found::of(&claimed(subject).model, &explore_ids(subject, options))
 }
 

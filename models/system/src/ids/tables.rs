@@ -28,6 +28,8 @@ pub struct Tables {
     pub counts_crashes: bool,
     /// [`crate::System::liveness_begins_at_stabilisation`].
     pub triggers_are_stable: bool,
+    /// Whether only the first process campaigns: see [`Environment::has_one_campaigner`].
+    pub has_one_campaigner: bool,
     /// Whether some step has broken a promise: see [`crate::promises`].
     pub has_broken_promise: AtomicBool,
     pub symmetry: Option<Symmetry>,
@@ -229,6 +231,7 @@ impl Tables {
             forgetting,
             counts_crashes: true,
             triggers_are_stable: false,
+            has_one_campaigner: false,
             has_broken_promise: AtomicBool::new(false),
             symmetry: None,
             numbers: NumberTables::default(),

@@ -94,6 +94,8 @@ impl IdSystem<'_> {
         if mode == Timers::Accurate {
             let turn = self.next_to_campaign(state, &timers);
             timers.retain(|set| !self.kind(*set).campaigns() || Some(set.owner) == turn);
+        } else if self.tables.has_one_campaigner {
+            timers.retain(|set| set.owner == ProcessId(0) || !self.kind(*set).campaigns());
         } else if self.tables.environment.stabilises
             && timers.iter().any(|set| self.kind(*set).campaigns())
             && !self.code.allows_unstable_campaign(state)

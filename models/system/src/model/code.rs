@@ -23,11 +23,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
     }
 
     fn step(&self, process: Id, input: Input) -> Outcome {
-        let (after, events) = self
-            .promises
-            .watch(&self.tables, (process, input), &|observer| {
-                (self.stores).step((&self.protocol, &self.tables), process, input, observer)
-            });
+        let cause = (
+            self.stores.processes.get(process),
+            self.stores.happening(input),
+        );
+        let (after, events) =
+            self.promises
+                .watch(&self.tables, (process, input), cause, &|observer| {
+                    (self.stores).step((&self.protocol, &self.tables), process, input, observer)
+                });
         let message_id = |envelope| self.message_id(envelope);
         let observed = self.refinement.as_ref().map(|it| it.observed(&events));
         let step = (events, observed.unwrap_or_default());

@@ -12,7 +12,6 @@ use quorate_checker::sequence::{
     Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
 };
 use quorate_checker::shown::Colours;
-use stateright::Path;
 
 use super::{Application, System, SystemState};
 use crate::environment::{Environment, NetworkKind};
@@ -200,10 +199,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Wording for System<P, A
     }
 }
 
+/// A state, and the action that follows it.
+type PathStep<P, A> = (SystemState<P, A>, Option<Action<P>>);
+
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    pub(crate) fn diagram_of(&self, path: Path<SystemState<P, A>, Action<P>>) -> String {
+    pub(crate) fn diagram_of(&self, path: Vec<PathStep<P, A>>) -> String {
         let (mut states, mut actions) = (Vec::new(), Vec::new());
-        for (state, action) in path.into_vec() {
+        for (state, action) in path {
             states.push(self.ids_of(&state));
             if let Some(action) = action {
                 actions.push(self.id_of_action(action));

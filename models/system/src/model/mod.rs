@@ -337,7 +337,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for System<P, A> 
     }
 
     fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
-        Some(self.diagram_of(path))
+        Some(self.diagram_of(path.into_vec()))
     }
 }
 

@@ -16,12 +16,15 @@ use super::{Application, System};
 use crate::ids::scope::{Reads, Scope, declare};
 use crate::ids::tables::Tables;
 use crate::ids::{Id, Input};
-use crate::processes::process::Observer;
 pub use crate::processes::process::ProtocolStep;
-use crate::processes::{Event, Process};
+use crate::processes::process::{Happening, Observer};
+use crate::processes::{Event, InternedProcess, Process};
 
 type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
 type Stepped<P> = (Process<P>, Vec<Event<P>>);
+type Cause<P> = (InternedProcess<P>, Happening<P>);
+/// Judges a whole step of a process, which may have several calls of the protocol or none.
+type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
 /// Adds the property that `holds` is true of every call of the protocol.
 ///
@@ -33,20 +36,26 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
     name: &'static str,
     holds: impl Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync + 'static,
 ) {
+    assert!(
+        checked.model.tables.processes.is_empty(),
+        "the promise {name:?} is added after the system has taken a step"
+    );
     let property = checked.model.add_promise(name, Box::new(holds));
     checked.properties.push(property);
 }
 
 #[derive_where(Default)]
-pub(crate) struct Promises<P: Protocol> {
+pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
+    /// With its bit.
+    audit: Option<(usize, Audit<P>)>,
     /// For each step that breaks promises, a bit for each of them.
     broken: Mutex<HashMap<(Id, Input), u64>>,
     /// Whether a model takes steps without the tables, so that a property must repeat them.
     pub misses_steps: bool,
 }
 
-impl<P: Protocol> Promises<P> {
+impl<P: Protocol + 'static> Promises<P> {
     fn broken(&self) -> MutexGuard<'_, HashMap<(Id, Input), u64>> {
         self.broken.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -56,6 +65,7 @@ impl<P: Protocol> Promises<P> {
         &self,
         tables: &Tables,
         step: (Id, Input),
+        cause: Cause<P>,
         take: &dyn Fn(Option<Observer<'_, P>>) -> Stepped<P>,
     ) -> Stepped<P> {
         if self.all.is_empty() {
@@ -67,6 +77,9 @@ impl<P: Protocol> Promises<P> {
                 bits.set(bits.get() | u64::from(!holds(call)) << at);
             }
         }));
+        if let Some((at, holds)) = &self.audit {
+            bits.set(bits.get() | u64::from(!holds(cause, &stepped)) << at);
+        }
         if bits.get() != 0 {
             self.broken().insert(step, bits.get());
             tables.has_broken_promise.store(true, Ordering::Relaxed);
@@ -76,13 +89,15 @@ impl<P: Protocol> Promises<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
+    /// The property that an audit accepts every step. A system has at most one.
+    pub(crate) fn audit_steps(&mut self, name: &'static str, holds: Audit<P>) -> Property<Self> {
+        self.promises.audit = Some((self.promises.all.len(), holds));
+        self.add_promise(name, Box::new(|_| true))
+    }
+
     fn add_promise(&mut self, name: &'static str, holds: Promise<P>) -> Property<Self> {
         let at = self.promises.all.len();
         assert!(at < 64, "a system has at most 64 promises");
-        assert!(
-            self.tables.processes.is_empty(),
-            "the promise {name:?} is added after the system has taken a step"
-        );
         self.promises.all.push(holds);
         let is_kept: OnStep<Self> = Arc::new(move |system, state, action, _| {
             let is_any_broken = system.tables.has_broken_promise.load(Ordering::Relaxed);

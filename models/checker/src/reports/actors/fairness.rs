@@ -1,93 +1,162 @@
 //! The default fairness assumptions of an `ActorModel`.
 
-use std::collections::{HashSet, VecDeque};
-use std::fmt::Debug;
-use std::hash::BuildHasher;
-use std::mem::take;
+use std::collections::VecDeque;
+use std::fmt::{self, Debug, Write};
+use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
-use foldhash::quality::FixedState;
-use itertools::Itertools;
+use derive_where::derive_where;
+use stateright::Model;
 
 use super::reading::{Action, Network, State};
 use crate::properties::{Checkable, Fairness, Strength};
-use crate::search::FingerprintBits;
-use crate::search::fingerprint::fingerprint;
+use crate::search::FingerprintBits::Bits64;
+use crate::search::distinct::Distinct;
+use crate::search::fingerprint::{Fingerprint, fingerprint};
 
 /// The number of states that are searched for a first message.
 const PROBED_MAX: usize = 10_000;
 
-/// The assumptions that [`crate::ModelCheck`] documents.
-pub fn fairness<M: Checkable>(model: &M) -> Vec<Fairness<M>> {
-    let deliveries = match probed(|| is_ordered(model)) {
-        true => weak("delivery on each link", "Deliver", Some(", msg: ")),
-        false => weak("delivery of each message", "Deliver", None),
-    };
-    // A drop disables a delivery, so weak fairness would let a lossy network lose every retry.
-    let strength = match probed(|| is_lossy(model)) {
-        true => Strength::Strong,
-        false => Strength::Weak,
-    };
-    vec![
-        Fairness {
-            strength,
-            ..deliveries
-        },
-        weak("expiry of each timer", "Timeout", None),
-        weak("recovery of each crashed actor", "Recover", None),
-        weak(
-            "each pending random choice",
-            "SelectRandom",
-            Some(", random: "),
-        ),
-    ]
+type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
+
+/// The actors in a model whose actions are `ActorModelAction`s.
+#[derive_where(Clone)]
+pub struct Actors<M: Model> {
+    /// Finds the `ActorModelState` in a state.
+    state: Arc<Projection<M::State>>,
+    /// Equal actions have equal hashes.
+    hash: fn(&M::Action) -> Fingerprint,
 }
 
-/// Weak fairness of one variant of `ActorModelAction`. Two actions are in the same class if they print
-/// alike up to `ignored_field`.
-fn weak<M: Checkable>(
-    name: &'static str,
-    variant: &'static str,
-    ignored_field: Option<&'static str>,
-) -> Fairness<M> {
-    Fairness::weak(name, move |_, action: &M::Action| {
-        class(action, variant, ignored_field)
+impl<M: Checkable> Actors<M> {
+    /// For a model that was recognised by its type names.
+    pub fn untyped() -> Self {
+        Self {
+            state: Arc::new(|state| state),
+            hash: |action| hash_of_characters(action),
+        }
+    }
+
+    pub fn typed<S: Debug + 'static>(project: fn(&M::State) -> &S) -> Self
+    where
+        M::Action: Hash,
+    {
+        Self {
+            state: Arc::new(move |state| project(state)),
+            hash: |action| fingerprint(action, Bits64),
+        }
+    }
+
+    /// The assumptions that [`crate::ModelCheck`] documents.
+    pub fn fairness(&self, model: &M) -> Vec<Fairness<M>> {
+        let mut deliveries = match probed(|| self.is_ordered(model)) {
+            true => Fairness::weak("delivery on each link", |_, action: &M::Action| {
+                link(action)
+            }),
+            false => self.each_action("delivery of each message", "Deliver"),
+        };
+        // A drop disables a delivery, so weak fairness would let a lossy network lose every retry.
+        if probed(|| self.is_lossy(model)) {
+            deliveries.strength = Strength::Strong;
+        }
+        vec![
+            deliveries,
+            self.each_action("expiry of each timer", "Timeout"),
+            self.each_action("recovery of each crashed actor", "Recover"),
+            Fairness::weak("each pending random choice", |_, action: &M::Action| {
+                choice(action)
+            }),
+        ]
+    }
+
+    /// Weak fairness of each action of one variant. Actions are told apart by `==`.
+    fn each_action(&self, name: &'static str, variant: &'static str) -> Fairness<M> {
+        let (actions, hash) = (Distinct::new(Bits64), self.hash);
+        Fairness::weak(name, move |_, action: &M::Action| {
+            is_variant(action, variant)
+                .then(|| class(actions.identify(action, hash(action)).fingerprint))
+        })
+    }
+
+    fn is_ordered(&self, model: &M) -> bool {
+        let is_ordered = |it: &M::State| State::read((self.state)(it)).network == Network::Ordered;
+        model.init_states().iter().any(is_ordered)
+    }
+
+    /// Whether the network can drop the first message that is sent.
+    fn is_lossy(&self, model: &M) -> bool {
+        let (mut states, seen) = (VecDeque::from(model.init_states()), Distinct::new(Bits64));
+        for _ in 0..PROBED_MAX {
+            let Some(state) = states.pop_front() else {
+                break;
+            };
+            if !State::read((self.state)(&state)).in_flight.is_empty() {
+                let mut actions = Vec::new();
+                model.actions(&state, &mut actions);
+                return actions.iter().any(|action| is_variant(action, "Drop"));
+            }
+            states.extend(model.next_states(&state).into_iter().filter(|next| {
+                model.within_boundary(next) && seen.identify(next, fingerprint(next, Bits64)).is_new
+            }));
+        }
+        false
+    }
+}
+
+fn class(fingerprint: Fingerprint) -> u64 {
+    (fingerprint >> 64) as u64
+}
+
+/// Passes the pieces of a value's `Debug` output to `take`, until it returns false.
+fn scan(value: &dyn Debug, take: impl FnMut(&str) -> bool) {
+    struct Scanner<F>(F);
+    impl<F: FnMut(&str) -> bool> Write for Scanner<F> {
+        fn write_str(&mut self, piece: &str) -> fmt::Result {
+            (self.0)(piece).then_some(()).ok_or(fmt::Error)
+        }
+    }
+    // The error only ends the output.
+    let _ = write!(Scanner(take), "{value:?}");
+}
+
+fn is_variant(action: &dyn Debug, variant: &str) -> bool {
+    let mut is_it = false;
+    scan(action, |first| {
+        is_it = first == variant;
+        false
+    });
+    is_it
+}
+
+/// Ignores the order of the characters, because equal hash sets can print in different orders.
+fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
+    let mut sum = 0_u64;
+    scan(value, |piece| {
+        let hashes = piece.bytes().map(|byte| class(fingerprint(&byte, Bits64)));
+        sum = hashes.fold(sum, u64::wrapping_add);
+        true
+    });
+    fingerprint(&sum, Bits64)
+}
+
+/// The class of a delivery by its sender and its receiver, which are printed before the message.
+fn link(action: &dyn Debug) -> Option<u64> {
+    is_variant(action, "Deliver").then(|| {
+        let mut hash = 0;
+        scan(action, |piece| {
+            hash = fingerprint(&(hash, piece), Bits64);
+            piece != "msg"
+        });
+        class(hash)
     })
 }
 
-fn class(action: &dyn Debug, variant: &str, ignored_field: Option<&str>) -> Option<u64> {
-    let text = format!("{action:?}");
-    let fields = text.strip_prefix(variant)?;
-    let end = ignored_field.and_then(|field| fields.find(field));
-    let significant = &fields[..end.unwrap_or(fields.len())];
-    Some(FixedState::default().hash_one(with_sorted_sets(significant)))
-}
-
-/// Sorts the members between each pair of braces, because equal hash sets and hash maps can print
-/// them in different orders.
-fn with_sorted_sets(text: &str) -> String {
-    // For each open bracket: the text before it, and its finished members.
-    let mut open: Vec<(String, Vec<String>)> = Vec::new();
-    let mut member = String::new();
-    for character in text.chars() {
-        match (character, open.last_mut()) {
-            ('(' | '[' | '{', _) => open.push((take(&mut member), Vec::new())),
-            (',', Some((_, members))) => members.push(take(&mut member)),
-            (')' | ']' | '}', Some(_)) => {
-                let (before, mut members) = open.pop().expect("a bracket is open");
-                members.push(member);
-                if character == '}' {
-                    members.sort_unstable_by(|a, b| a.trim().cmp(b.trim()));
-                }
-                let members = members.iter().map(|member| member.trim()).join(",");
-                member = format!("{before}({members}{character}");
-            }
-            _ => member.push(character),
-        }
-    }
-    match open.is_empty() {
-        true => member,
-        false => text.to_owned(),
+/// The class of a random choice by its actor and its key.
+fn choice(action: &dyn Debug) -> Option<u64> {
+    match is_variant(action, "SelectRandom").then(|| Action::read(action))? {
+        Action::Choose(actor, key, _) => Some(class(fingerprint(&(actor, key), Bits64))),
+        _ => None,
     }
 }
 
@@ -95,29 +164,4 @@ fn with_sorted_sets(text: &str) -> String {
 /// it with a run.
 fn probed(probe: impl FnOnce() -> bool) -> bool {
     catch_unwind(AssertUnwindSafe(probe)).unwrap_or(false)
-}
-
-fn is_ordered<M: Checkable>(model: &M) -> bool {
-    let is_ordered = |state: &M::State| State::read(state).network == Network::Ordered;
-    model.init_states().iter().any(is_ordered)
-}
-
-/// Whether the network can drop the first message that is sent.
-fn is_lossy<M: Checkable>(model: &M) -> bool {
-    let mut states = VecDeque::from(model.init_states());
-    let mut seen = HashSet::new();
-    while let Some(state) = states.pop_front().filter(|_| seen.len() < PROBED_MAX) {
-        if !seen.insert(fingerprint(&state, FingerprintBits::Bits64)) {
-            continue;
-        }
-        if !State::read(&state).in_flight.is_empty() {
-            let mut actions = Vec::new();
-            model.actions(&state, &mut actions);
-            let is_drop = |action| matches!(Action::read(action), Action::Drop(_));
-            return actions.iter().any(|action| is_drop(action));
-        }
-        let next = model.next_states(&state).into_iter();
-        states.extend(next.filter(|state| model.within_boundary(state)));
-    }
-    false
 }

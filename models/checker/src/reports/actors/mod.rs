@@ -15,15 +15,20 @@ mod fairness;
 mod reading;
 mod view;
 
-pub use fairness::fairness;
+pub use fairness::Actors;
 pub use view::ActorView;
 
 /// Whether a model has the states and actions of an `ActorModel`. A wrapper around one may have too.
 pub fn is_actor_model<M: Model>() -> bool {
-    let is_like = |name: &str, other: &str| name.split('<').next() == other.split('<').next();
-    is_like(type_name::<M::State>(), type_name::<ActorModelState<()>>())
-        && is_like(
-            type_name::<M::Action>(),
-            type_name::<ActorModelAction<(), (), ()>>(),
-        )
+    is_like::<M::State, ActorModelState<()>>() && has_actor_actions::<M>()
+}
+
+/// Whether a model has the actions of an `ActorModel`, whatever its states are.
+pub fn has_actor_actions<M: Model>() -> bool {
+    is_like::<M::Action, ActorModelAction<(), (), ()>>()
+}
+
+/// Whether two types differ at most in their parameters.
+fn is_like<T, U>() -> bool {
+    type_name::<T>().split('<').next() == type_name::<U>().split('<').next()
 }

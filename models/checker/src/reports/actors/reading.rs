@@ -9,7 +9,7 @@ use crate::properties::{Checkable, Run};
 use crate::reports::words::words;
 
 /// The `Debug` output of one of the model's own values, on one line.
-#[derive(Clone, Default, Eq, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Text(String);
 
 impl Text {

@@ -9,6 +9,7 @@ use stateright::Path;
 use super::diagram::sequence;
 use super::reading::{Action, Actor, Envelope, ReadRun, State, Text, actor_name};
 use crate::properties::{Checkable, Run};
+use crate::reports::changes::changed_fields;
 use crate::reports::report::{RunReport, StepReport};
 use crate::reports::shown::{
     ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
@@ -92,13 +93,29 @@ impl ActorView {
         let (name, old, new) = (self.name(id), &before.actors[id], &next.actors[id]);
         let mut effects = Vec::new();
         if new.state != old.state {
-            effects.push(format!("{name}'s state becomes {}", new.state));
+            match changed_fields(&old.state, &new.state) {
+                Some(fields) => effects.extend(fields.iter().map(|it| format!("{name}: {it}"))),
+                None => effects.push(format!("{name}'s state becomes {}", new.state)),
+            }
         }
         if let Some(storage) = new.storage.as_ref().filter(|_| new.storage != old.storage) {
             effects.push(format!("{name} saves {storage}"));
         }
         for Envelope { to, message, .. } in before.sent(action, next) {
             effects.push(format!("{name} sends {message} to {}", self.name(to)));
+        }
+        for (verb, one, other) in [("sets", new, old), ("cancels", old, new)] {
+            for timer in one.timers.iter().filter(|it| !other.timers.contains(it)) {
+                if !new.is_crashed && *action != Action::Timeout(id, timer.clone()) {
+                    effects.push(format!("{name} {verb} the timer {timer}"));
+                }
+            }
+        }
+        if let (Some(old), Some(new)) = (&before.history, &next.history)
+            && old != new
+        {
+            let fields = changed_fields(old, new).unwrap_or_else(|| vec![format!("{old} → {new}")]);
+            effects.extend(fields.iter().map(|field| format!("history: {field}")));
         }
         effects
     }

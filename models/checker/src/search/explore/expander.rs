@@ -172,7 +172,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             return;
         }
         self.successors.generated += 1;
-        let fingerprint = self.successors.fingerprint(&state);
+        let bits = self.search.options.fingerprint_bits;
+        let fingerprint = self.stepper.fingerprint(&state, bits);
         let visit = self.search.visited.visitor().visit(fingerprint, 0);
         if visit.is_new {
             let candidate = self.stepper.propose(state);
@@ -292,6 +293,14 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             return OUTSIDE;
         };
         let fingerprint = successor.fingerprint;
+        if S::DEFERS_BOUNDARY
+            && !visitor.contains(fingerprint)
+            && !self.stepper.is_within_boundary(candidate as usize)
+        {
+            self.search.cut.fetch_add(1, Ordering::Relaxed);
+            self.successors.generated -= 1;
+            return OUTSIDE;
+        }
         let visit = visitor.visit(fingerprint, number);
         if visit.is_new {
             self.keep(candidate as usize, Some(parent), fingerprint, visit.number);

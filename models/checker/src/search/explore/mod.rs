@@ -4,6 +4,7 @@
 //! decisions are compiled once. [`Expander`] and [`Replay`] are compiled for each type of model.
 
 use std::any::Any;
+use std::cell::RefCell;
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
@@ -15,10 +16,12 @@ use stateright::Model;
 use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
 use super::monitor::{Monitor, REPORT_EVERY};
 use super::segmented::{BitSet, Segmented};
-use super::stepper::{Fingerprint, ModelStepper, Plane, Stepper};
+use super::stepper::{Fingerprint, Plane, Stepper};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
 use super::{Options, Settings};
-use crate::properties::{Condition, End, Exploration, Fairness, Progress, Property, Strength};
+use crate::properties::{
+    Condition, End, Exploration, Fairness, Progress, Property, SYMMETRIC, Strength,
+};
 
 mod decisions;
 mod expander;
@@ -31,38 +34,7 @@ use verdicts::Replay;
 /// How many states a worker takes from the frontier at a time.
 const CHUNK: usize = 512;
 
-/// Visits every reachable state of `model` and decides each of `properties`; those about fair runs under the
-/// assumptions of `fairness`.
-///
-/// Everything returned but time and memory is the same for any number of threads, unless the search was stopped
-/// by a limit, or the model panicked: then the run to the panic is as short for any number of threads, and may be another.
-///
-/// # Panics
-///
-/// If the model is not deterministic: equal states must have equal actions and steps. If the search is to stop at a
-/// property that is not among `properties`.
-pub fn explore<M>(
-    model: &M,
-    properties: &[Property<M>],
-    fairness: &[Fairness<M>],
-    options: &Options<'_>,
-) -> Exploration<M>
-where
-    M: Model + Sync,
-    M::State: Clone + Hash + PartialEq + Send + Sync,
-    M::Action: Clone + Send,
-{
-    let stepper = || ModelStepper::new(model, properties, fairness);
-    explore_with(
-        model,
-        properties,
-        fairness,
-        &options.clone().into(),
-        &stepper,
-    )
-}
-
-/// [`explore`], with steppers that `stepper` makes. They must have the steps, the fingerprints and
+/// [`explore`](crate::explore()), with steppers that `stepper` makes. They must have the steps and
 /// the witnesses of `model`, on which each witness is replayed.
 #[doc(hidden)]
 pub fn explore_with<M, S: Stepper<M>>(
@@ -80,7 +52,9 @@ where
     let strengths = fairness.iter().map(|assumed| assumed.strength).collect();
     let search = Search::new(claims, strengths, settings);
     let searched = search.run(&Expander::new(&search, model, stepper));
+    let (stepper, bits) = (RefCell::new(stepper()), settings.options.fingerprint_bits);
     let replay = Replay {
+        fingerprint: &|state| stepper.borrow_mut().fingerprint(state, bits),
         search: &search,
         model,
         properties,
@@ -212,6 +186,8 @@ struct Search<'a> {
     /// The strength of each fairness assumption.
     strengths: Vec<Strength>,
     options: &'a Options<'a>,
+    depth_max: usize,
+    stops_when_decided: bool,
     planes: Vec<Plane>,
     visited: Visited,
     classes: Classes,
@@ -272,6 +248,8 @@ impl<'a> Search<'a> {
         }
         Self {
             options,
+            depth_max: settings.depth_max,
+            stops_when_decided: settings.stops_when_decided,
             planes: planes(&claims, options.stop_at),
             visited: Visited::new(options.fingerprint_bits),
             classes: Classes::default(),
@@ -309,6 +287,7 @@ impl<'a> Search<'a> {
                             report(&self.progress());
                         }
                     }
+                    report(&self.progress());
                 });
             }
             let _over = Over(&over);
@@ -370,6 +349,12 @@ impl<'a> Search<'a> {
                     cut => End::Boundary(cut),
                 };
             }
+            if self.stops_when_decided && self.is_decided() {
+                return End::Found;
+            }
+            if self.depth.load(Ordering::Relaxed) > self.depth_max {
+                return End::Boundary(states);
+            }
             // A small level is not worth waking anybody.
             let others = if states <= CHUNK { &[] } else { &others[..] };
             let parts = Self::expand_level(model, others, level);
@@ -417,6 +402,12 @@ impl<'a> Search<'a> {
             }
         }
         is_over
+    }
+
+    /// Whether every property has a witness. Such a run is real even if a symmetry is wrong.
+    fn is_decided(&self) -> bool {
+        let mut found = self.claims.iter().zip(&self.found);
+        found.all(|(claim, found)| claim.name == SYMMETRIC || found.load(Ordering::Relaxed))
     }
 
     /// The indexes of the properties of states and steps that have no witness on an earlier level.

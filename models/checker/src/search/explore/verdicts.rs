@@ -9,6 +9,7 @@ use crate::properties::validate::validate;
 use crate::properties::{
     Condition, End, Exploration, Fairness, Panic, Property, Run, Verdict, class_of,
 };
+use crate::search::fingerprint::Fingerprint;
 use crate::search::graph::KnownClasses;
 use crate::search::liveness::Lasso;
 use crate::search::visited::Number;
@@ -21,6 +22,7 @@ pub(super) struct Replay<'a, M: Model> {
     pub model: &'a M,
     pub properties: &'a [Property<M>],
     pub fairness: &'a [Fairness<M>],
+    pub fingerprint: &'a dyn Fn(&M::State) -> Fingerprint,
     /// See [`crate::Settings::decides_within_boundary`].
     pub decides_within_boundary: bool,
 }
@@ -114,7 +116,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         {
             panic!(
                 "the run found for {:?} cannot be replayed: {error}. Either the model is not deterministic, \
-                 or two fingerprints collided (use --fingerprint 128), or a reduction merges states that differ",
+                 or different states have the same `Hash` (make it cover all that `==` compares; Stateright's sets and \
+                 maps hash no length), or two fingerprints collided (use --fingerprint 128), or a reduction merges states that differ",
                 property.name
             );
         }
@@ -137,7 +140,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         if let Some(to) = step_to {
             let at = run.last();
             let is_wanted = |(action, next): &(M::Action, M::State)| {
-                self.search.visited.fingerprint(next) == to
+                (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
             let step = self.steps_from(at).find(is_wanted);
@@ -178,12 +181,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     fn follow_way(&self, way: &[Number]) -> Run<M> {
         let (&first, rest) = way.split_first().expect("a way has a state");
         let initial = self.model.init_states().into_iter();
-        let mut initial = initial.filter(|state| {
-            self.search
-                .visited
-                .number(self.search.visited.fingerprint(state))
-                == Some(first)
-        });
+        let mut initial = initial
+            .filter(|state| self.search.visited.number((self.fingerprint)(state)) == Some(first));
         let mut run = Run::of(initial.next().expect(NOT_DETERMINISTIC));
         for &to in rest {
             self.follow(&mut run, to, |_| true);
@@ -194,11 +193,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     /// Extends a run by a step to the state with this number.
     fn follow(&self, run: &mut Run<M>, to: Number, is_wanted: impl Fn(&M::Action) -> bool) {
         let leads = |(action, next): &(M::Action, M::State)| {
-            self.search
-                .visited
-                .number(self.search.visited.fingerprint(next))
-                == Some(to)
-                && is_wanted(action)
+            self.search.visited.number((self.fingerprint)(next)) == Some(to) && is_wanted(action)
         };
         let step = self.steps_from(run.last()).find(leads);
         run.steps.push(step.expect(NOT_DETERMINISTIC));

@@ -16,11 +16,11 @@ use crate::model::{Application, System, SystemState};
 use crate::processes::{Action, Envelope, Process};
 
 mod checks;
-mod diagram;
+mod conformance;
 mod member;
 mod network;
 
-pub(crate) use checks::ActorChecks;
+pub(crate) use conformance::{CONFORMANCE, conform};
 use member::{Member, Sent};
 
 type State<P, A> = ActorModelState<Member<P, A>, History<P, A>>;
@@ -113,7 +113,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         });
         let actors = ActorModel::new((), History(system.init_states().swap_remove(0)))
             .actors(members)
-            .init_network(network::empty(environment.network))
+            .init_network(network::holding(environment.network, Vec::new()))
             .max_crashes(environment.down_max.into())
             .lossy_network(match environment.drops {
                 0 => LossyNetwork::No,
@@ -286,6 +286,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
             )
         };
         actions.extend(assumed().filter(is_of_environment));
+        // In the order of the `System`, a run has the same address in both.
+        actions.sort_by_cached_key(|action| assumed().position(|other| other == *action));
     }
 
     fn next_state(&self, state: &Self::State, action: Action<P>) -> Option<Self::State> {
@@ -318,14 +320,14 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
     }
 
     fn as_svg(&self, path: Path<Self::State, Action<P>>) -> Option<String> {
-        let steps = path
-            .into_vec()
-            .into_iter()
-            .filter_map(|(state, action)| match action {
-                Some(action) => Some((state, Some(actor_action(action)?))),
-                None => Some((state, None)),
-            });
-        self.actors.as_svg(diagram::path(steps.collect())?)
+        let steps = path.into_vec().into_iter();
+        Some(
+            self.system.diagram_of(
+                steps
+                    .map(|(state, action)| (state.history.0, action))
+                    .collect(),
+            ),
+        )
     }
 }
 

@@ -6,15 +6,6 @@ use stateright::actor::{Envelope, Id, Network};
 use super::member::Sent;
 use crate::environment::{Environment, FullLinks, NetworkKind};
 
-/// Stateright's empty network of this kind.
-pub fn empty<M: Data>(kind: NetworkKind) -> Network<Sent<M>> {
-    match kind {
-        NetworkKind::Set => Network::new_unordered_duplicating([]),
-        NetworkKind::Bag => Network::new_unordered_nonduplicating([]),
-        NetworkKind::Fifo => Network::new_ordered([]),
-    }
-}
-
 /// A message in Stateright's envelope.
 pub fn addressed<M: Data>(msg: Sent<M>) -> Envelope<Sent<M>> {
     let [src, dst] = [msg.0.from, msg.0.to].map(|id| Id::from(id.index()));
@@ -93,4 +84,14 @@ pub fn bound<M: Data>(
         }),
     }
     fits
+}
+
+/// A network with these copies, each link's oldest first.
+pub fn holding<M: Data>(kind: NetworkKind, copies: Vec<Sent<M>>) -> Network<Sent<M>> {
+    let envelopes = copies.into_iter().map(addressed);
+    match kind {
+        NetworkKind::Set => Network::new_unordered_duplicating(envelopes),
+        NetworkKind::Bag => Network::new_unordered_nonduplicating(envelopes),
+        NetworkKind::Fifo => Network::new_ordered(envelopes),
+    }
 }

@@ -1,0 +1,135 @@
+//! The searches that a page starts in the background.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
+use serde::Serialize;
+
+use crate::properties::Progress;
+use crate::reports::exhibit::{Exhibit, Found, FoundVerdict};
+use crate::search::Options;
+use crate::search::distinct::lock;
+use crate::search::explore::panic_message;
+use crate::search::limits::Limits;
+
+/// The searches of one model.
+pub struct Searches {
+    pub exhibit: Arc<Exhibit>,
+    /// The latest search.
+    search: Mutex<Option<Arc<Search>>>,
+    /// The verdict on each property, once there is one.
+    verdicts: Mutex<Vec<Option<FoundVerdict>>>,
+}
+
+/// A background search.
+#[derive(Default)]
+pub struct Search {
+    claim: Option<usize>,
+    interrupt: AtomicBool,
+    progress: Mutex<Progress>,
+    /// The result, or the message of a panic.
+    found: Mutex<Option<Result<Found, String>>>,
+}
+
+/// The progress of a search, and the verdicts so far.
+#[derive(Serialize)]
+pub struct SearchView {
+    pub running: bool,
+    pub claim: Option<usize>,
+    pub states: usize,
+    pub depth: usize,
+    pub seconds: f64,
+    pub exhausted: bool,
+    pub stopped: Option<String>,
+    pub verdicts: Vec<Option<FoundVerdict>>,
+    #[serde(skip)]
+    pub generated: usize,
+}
+
+impl Search {
+    pub fn stop(&self) {
+        self.interrupt.store(true, Ordering::Relaxed);
+    }
+}
+
+impl Searches {
+    pub fn of(exhibit: &Exhibit) -> Arc<Self> {
+        Arc::new(Self {
+            exhibit: exhibit.shared(),
+            search: Mutex::default(),
+            verdicts: Mutex::new(vec![None; exhibit.claims().len()]),
+        })
+    }
+
+    /// Starts a search of all states, or one that ends when this property is decided.
+    pub fn start(self: &Arc<Self>, claim: Option<usize>, limits: Limits) -> Arc<Search> {
+        let search = Arc::new(Search {
+            claim,
+            ..Search::default()
+        });
+        *lock(&self.search) = Some(Arc::clone(&search));
+        let (searches, running) = (Arc::clone(self), Arc::clone(&search));
+        std::thread::spawn(move || searches.search(&running, limits));
+        search
+    }
+
+    fn search(&self, search: &Search, limits: Limits) {
+        let options = Options {
+            interrupt: Some(&search.interrupt),
+            progress: Some(&|progress| *lock(&search.progress) = *progress),
+            ..limits.options()
+        };
+        let exhibit = &self.exhibit;
+        let found = catch_unwind(AssertUnwindSafe(|| exhibit.search(search.claim, &options)));
+        if let Ok(found) = &found {
+            let mut known = lock(&self.verdicts);
+            for (known, found) in known.iter_mut().zip(&found.verdicts) {
+                if found.is_some() {
+                    known.clone_from(found);
+                }
+            }
+        }
+        *lock(&search.found) = Some(found.map_err(|panic| panic_message(&*panic)));
+    }
+
+    pub fn stop(&self) {
+        if let Some(search) = &*lock(&self.search) {
+            search.stop();
+        }
+    }
+
+    pub fn view(&self) -> SearchView {
+        let latest = lock(&self.search).clone();
+        let has_begun = latest.is_some();
+        let search = latest.unwrap_or_default();
+        let progress = *lock(&search.progress);
+        let found = lock(&search.found);
+        let view = SearchView {
+            running: has_begun && found.is_none(),
+            claim: search.claim,
+            states: progress.unique,
+            generated: progress.generated,
+            depth: progress.depth,
+            seconds: progress.elapsed.as_secs_f64(),
+            exhausted: false,
+            stopped: None,
+            verdicts: lock(&self.verdicts).clone(),
+        };
+        match &*found {
+            None => view,
+            Some(Ok(found)) => SearchView {
+                states: found.states,
+                depth: found.depth,
+                seconds: found.seconds,
+                exhausted: found.exhausted,
+                stopped: found.stopped.clone(),
+                ..view
+            },
+            Some(Err(why)) => SearchView {
+                stopped: Some(format!("because of a panic: {why}")),
+                ..view
+            },
+        }
+    }
+}

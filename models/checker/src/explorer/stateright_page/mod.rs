@@ -1,0 +1,162 @@
+//! Stateright's own Explorer, behind this one's address.
+//!
+//! Stateright serves the page and steps the model. It gets no properties, because its search cannot
+//! decide liveness, its runs are not shortest, and it rebuilds them for each request. Quorate's search
+//! supplies the verdicts instead.
+
+use std::fmt::{self, Debug};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::sync::{Arc, Once};
+use std::time::Duration;
+
+use serde_json::Value;
+use stateright::Model;
+
+use super::error::ServeError;
+use super::searches::Searches;
+use super::titled::Titles;
+use crate::reports::exhibit::Exhibit;
+use crate::search::limits::Limits;
+
+mod narrated;
+mod verdicts;
+
+use narrated::Narrated;
+use verdicts::Verdicts;
+
+/// It is appended to Stateright's script.
+const SCRIPT: &str = include_str!("../page/stateright.js");
+/// The number of ports that are tried, if other programs take them before Stateright does.
+const TRIES_MAX: usize = 8;
+/// Between two looks whether Stateright answers.
+const PAUSE: Duration = Duration::from_millis(5);
+/// The longest answer that is passed on, in bytes: one has a diagram for each possible step.
+const ANSWER_MAX: u64 = 256 << 20;
+
+/// Stateright's Explorer of a model, on a port that only this machine reaches.
+#[derive(Clone)]
+pub struct StaterightPage {
+    address: SocketAddr,
+    client: ureq::Agent,
+    searches: Arc<Searches>,
+    limits: Limits,
+    /// The search runs once, however often it is requested.
+    started: Arc<Once>,
+}
+
+impl Debug for StaterightPage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("StaterightPage")
+            .field(&self.address)
+            .finish()
+    }
+}
+
+/// An answer of Stateright's.
+#[derive(Debug)]
+pub struct Answered {
+    pub status: u16,
+    pub body: Vec<u8>,
+}
+
+impl StaterightPage {
+    /// Stateright opens its socket itself, so another program may take the port first: then another port is tried.
+    pub(super) fn serve(exhibit: &Exhibit, limits: Limits) -> Result<Self, ServeError> {
+        for _ in 0..TRIES_MAX {
+            let free =
+                TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|free| free.local_addr());
+            let address = free.map_err(ServeError::Stateright)?;
+            let model = Narrated(exhibit.shared());
+            let server = std::thread::spawn(move || {
+                model.checker().serve(address);
+            });
+            while !server.is_finished() {
+                if TcpStream::connect(address).is_ok() {
+                    let client = ureq::Agent::config_builder().http_status_as_error(false);
+                    // The address is on this machine, so a proxy from the environment must not apply.
+                    let client = client.proxy(None).build().into();
+                    return Ok(StaterightPage {
+                        address,
+                        client,
+                        searches: Searches::of(exhibit),
+                        limits,
+                        started: Arc::new(Once::new()),
+                    });
+                }
+                std::thread::sleep(PAUSE);
+            }
+        }
+        Err(ServeError::Stateright(std::io::ErrorKind::AddrInUse.into()))
+    }
+
+    /// Asks Stateright for what is at this path.
+    pub fn get(&self, path: &str) -> Result<Answered, ureq::Error> {
+        self.get_titled(path, "model", &Titles::of(None))
+    }
+
+    pub(super) fn get_titled(
+        &self,
+        path: &str,
+        model: &str,
+        titles: &Titles,
+    ) -> Result<Answered, ureq::Error> {
+        let verdicts = Verdicts {
+            exhibit: &self.searches.exhibit,
+            search: self.searches.view(),
+            titles,
+        };
+        let mut answered = Self::answered(self.client.get(self.at(path)).call()?)?;
+        if path == "/app.js" {
+            answered.body.extend(SCRIPT.as_bytes());
+        } else if path == "/.status" {
+            answered.body = verdicts.status(model).to_string().into_bytes();
+        } else if let Some(run) = path.strip_prefix("/.states")
+            && let Ok(mut steps) = serde_json::from_slice::<Vec<Value>>(&answered.body)
+        {
+            verdicts.add_to(run, &mut steps);
+            answered.body = Value::from(steps).to_string().into_bytes();
+        }
+        Ok(answered)
+    }
+
+    /// Sends a command without contents to this path.
+    pub fn post(&self, path: &str) -> Result<Answered, ureq::Error> {
+        if path == "/.runtocompletion" {
+            (self.started).call_once(|| drop(self.searches.start(None, self.limits)));
+            return Ok(Answered {
+                status: 200,
+                body: Vec::new(),
+            });
+        }
+        Self::answered(self.client.post(self.at(path)).send_empty()?)
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        let connected = TcpStream::connect(self.address);
+        connected.is_err_and(|error| error.kind() == std::io::ErrorKind::ConnectionRefused)
+    }
+
+    fn at(&self, path: &str) -> String {
+        format!("http://{}{path}", self.address)
+    }
+
+    fn answered(mut response: ureq::http::Response<ureq::Body>) -> Result<Answered, ureq::Error> {
+        Ok(Answered {
+            status: response.status().as_u16(),
+            body: (response.body_mut().with_config())
+                .limit(ANSWER_MAX)
+                .read_to_vec()?,
+        })
+    }
+}
+
+impl Exhibit {
+    /// Begins to serve the model in Stateright's own Explorer, on a free port of this machine.
+    ///
+    /// # Errors
+    ///
+    /// If no port can be had.
+    pub fn open_stateright(&self) -> Result<StaterightPage, ServeError> {
+        StaterightPage::serve(self, Limits::default())
+    }
+}

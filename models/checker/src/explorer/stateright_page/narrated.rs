@@ -1,0 +1,89 @@
+//! A model as Stateright's page shows it: with Quorate's words and sequence diagrams.
+
+use std::sync::Arc;
+
+use itertools::Itertools;
+use stateright::{Model, Path};
+
+use crate::properties::Run;
+use crate::reports::exhibit::Exhibit;
+use crate::reports::shown::{Colours, Fact, Value};
+use crate::search::as_stateright::offered;
+use crate::search::erased::{ErasedAction, ErasedState};
+
+/// The width of a diagram, in pixels.
+pub const WIDTH: u16 = 760;
+
+pub(super) struct Narrated(pub Arc<Exhibit>);
+
+/// A heading for each part of a state, and a line for each fact. `None` if the state has no parts.
+pub fn in_words(exhibit: &Exhibit, state: &ErasedState) -> Option<String> {
+    let panels = Some(exhibit.typed.panels(state)).filter(|panels| panels.len() > 1)?;
+    let mut parts = panels.iter().map(|panel| {
+        let down = if panel.down { " (down)" } else { "" };
+        match panel.facts.iter().map(line).join("\n    ") {
+            none if none.is_empty() && panel.around => format!("{}: nothing", panel.name),
+            facts => format!("{}{down}\n    {facts}", panel.name),
+        }
+    });
+    Some(parts.join("\n"))
+}
+
+fn line(fact: &Fact) -> String {
+    let value = match &fact.value {
+        Value::Log(log) => {
+            let mut entries = log
+                .entries
+                .iter()
+                .map(|it| format!("{} in term {}", it.words, it.term));
+            let mut marks = log
+                .marks
+                .iter()
+                .map(|it| format!("\n    {}: {}", it.name, it.index));
+            format!("[{}]{}", entries.join(", "), marks.join(""))
+        }
+        value => Fact::new("", value.clone()).to_string(),
+    };
+    match fact.name.as_str() {
+        "" => value,
+        name => format!("{name}: {value}"),
+    }
+}
+
+impl Model for Narrated {
+    type State = ErasedState;
+    type Action = ErasedAction;
+
+    fn init_states(&self) -> Vec<ErasedState> {
+        self.0.claimed.model.init_states()
+    }
+
+    fn actions(&self, state: &ErasedState, actions: &mut Vec<ErasedAction>) {
+        offered(&self.0.claimed.model, state, actions);
+    }
+
+    fn next_state(&self, state: &ErasedState, action: ErasedAction) -> Option<ErasedState> {
+        self.0.claimed.model.next_state(state, action)
+    }
+
+    fn format_action(&self, action: &ErasedAction) -> String {
+        self.0.claimed.model.format_action(action)
+    }
+
+    fn format_step(&self, state: &ErasedState, action: ErasedAction) -> Option<String> {
+        let Some(next) = in_words(&self.0, &self.next_state(state, action.clone())?) else {
+            return self.0.claimed.model.format_step(state, action);
+        };
+        let events = self.0.typed.events(state, &action).join("\n");
+        Some(format!("{events}\n\n{next}").trim_start().to_owned())
+    }
+
+    fn as_svg(&self, path: Path<ErasedState, ErasedAction>) -> Option<String> {
+        let (states, actions): (Vec<_>, Vec<_>) = path.clone().into_vec().into_iter().unzip();
+        let mut states = states.into_iter();
+        let mut run = Run::of(states.next()?);
+        run.steps.extend(actions.into_iter().flatten().zip(states));
+        let diagram = self.0.typed.diagram(&run, WIDTH, Colours::Dark);
+        diagram.or_else(|| self.0.claimed.model.as_svg(path))
+    }
+}

@@ -1,0 +1,160 @@
+//! The results of Quorate's search, in the JSON of Stateright's Explorer.
+
+use itertools::Itertools;
+use serde_json::{Value, json};
+use stateright::Model;
+
+use super::narrated::{WIDTH, in_words};
+use crate::explorer::searches::SearchView;
+use crate::explorer::titled::Titles;
+use crate::reports::address::RunNumbers;
+use crate::reports::exhibit::{Exhibit, FoundVerdict, ShownClaim};
+use crate::reports::shown::Colours;
+
+pub struct Verdicts<'a> {
+    pub exhibit: &'a Exhibit,
+    pub search: SearchView,
+    pub titles: &'a Titles,
+}
+
+/// A property with its verdict, if it has one.
+struct Listed<'a>(ShownClaim, Option<&'a FoundVerdict>);
+
+impl Listed<'_> {
+    fn is_of_states(&self) -> bool {
+        ["always", "sometimes"].contains(&self.0.kind)
+    }
+
+    /// The nearest of Stateright's three kinds.
+    fn expectation(&self) -> &'static str {
+        match self.0.kind {
+            "always" | "every step" => "Always",
+            "sometimes" | "some step" => "Sometimes",
+            _ => "Eventually",
+        }
+    }
+
+    fn run(&self) -> Option<RunNumbers> {
+        self.1?.run.as_ref()?.parse().ok()
+    }
+}
+
+impl Verdicts<'_> {
+    /// The state properties come first, where Stateright would list them.
+    fn listed(&self) -> impl Iterator<Item = Listed<'_>> {
+        let all = self.exhibit.claims().into_iter().zip(&self.search.verdicts);
+        let all = all.map(|(property, verdict)| Listed(property, verdict.as_ref()));
+        all.sorted_by_key(|it| !it.is_of_states())
+    }
+
+    fn row(&self, listed: &Listed<'_>) -> Value {
+        let path = listed
+            .run()
+            .map(|run| RunNumbers { cycle: None, ..run }.to_string());
+        json!([listed.expectation(), self.titles.title(listed.0.name), path])
+    }
+
+    fn has_ended(&self) -> bool {
+        self.search.exhausted || self.search.stopped.is_some()
+    }
+
+    fn summary(&self, listed: &Listed<'_>) -> String {
+        let Listed(property, Some(verdict)) = listed else {
+            return match (self.search.running, self.has_ended()) {
+                (true, _) => "🔎 Searching",
+                (false, true) => "❓ Undecided",
+                (false, false) => "Not checked yet",
+            }
+            .to_owned();
+        };
+        let text = match (listed.expectation(), verdict.holds) {
+            _ if verdict.vacuous => "❓ Holds vacuously",
+            ("Sometimes", true) => "✅ Example found",
+            ("Sometimes", false) => "⚠️ Example not found",
+            ("Always", true) => "✅ Safety holds",
+            ("Always", false) => "⚠️ Counterexample found",
+            (_, true) => "✅ Liveness holds",
+            (_, false) => "⚠️ Liveness violated",
+        };
+        let note = match (property.expected, verdict.holds) {
+            (false, false) => " (expected)",
+            (false, true) => " (unexpected)",
+            _ if verdict.run.is_none() && !self.search.exhausted => " within the bound",
+            _ => "",
+        };
+        format!("{text}{note}")
+    }
+
+    /// The response of `/.status`. Stateright's format cannot say *undecided*, so `verdicts` adds a
+    /// text for each property.
+    pub fn status(&self, model: &str) -> Value {
+        let search = &self.search;
+        let is_bounded =
+            (search.stopped.as_ref()).is_some_and(|why| why.starts_with("at the model's boundary"));
+        json!({
+            "done": search.exhausted || is_bounded,
+            "model": model,
+            "state_count": search.generated,
+            "unique_state_count": search.states,
+            "max_depth": search.depth,
+            "properties": self.listed().map(|it| self.row(&it)).collect_vec(),
+            "verdicts": self.listed().map(|it| self.summary(&it)).collect_vec(),
+            // The page shows this field as the progress.
+            "recent_path": match &search.stopped {
+                Some(why) => format!("The search stopped {why}."),
+                None if search.exhausted => "The search visited every state.".to_owned(),
+                None if search.running => "Searching".to_owned(),
+                None => "“Run to completion” checks the properties.".to_owned(),
+            },
+        })
+    }
+
+    /// Completes the response of `/.states`, which lists the steps that can follow a run.
+    pub fn add_to(&self, run: &str, steps: &mut [Value]) {
+        let before: Vec<usize> = run.split('/').filter_map(|it| it.parse().ok()).collect();
+        let of_states = self.listed().filter(Listed::is_of_states);
+        let properties: Value = of_states.map(|it| self.row(&it)).collect();
+        for step in steps.iter_mut() {
+            step["properties"] = properties.clone();
+        }
+        if before.is_empty() {
+            for (step, state) in steps
+                .iter_mut()
+                .zip(self.exhibit.claimed.model.init_states())
+            {
+                if let Some(words) = in_words(self.exhibit, &state) {
+                    step["outcome"] = words.into();
+                }
+            }
+        }
+        for listed in self.listed() {
+            self.mark_cycle(&listed, &before, steps);
+        }
+    }
+
+    /// Marks the step after `before` if the cycle of a counterexample starts or ends with its state.
+    fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
+        let run = listed.run()?;
+        let path = [&[run.initial], &run.actions[..]].concat();
+        let (&index, rest) = path.strip_prefix(before)?.split_first()?;
+        let mark = match (run.cycle? == before.len(), rest.is_empty()) {
+            (true, true) => "the run stays here forever",
+            (true, false) => "the cycle starts here",
+            (false, true) => "back at the start of the cycle",
+            (false, false) => return None,
+        };
+        let step = steps.get_mut(index)?;
+        let action =
+            (step["action"].as_str()).map_or_else(|| format!("Init {index}"), str::to_owned);
+        let title = self.titles.title(listed.0.name);
+        step["action"] = format!("{action} ⟳ {mark}, violating “{title}”").into();
+        if rest.is_empty() {
+            step["svg"] = self
+                .exhibit
+                .diagram(&run, WIDTH, Colours::Dark)
+                .ok()??
+                .into();
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,53 @@
+//! The layout of a state, and Stateright's three networks on ids.
+//!
+//! A state is its history, the last delivered envelope, the local state of each actor, and then each
+//! copy of an envelope in flight. Envelopes are sorted by *rank*: their link if the network is
+//! ordered, and otherwise their hash. The first envelope of each rank is deliverable.
+
+use std::hash::Hash;
+
+use stateright::actor::Network;
+
+use super::table::Id;
+
+pub const HISTORY: usize = 0;
+/// Only a duplicating network records the last delivery.
+pub const LAST_DELIVERED: usize = 1;
+pub const LOCALS: usize = 2;
+pub const NONE: Id = Id::MAX;
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Kind {
+    Duplicating,
+    NonDuplicating,
+    Ordered,
+}
+
+impl Kind {
+    pub fn of<M: Eq + Hash>(network: &Network<M>) -> Self {
+        match network {
+            Network::UnorderedDuplicating(..) => Self::Duplicating,
+            Network::UnorderedNonDuplicating(_) => Self::NonDuplicating,
+            Network::Ordered(_) => Self::Ordered,
+        }
+    }
+
+    /// Adds an envelope to those from `first` on.
+    #[inline]
+    pub fn send(self, state: &mut Vec<Id>, first: usize, sent: Id, rank: impl Fn(Id) -> u128) {
+        let (in_flight, own) = (&state[first..], rank(sent));
+        let at = in_flight.partition_point(|other| rank(*other) <= own);
+        if self != Self::Duplicating || in_flight[..at].last() != Some(&sent) {
+            state.insert(first + at, sent);
+        }
+    }
+
+    /// Delivers the envelope at this position.
+    #[inline]
+    pub fn deliver(self, state: &mut Vec<Id>, at: usize) {
+        match self {
+            Self::Duplicating => state[LAST_DELIVERED] = state[at],
+            Self::NonDuplicating | Self::Ordered => drop(state.remove(at)),
+        }
+    }
+}

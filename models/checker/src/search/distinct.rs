@@ -1,0 +1,65 @@
+//! Gives different fingerprints to values that hash alike.
+//!
+//! A `Hash` may be coarser than `==`. Stateright's sets and maps hash no length, so `({1}, {})` and
+//! `({}, {1})` collide, and so do the same timers at different actors.
+
+use std::collections::hash_map::Entry;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use foldhash::HashMap;
+
+use super::FingerprintBits;
+use super::fingerprint::{Fingerprint, fingerprint};
+
+const SHARD_BITS: u32 = 6;
+
+/// A copy of each value, under a fingerprint that no other value has.
+pub struct Distinct<T> {
+    shards: Vec<Mutex<HashMap<Fingerprint, T>>>,
+    bits: FingerprintBits,
+}
+
+/// The result of [`Distinct::identify`].
+pub struct Identity {
+    pub fingerprint: Fingerprint,
+    pub is_new: bool,
+}
+
+/// Ignores poisoning, for data that a panic in a model's code leaves intact.
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl<T: Clone + PartialEq> Distinct<T> {
+    pub fn new(bits: FingerprintBits) -> Self {
+        let shards = (0..1 << SHARD_BITS).map(|_| Mutex::default()).collect();
+        Self { shards, bits }
+    }
+
+    /// The first value with a hash keeps it as its fingerprint. Each later one gets the next free
+    /// fingerprint of a sequence. Equal values must have equal hashes.
+    pub fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
+        let mut key = hash;
+        let is_new = loop {
+            match lock(&self.shards[(key >> (128 - SHARD_BITS)) as usize]).entry(key) {
+                Entry::Vacant(free) => {
+                    free.insert(value.clone());
+                    break true;
+                }
+                // A value with a NaN differs from itself, and would be new each time.
+                Entry::Occupied(known) if known.get() == value || value.ne(value) => break false,
+                Entry::Occupied(_) => key = fingerprint(&(key, "next"), self.bits),
+            }
+        };
+        Identity {
+            fingerprint: key,
+            is_new,
+        }
+    }
+
+    pub fn clear(&self) {
+        for shard in &self.shards {
+            *lock(shard) = HashMap::default();
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Decides how long a search compares states with `==` before it trusts their `Hash`.
+
+use std::any::type_name;
+use std::hash::Hash;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use super::distinct::Distinct;
+use super::fingerprint::{Fingerprint, fingerprint};
+use super::memory_limit::MemoryLimit;
+use super::{FingerprintBits, Settings};
+
+/// The number of states for [`Comparison::FirstStates`].
+const FIRST_STATES: usize = 1 << 14;
+/// [`Comparison::WhileMemoryLasts`] uses the memory limit divided by this.
+const MEMORY_DIVISOR: usize = 4;
+
+/// The states that are compared. Unless it is `Never`, all states are compared in an actor model,
+/// and in any model after two different states have had one hash.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Comparison {
+    Never,
+    FirstStates,
+    WhileMemoryLasts,
+}
+
+/// The fingerprints of the states of one search.
+pub struct Identities<S> {
+    states: Distinct<S>,
+    bits: FingerprintBits,
+    comparison: Comparison,
+    count: AtomicUsize,
+    memory: MemoryLimit,
+    /// Unset while states are compared, and no two have collided.
+    trusts_hash: OnceLock<bool>,
+}
+
+impl<S: Clone + Hash + PartialEq> Identities<S> {
+    pub fn new(settings: &Settings<'_>) -> Self {
+        let bits = settings.options.fingerprint_bits;
+        Self {
+            states: Distinct::new(bits),
+            bits,
+            comparison: settings.comparison,
+            count: AtomicUsize::new(0),
+            memory: MemoryLimit::starting_now(settings.options.memory_max / MEMORY_DIVISOR),
+            trusts_hash: match settings.comparison {
+                Comparison::Never => true.into(),
+                _ if type_name::<S>().contains("::ActorModelState<") => false.into(),
+                _ => OnceLock::new(),
+            },
+        }
+    }
+
+    #[inline]
+    pub fn of(&self, state: &S) -> Fingerprint {
+        let hash = fingerprint(state, self.bits);
+        match self.trusts_hash.get() {
+            Some(true) => hash,
+            Some(false) => self.states.identify(state, hash).fingerprint,
+            None => self.on_trial(state, hash),
+        }
+    }
+
+    fn on_trial(&self, state: &S, hash: Fingerprint) -> Fingerprint {
+        let identity = self.states.identify(state, hash);
+        if identity.fingerprint != hash && !self.trusts_hash.get_or_init(|| false) {
+            return identity.fingerprint;
+        }
+        if identity.is_new {
+            let count = self.count.fetch_add(1, Ordering::Relaxed);
+            let is_over = match self.comparison {
+                Comparison::WhileMemoryLasts => self.memory.is_exceeded(count * size_of::<S>()),
+                Comparison::Never | Comparison::FirstStates => count >= FIRST_STATES,
+            };
+            if is_over && self.trusts_hash.set(true).is_ok() {
+                self.states.clear();
+                if self.comparison == Comparison::WhileMemoryLasts {
+                    eprintln!(
+                        "note: the first {count} states have distinct hashes. Later states are \
+                         compared only by `Hash`; a higher memory limit compares more with `==`."
+                    );
+                }
+            }
+        }
+        hash
+    }
+}

@@ -1,0 +1,160 @@
+//! Lets the id engine search an [`ActorSystem`].
+//!
+//! The engine looks steps up in tables, whereas an `ActorModel` copies a whole state for each. Two
+//! properties compare them during the search. The `ActorModel` takes every distinct step of a process
+//! before the tables store it. In a sample of the states, it also takes every enabled step.
+
+use std::sync::Arc;
+
+use quorate::protocol::Protocol;
+use quorate_checker::{Claimed, Condition, Property};
+use stateright::Model;
+use stateright::actor::{ActorModelAction, Timers};
+
+use super::member::{MemberState, Sent};
+use super::{ActorSystem, History, State, actor_action, network};
+use crate::actors::actor::ActorTimer;
+use crate::environment::NetworkKind;
+use crate::ids::interned::content_hash;
+use crate::model::{Application, System, SystemState};
+use crate::processes::process::Happening;
+use crate::processes::{Action, Envelope, Event, InternedProcess, Process};
+
+/// The names of the two properties.
+pub(crate) const CONFORMANCE: [&str; 2] = [
+    "the ActorModel takes each step of a process",
+    "the ActorModel has the same transitions",
+];
+
+/// One state in this many is sampled, by its contents. `checks/titles.txt` has this number too.
+const SAMPLED: u128 = 64;
+
+/// Makes a system stand for `actors`, which holds another copy of it.
+pub(crate) fn conform<P, A>(checked: &mut Claimed<System<P, A>>, actors: ActorSystem<P, A>)
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
+    A: Application<P, View: Send + Sync> + Send + Sync + 'static,
+{
+    let (system, actors) = (&mut checked.model, Arc::new(actors));
+    system.tables.has_one_campaigner = system.environment().has_one_campaigner();
+    let (of_steps, initial) = (
+        Arc::clone(&actors),
+        actors.actors.init_states().swap_remove(0),
+    );
+    let takes_step = system.audit_steps(
+        CONFORMANCE[0],
+        Box::new(move |step, (after, events)| of_steps.takes(initial.clone(), step, after, events)),
+    );
+    let has_same_steps = Condition::always(move |system, state: &SystemState<P, A>| {
+        !content_hash(state).is_multiple_of(SAMPLED) || actors.has_steps_of(system, state)
+    });
+    (checked.properties).extend([takes_step, Property::holds(CONFORMANCE[1], has_same_steps)]);
+}
+
+impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
+    fn timers_of(&self, process: &Process<P>) -> Timers<ActorTimer<P>> {
+        let mut timers = Timers::new();
+        if let Some(state) = process.state() {
+            for timer in self.system.protocol().timers(state) {
+                timers.set(ActorTimer::Timer(timer));
+            }
+        }
+        timers
+    }
+
+    /// Replaces all that a state holds about one actor.
+    fn put(&self, state: &mut State<P, A>, process: InternedProcess<P>) {
+        let (at, outputs) = (process.id.index(), Vec::new());
+        state.actor_states[at] = Arc::new(MemberState { process, outputs });
+        state.timers_set[at] = self.timers_of(&process);
+        state.crashed[at] = !process.is_up();
+        state.actor_storages[at] = Some(Arc::new(process.durable.clone()));
+    }
+
+    /// Whether Stateright's timers, storage and crash flag are those of this process.
+    fn surrounds(&self, state: &State<P, A>, process: &Process<P>) -> bool {
+        let at = process.id.index();
+        state.timers_set[at] == self.timers_of(process)
+            && state.crashed[at] != process.is_up()
+            && state.actor_storages[at].as_deref() == Some(&process.durable)
+    }
+
+    /// Whether a step has this result in the `ActorModel`. `state` supplies the other actors.
+    fn takes(
+        &self,
+        mut state: State<P, A>,
+        (process, happening): (InternedProcess<P>, Happening<P>),
+        after: &Process<P>,
+        events: &[Event<P>],
+    ) -> bool {
+        let (id, mut in_flight) = (process.id, Vec::new());
+        let action = match happening {
+            Happening::Receive(envelope) => {
+                in_flight.push(Sent(envelope));
+                actor_action(Action::<P>::Deliver(envelope))
+            }
+            Happening::Timeout(timer) => actor_action(Action::<P>::Timeout(id, timer)),
+            Happening::Submit(request) => actor_action(Action::<P>::Submit(id, request)),
+            Happening::Start => actor_action(Action::<P>::Recover(id)),
+            Happening::Crash => Some(ActorModelAction::Crash(id.index().into())),
+            Happening::Flush => None,
+        };
+        self.put(&mut state, process);
+        // An ordered network keeps every message that the step sends.
+        state.network = network::holding(NetworkKind::Fifo, in_flight);
+        let (mut sent, mut outputs): (Vec<&Envelope<_>>, _) = (Vec::new(), Vec::new());
+        for event in events {
+            match event {
+                Event::Sent(envelope, _) => {
+                    sent.insert(sent.partition_point(|it| it.to <= envelope.to), envelope);
+                }
+                Event::Told(_, output) => outputs.push(output),
+                _ => {}
+            }
+        }
+        let Some(next) = action.and_then(|action| self.actors.next_state(&state, action)) else {
+            return *after == *process && sent.is_empty() && outputs.is_empty();
+        };
+        let actor = &next.actor_states[id.index()];
+        self.surrounds(&next, after)
+            && (!after.is_up() || *actor.process == *after)
+            && actor.outputs.iter().eq(outputs)
+            && network::in_flight(&next.network)
+                .iter()
+                .map(|it| &*it.0)
+                .eq(sent)
+    }
+
+    /// The state of the `ActorModel` that a state of another copy of the system stands for.
+    fn lifted(&self, state: &SystemState<P, A>) -> State<P, A> {
+        let own = self.system.typed(&self.system.ids_of(state));
+        let (count, process) = (own.processes.len(), own.processes[0]);
+        let in_flight = own.network.in_flight().map(Sent).collect();
+        let (outputs, kind) = (Vec::new(), self.system.environment().network);
+        let first = Arc::new(MemberState { process, outputs });
+        let mut lifted = State {
+            actor_states: vec![first; count],
+            network: network::holding(kind, in_flight),
+            timers_set: vec![Timers::new(); count],
+            random_choices: vec![Default::default(); count],
+            crashed: vec![false; count],
+            actor_storages: vec![None; count],
+            history: History(own.clone()),
+        };
+        for &process in &own.processes {
+            self.put(&mut lifted, process);
+        }
+        lifted
+    }
+
+    fn has_steps_of(&self, system: &System<P, A>, state: &SystemState<P, A>) -> bool {
+        let (lifted, mut own, mut expected) = (self.lifted(state), Vec::new(), Vec::new());
+        self.actions(&lifted, &mut own);
+        system.actions(state, &mut expected);
+        let agrees = |action: &Action<P>| {
+            let next = self.next_state(&lifted, *action);
+            next.map(|next| next.history.0) == system.next_state(state, *action)
+        };
+        own == expected && own.iter().all(agrees)
+    }
+}

@@ -1,0 +1,113 @@
+//! What a command line does with an [`ActorSystem`].
+
+use std::cell::LazyCell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use quorate::protocol::Protocol;
+use quorate_checker::check::Runner;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::Exhibit;
+use quorate_checker::report::Engine;
+use quorate_checker::request::{Report, Request, run, search_by_stateright};
+use quorate_checker::{Claimed, Search};
+
+use super::subject::Typed;
+use super::system_model::{SystemModel, found};
+use crate::actors::actor_system::{ActorSystem, CONFORMANCE, conform};
+use crate::model::shown::Processes;
+use crate::model::{Application, System};
+use crate::reductions::reduction::{KIND, SPENT};
+
+type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
+
+/// Stateright's searches and the Explorers step the `ActorModel` itself. Quorate's search uses the
+/// id engine, and compares it with the `ActorModel`.
+pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
+    pub Rc<Build<P, A>>,
+);
+
+impl<P, A> ActorChecks<P, A>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
+    A: Application<P, View: Send + Sync> + Send + Sync + 'static,
+{
+    fn conforming(build: &Build<P, A>) -> Claimed<System<P, A>> {
+        let mut checked = build();
+        conform(&mut checked, ActorSystem::new(build().model));
+        checked
+    }
+
+    fn run_by_stateright(&self, request: &Request<'_>) -> Report {
+        let mut system = (self.0)();
+        system.select(request.settings.properties);
+        let forgets = system.model.application().spent_rules() > 0;
+        let Claimed {
+            model,
+            properties,
+            fairness,
+        } = ActorSystem::with_properties(system);
+        let model = Arc::new(model);
+        let parts = (&*model, &properties[..], &fairness[..]);
+        let mut report = run(request, parts, ActorSystem::describe, |settings| {
+            search_by_stateright(request.engine, &model, &properties, settings)
+        });
+        report.check.unchecked.extend(forgets.then_some(SPENT));
+        report
+    }
+}
+
+impl<P, A> Runner for ActorChecks<P, A>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
+    A: Application<P, View: Send + Sync> + Send + Sync + 'static,
+{
+    fn run(&self, request: &Request<'_>) -> Report {
+        if request.engine != Engine::Quorate {
+            return self.run_by_stateright(request);
+        }
+        let build = Rc::clone(&self.0);
+        let system = SystemModel(Box::new(move || Box::new(Self::conforming(&*build))));
+        run_on_ids(&system, self, request)
+    }
+
+    fn open(&self, _: Option<&MutantSummary>) -> Exhibit {
+        let (system, actors) = (
+            Self::conforming(&*self.0),
+            ActorSystem::with_properties((self.0)()),
+        );
+        Exhibit::with_search(actors, Processes, move |_, own, _, options| {
+            let mut found = found(
+                &Typed::new(&system.model, &system.properties, &system.fairness),
+                options,
+            );
+            let conformance = found.verdicts.split_off(own.len());
+            assert!(
+                conformance.iter().flatten().all(|verdict| verdict.holds),
+                "the tables differ from the ActorModel: `check` shows where"
+            );
+            found
+        })
+    }
+}
+
+/// Searches `system`, and replays each counterexample in `actors`.
+fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) -> Report {
+    let selected = (request.settings.properties).map(|names| [names, &CONFORMANCE].concat());
+    let mut request = request.clone();
+    request.settings.decline("it needs --framework system");
+    (request.settings.search, request.settings.properties) = (Search::Full, selected.as_deref());
+    let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.open(None)));
+    for verdict in &mut report.check.properties {
+        if verdict.name == SPENT || CONFORMANCE.contains(&verdict.name) {
+            // Their runs need not be runs of the `ActorModel`.
+            (verdict.kind, verdict.address) = (KIND, None);
+        } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
+            && !actors.confirms(verdict.name, address)
+        {
+            verdict.holds = None;
+            (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
+        }
+    }
+    report
+}

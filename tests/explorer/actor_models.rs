@@ -1,0 +1,123 @@
+//! The three protocols as actor models, in Stateright's page.
+
+use quorate_models::catalogue::model;
+use serde_json::json;
+
+use super::browser::Result;
+use super::{Page, Test, TwoPhaseCommit};
+
+pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
+    (
+        "staterights_page_opens_the_blocking_of_two_phase_commit_at_its_cycle",
+        |page| Box::pin(blocks(page)),
+    ),
+    (
+        "staterights_page_marks_both_ends_of_a_cycle_of_paxos",
+        |page| Box::pin(duels(page)),
+    ),
+    (
+        "staterights_page_shows_that_three_acceptors_make_progress",
+        |page| Box::pin(progresses(page)),
+    ),
+    (
+        "staterights_page_elects_a_raft_leader_in_three_steps",
+        |page| Box::pin(elects(page)),
+    ),
+    (
+        "staterights_page_never_says_that_an_undecided_property_holds",
+        |page| Box::pin(is_undecided(page)),
+    ),
+    (
+        "staterights_page_opens_each_protocol_with_three_and_in_words",
+        |page| Box::pin(opens_in_words(page)),
+    ),
+];
+
+async fn complete(page: &Page, query: &str) -> Result {
+    page.open(query).await?;
+    page.browser.see("Not checked yet").await?;
+    page.browser.click("Run to completion").await?;
+    page.browser.see("Done").await
+}
+
+/// Clicks the first property whose line has this text, and returns the actions of its run.
+async fn open_run(page: &Page, text: &str) -> Result<Vec<String>> {
+    let link = format!("//h3/following-sibling::ul[1]/li[contains(., \"{text}\")]/a");
+    let link = page.browser.wait_for(&link).await?;
+    let address = link.attr("href").await?.ok_or("it is a link")?;
+    link.click().await?;
+    page.wait_for_path(address.matches('/').count()).await?;
+    Ok(page.browser.texts(".path-list a").await?.split_off(2))
+}
+
+async fn blocks(page: &Page) -> Result {
+    complete(page, "?model=two-phase-commit&instance=actor-blocking").await?;
+    let commit = open_run(page, "Sometimes a commit").await?.join("\n");
+    assert!(!commit.contains("Abort"), "{commit}");
+    let run = open_run(page, "Liveness violated (expected)").await?;
+    assert!(run.concat().contains("coordinator crashes"), "{run:?}");
+    assert!(
+        run.last().unwrap().contains("⟳ the run stays here forever"),
+        "{run:?}"
+    );
+    Ok(())
+}
+
+async fn duels(page: &Page) -> Result {
+    complete(page, "?model=paxos&instance=duel").await?;
+    let run = open_run(page, "Liveness violated (expected)").await?;
+    assert_eq!(run.concat().matches("⟳ the cycle starts here").count(), 1);
+    assert!(
+        run.last().unwrap().contains("⟳ back at the start"),
+        "{run:?}"
+    );
+    page.browser.see("the steps below repeat forever").await
+}
+
+async fn progresses(page: &Page) -> Result {
+    complete(page, "?model=paxos&instance=actor-progress-three").await?;
+    page.browser.see("Liveness holds").await?;
+    let run = open_run(page, "a value is learned").await?;
+    // A proposal, and four messages each for two acceptors.
+    assert_eq!(run.len(), 9, "{run:?}");
+    Ok(())
+}
+
+async fn elects(page: &Page) -> Result {
+    complete(page, "?model=raft&instance=actor-progress").await?;
+    page.browser.see("Liveness holds").await?;
+    assert_eq!(open_run(page, "a leader is elected").await?.len(), 3);
+    page.browser.see("role: leader").await?;
+    page.browser.see("matchIndex[server 2]: 0").await?;
+    // The server behind the page has no runs of its own to rebuild for each request.
+    let rows = "return Promise.all(['/.status', '/.states/0'].map((it) => fetch(it).then((r) => r.json())))
+        .then(([status, [{ properties }]]) => properties.every((it, at) => it[2] === status.properties[at][2]))";
+    assert_eq!(page.browser.value(rows).await?, json!(true));
+    Ok(())
+}
+
+async fn is_undecided(page: &Page) -> Result {
+    complete(page, "?model=raft&instance=catches-up&--servers=2&--terms=1&--terms-left=1&--commands=0&--drops=0&--crashes=1").await?;
+    page.browser.see("Undecided: Eventually").await
+}
+
+async fn opens_in_words(page: &Page) -> Result {
+    for (name, third) in [
+        ("two-phase-commit", "participant 3"),
+        ("paxos", "acceptor 3"),
+        ("raft", "server 3"),
+    ] {
+        let instance = model(name)?.presentation().actor_instance.unwrap();
+        page.open(&format!("?model={name}&instance={instance}#/steps/0"))
+            .await?;
+        page.wait_for_path(2).await?;
+        let lanes = page.browser.texts(".quorate-name").await?;
+        assert!(lanes.iter().any(|lane| lane == third), "{lanes:?}");
+        let text = page.browser.texts(".main-flex-right").await?.concat();
+        assert!(
+            text.contains("in flight: nothing") && !text.contains("ActorModelState"),
+            "{text}"
+        );
+    }
+    Ok(())
+}
