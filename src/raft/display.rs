@@ -251,22 +251,26 @@ impl<M: StateMachine> Debug for Installing<M> {
 
 impl<M: StateMachine> Debug for Leader<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "leader, durable through {}, matchIndex ", self.durable)?;
         let each =
             |index: fn(&Progress<M>) -> _| self.progress.iter().map(index).collect::<Vec<_>>();
+        let (matched, next) = (each(|it| it.matched), each(|it| it.next));
         write!(
             f,
-            "{:?}, nextIndex {:?}",
-            each(|it| it.matched),
-            each(|it| it.next)
+            "leader (durable through {}, matchIndex {matched:?}, nextIndex {next:?}",
+            self.durable
         )?;
+        let mut pipelined = Vec::new();
         for (number, progress) in (1..).zip(&self.progress) {
             match &progress.sending {
                 Sending::Probe => {}
-                Sending::Pipeline { .. } => write!(f, ", pipelining to {number}")?,
+                Sending::Pipeline { .. } => pipelined.push(number),
                 Sending::Snapshot(sent) => write!(f, ", chunk {} to {number}", sent.received + 1)?,
             }
         }
+        if !pipelined.is_empty() {
+            write!(f, ", pipelining to {pipelined:?}")?;
+        }
+        write!(f, ")")?;
         if !self.reads.is_empty() {
             write!(
                 f,

@@ -98,7 +98,7 @@ async fn elects(page: &Page) -> Result {
 
 async fn is_undecided(page: &Page) -> Result {
     complete(page, "?model=raft&instance=catches-up&--servers=2&--terms=1&--terms-left=1&--commands=0&--drops=0&--crashes=1").await?;
-    page.browser.see("Undecided: Eventually").await
+    page.browser.see("Undecided: once faults end").await
 }
 
 async fn opens_in_words(page: &Page) -> Result {

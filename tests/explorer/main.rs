@@ -307,7 +307,7 @@ async fn shows_partition_and_suspicion(page: &Page<ThreePhaseCommit>) -> Result 
         .await?;
     let text = browser.texts("body").await?.concat();
     assert!(
-        text.contains("suspects {0}"),
+        text.contains("suspects: coordinator"),
         "whom somebody suspects: {text}"
     );
     let sides = "coordinator | participant 1, participant 2";

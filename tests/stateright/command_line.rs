@@ -112,5 +112,8 @@ fn staterights_explorer_shows_the_models_name_and_its_diagram() {
     assert_contains(&get(&url), &["Stateright Explorer"]);
     let status = get(&format!("{url}/.status"));
     assert_contains(&status, &["election (default)", "at most one leader"]);
-    assert_contains(&get(&format!("{url}/.states/0")), &["Campaign", "<svg"]);
+    assert_contains(
+        &get(&format!("{url}/.states/0")),
+        &["node 0's timer Campaign fires", "<svg"],
+    );
 }

@@ -316,13 +316,16 @@ fn a_check_of_nothing_never_passes() {
 }
 
 #[test]
-fn a_quotient_has_its_models_properties_and_reports_a_cycle_that_it_hides() {
+fn a_quotient_has_its_models_properties_and_reports_a_violation_or_a_cycle_that_it_hides() {
     let holding = |canonical| {
         let report = ModelCheck::new(Quotient::new(Juggler, canonical)).check();
         Vec::from_iter(report.properties.iter().map(|it| it.holds.unwrap()))
     };
-    assert_eq!(holding(|_, sets| sets.clone()), [false, false, true]);
-    assert!(!holding(|model, _| model.init_states().remove(0))[2]);
+    assert_eq!(holding(|_, sets| sets.clone()), [false, false, true, true]);
+    assert_eq!(
+        holding(|model, _| model.init_states().remove(0))[2..],
+        [false, false]
+    );
 }
 
 #[test]
@@ -335,5 +338,15 @@ fn an_actor_model_that_exceeds_the_memory_is_pointed_to_the_typed_call() {
     assert_contains(
         &message,
         &["`quorate_checker::actors` needs far less memory"],
+    );
+}
+
+#[test]
+fn the_check_of_symmetry_covers_the_initial_state() {
+    let check = ModelCheck::new(Juggler)
+        .symmetry_fn(|_| (HashableHashSet::new(), [1].into_iter().collect()));
+    assert_eq!(
+        check.main_with_args(["p", "check", "--property", "left"]),
+        1.into()
     );
 }

@@ -1,10 +1,12 @@
 //! Paxos on the command line.
 
+use std::sync::LazyLock;
+
 use clap::Args;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::Instance;
+use quorate_checker::instances::{Instance, read_instances};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 use serde::Serialize;
@@ -126,16 +128,22 @@ pub(crate) struct Added {
 
 impl HasAbstraction for PaxosEntry {
     type Added = Added;
-    const REFINED_INSTANCES: &'static str = concat!(
-        include_str!("headlines.txt"),
-        include_str!("refinement.txt")
-    );
     const REFINED_FEATURES: &'static str = concat!(
         include_str!("../environment.txt"),
         include_str!("features.txt"),
         include_str!("../refinable/features.txt"),
         include_str!("added.txt")
     );
+
+    fn refined_instances() -> Vec<Instance<Refinable<Self>>> {
+        static INSTANCES: LazyLock<Vec<Instance<Refinable<PaxosEntry>>>> = LazyLock::new(|| {
+            read_instances(concat!(
+                include_str!("headlines.txt"),
+                include_str!("refinement.txt")
+            ))
+        });
+        INSTANCES.clone()
+    }
 
     fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
         let Added {

@@ -1,9 +1,11 @@
 //! Raft on the command line.
 
+use std::sync::LazyLock;
+
 use clap::{ArgAction, Args};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::Instance;
+use quorate_checker::instances::{Instance, read_instances};
 use quorate_checker::presentation::Presentation;
 use serde::Serialize;
 
@@ -157,10 +159,6 @@ pub(crate) struct Added {
 
 impl HasAbstraction for RaftEntry {
     type Added = Added;
-    const REFINED_INSTANCES: &'static str = concat!(
-        include_str!("headlines.txt"),
-        include_str!("refinement.txt")
-    );
     const REFINED_FEATURES: &'static str = concat!(
         include_str!("../environment.txt"),
         include_str!("features.txt"),
@@ -173,6 +171,16 @@ impl HasAbstraction for RaftEntry {
         "sometimes: --batches true\n",
         "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n"
     );
+
+    fn refined_instances() -> Vec<Instance<Refinable<Self>>> {
+        static INSTANCES: LazyLock<Vec<Instance<Refinable<RaftEntry>>>> = LazyLock::new(|| {
+            read_instances(concat!(
+                include_str!("headlines.txt"),
+                include_str!("refinement.txt")
+            ))
+        });
+        INSTANCES.clone()
+    }
 
     fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
         let Added {

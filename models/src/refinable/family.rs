@@ -6,7 +6,7 @@ use clap::Args;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::{Extended, Instance, read_instances};
+use quorate_checker::instances::{Extended, Instance};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 use serde::Serialize;
@@ -19,12 +19,13 @@ pub(crate) trait HasAbstraction: Family<Parameters: Default> + Sized {
     /// The parameters that the released struct cannot have.
     type Added: Args + Clone + Default + Serialize;
 
-    /// The instances that need them or subsumption, as [`read_instances`] reads them.
-    const REFINED_INSTANCES: &'static str;
     /// [`Family::FEATURES`], with the added flags.
     const REFINED_FEATURES: &'static str;
     /// [`Family::SWARM`], with the added flags.
     const REFINED_SWARM: &'static str = "";
+
+    /// The instances that need the added parameters or subsumption.
+    fn refined_instances() -> Vec<Instance<Refinable<Self>>>;
 
     /// Refuses the parameters that conflict with the added ones.
     fn validate_added(parameters: &Refinable<Self>) -> Result<(), String>;
@@ -62,7 +63,7 @@ impl<F: HasAbstraction> Family for Refined<F> {
             by_default: instance.by_default,
             parameters: instance.parameters.into(),
         });
-        others.chain(read_instances(F::REFINED_INSTANCES)).collect()
+        others.chain(F::refined_instances()).collect()
     }
 
     fn validate(parameters: &Self::Parameters) -> Result<(), String> {

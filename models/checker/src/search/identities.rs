@@ -2,6 +2,7 @@
 
 use std::any::type_name;
 use std::hash::Hash;
+use std::io::{Write, stderr};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -76,7 +77,9 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
             if is_over && self.trusts_hash.set(true).is_ok() {
                 self.states.clear();
                 if self.comparison == Comparison::WhileMemoryLasts {
-                    eprintln!(
+                    // A test harness would hide the output of `eprintln!` in a test that passes.
+                    let _ = writeln!(
+                        stderr(),
                         "note: the first {count} states have distinct hashes. Later states are \
                          compared only by `Hash`; a higher memory limit compares more with `==`."
                     );

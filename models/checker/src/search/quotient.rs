@@ -274,7 +274,9 @@ impl<M: Comparable> Quotient<M> {
 }
 
 const NO_HIDDEN_CYCLE: &str =
-    "the quotient hides no cycle: each step before a goal changes the class";
+    "the quotient hides no cycle: each step outside a goal changes the class";
+
+const AGREES: &str = "each state and its canonical form agree on the properties";
 
 macro_rules! conditions {
     ($($index:literal)*) => { [$(Self::condition::<$index>),*] };
@@ -291,6 +293,21 @@ impl<M: Comparable> Quotient<M> {
 
     fn condition<const INDEX: usize>(&self, class: &Representative<M::State>) -> bool {
         (self.model.properties()[INDEX].condition)(&self.model, class.canonical())
+    }
+
+    /// Covers the initial states and the successors of a class, which the search may merge unseen.
+    fn agrees(&self, class: &Representative<M::State>) -> bool {
+        let (model, properties) = (&self.model, self.model.properties());
+        let states = [model.init_states(), model.next_states(class.canonical())];
+        states
+            .iter()
+            .flatten()
+            .filter(|it| model.within_boundary(it))
+            .all(|state| {
+                let canonical = (self.canonical)(model, state);
+                (properties.iter())
+                    .all(|it| (it.condition)(model, state) == (it.condition)(model, &canonical))
+            })
     }
 
     fn hides_no_cycle(&self, class: &Representative<M::State>) -> bool {
@@ -340,8 +357,9 @@ impl<M: Comparable> Model for Quotient<M> {
         self.model.as_svg(path)
     }
 
-    /// The model's own properties, of which there may be 64. An `eventually` property adds the check
-    /// that no step stays within its class, because the quotient would hide a cycle of such steps.
+    /// The model's own properties, of which there may be 64, and the check that the canonical form
+    /// preserves them. An `eventually` property adds the check that no step stays within its class,
+    /// because the quotient would hide a cycle of such steps.
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         let own = self.model.properties();
         assert!(
@@ -353,13 +371,14 @@ impl<M: Comparable> Model for Quotient<M> {
         let has_liveness = (own.iter()).any(|it| it.expectation == Expectation::Eventually);
         let check = has_liveness
             .then(|| stateright::Property::always(NO_HIDDEN_CYCLE, Self::hides_no_cycle));
+        let agrees = (!own.is_empty()).then(|| stateright::Property::always(AGREES, Self::agrees));
         let lifted = own.into_iter().zip(Self::CONDITIONS);
         let lifted = lifted.map(|(own, condition)| stateright::Property {
             expectation: own.expectation,
             name: own.name,
             condition,
         });
-        lifted.chain(check).collect()
+        lifted.chain(agrees).chain(check).collect()
     }
 
     fn within_boundary(&self, state: &Self::State) -> bool {

@@ -105,7 +105,8 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            verdict.holds = None;
+            // Random walks would pass with an undecided property.
+            verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }
     }

@@ -62,15 +62,18 @@ fn is_symmetric<M: Checkable>(
     properties: Vec<Property<M>>,
     representative: Representative<M::State>,
 ) -> Property<M> {
-    let agrees = move |model: &M, _: &M::State, _: &M::Action, state: &M::State| {
+    let agrees = move |model: &M, from: &M::State, _: &M::Action, to: &M::State| {
         let facts = |state: &M::State| {
             let mut actions = Vec::new();
             model.actions(state, &mut actions);
             let shown = (properties.iter()).positions(|it| it.condition.is_shown_by(model, state));
             (actions.len(), shown.collect_vec())
         };
-        let other = representative(state);
-        other == *state || facts(&other) == facts(state)
+        // No step need lead to an initial state.
+        [from, to].into_iter().all(|state| {
+            let other = representative(state);
+            other == *state || facts(&other) == facts(state)
+        })
     };
     Property::holds(SYMMETRIC, Condition::every_step(agrees))
 }

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use derive_where::derive_where;
-use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState};
+use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, LossyNetwork};
 use stateright::{Model, Representative};
 
 use super::program::Program;
@@ -39,7 +39,10 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    let mut typed = ModelCheck::new(model).actor_state(|state| state);
+    let mut actors = Actors::<ActorModel<A, C, H>>::typed(|state| state);
+    actors.drops = Some(model.lossy_network == LossyNetwork::Yes);
+    let mut typed = ModelCheck::new(model);
+    typed.check.actors = Some(actors);
     typed.check.explore = Some(explore_actors);
     typed.stop_early(true)
 }

@@ -18,6 +18,8 @@
       });
       const isLiveness = (/** @type {ListedProperty} */ it) => Number(it.expectation === "Eventually");
       this.properties.sort((one, other) => isLiveness(other) - isLiveness(one));
+      // The verdict names the kind, and "Eventually" would misstate a *leads to*.
+      for (const property of this.properties.filter(isLiveness)) property.expectation = "";
       if (shown !== response.verdicts.join()) {
         // The cached steps lack the marks of new counterexamples.
         if (shown !== "") Reflect.get(window, "Step")._NEXT_STEPS = {};

@@ -7,8 +7,7 @@ use stateright::{Model, Path};
 
 use crate::properties::Run;
 use crate::reports::exhibit::Exhibit;
-use crate::reports::shown::{Colours, Fact, Value};
-use crate::search::as_stateright::offered;
+use crate::reports::shown::{ActionKind, Colours, Fact, Value};
 use crate::search::erased::{ErasedAction, ErasedState};
 
 /// The width of a diagram, in pixels.
@@ -52,38 +51,54 @@ fn line(fact: &Fact) -> String {
 
 impl Model for Narrated {
     type State = ErasedState;
-    type Action = ErasedAction;
+    /// With the state in which it is enabled, which its words need.
+    type Action = (ErasedState, ErasedAction);
 
     fn init_states(&self) -> Vec<ErasedState> {
         self.0.claimed.model.init_states()
     }
 
-    fn actions(&self, state: &ErasedState, actions: &mut Vec<ErasedAction>) {
-        offered(&self.0.claimed.model, state, actions);
+    fn actions(&self, state: &ErasedState, actions: &mut Vec<Self::Action>) {
+        actions.extend(
+            self.0
+                .successors(state)
+                .map(|(action, _)| (state.clone(), action)),
+        );
     }
 
-    fn next_state(&self, state: &ErasedState, action: ErasedAction) -> Option<ErasedState> {
+    fn next_state(&self, state: &ErasedState, (_, action): Self::Action) -> Option<ErasedState> {
         self.0.claimed.model.next_state(state, action)
     }
 
-    fn format_action(&self, action: &ErasedAction) -> String {
-        self.0.claimed.model.format_action(action)
+    fn format_action(&self, (state, action): &Self::Action) -> String {
+        let shown = self.0.typed.action(state, action);
+        match (shown.process, shown.kind) {
+            (None, ActionKind::Other) => self.0.claimed.model.format_action(action),
+            _ => shown.words,
+        }
     }
 
-    fn format_step(&self, state: &ErasedState, action: ErasedAction) -> Option<String> {
-        let Some(next) = in_words(&self.0, &self.next_state(state, action.clone())?) else {
+    fn format_step(&self, state: &ErasedState, (_, action): Self::Action) -> Option<String> {
+        let Some(next) = in_words(
+            &self.0,
+            &self.0.claimed.model.next_state(state, action.clone())?,
+        ) else {
             return self.0.claimed.model.format_step(state, action);
         };
         let events = self.0.typed.events(state, &action).join("\n");
         Some(format!("{events}\n\n{next}").trim_start().to_owned())
     }
 
-    fn as_svg(&self, path: Path<ErasedState, ErasedAction>) -> Option<String> {
-        let (states, actions): (Vec<_>, Vec<_>) = path.clone().into_vec().into_iter().unzip();
+    fn as_svg(&self, path: Path<ErasedState, Self::Action>) -> Option<String> {
+        let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
         let mut states = states.into_iter();
         let mut run = Run::of(states.next()?);
-        run.steps.extend(actions.into_iter().flatten().zip(states));
+        run.steps
+            .extend(actions.into_iter().flatten().map(|it| it.1).zip(states));
         let diagram = self.0.typed.diagram(&run, WIDTH, Colours::Dark);
-        diagram.or_else(|| self.0.claimed.model.as_svg(path))
+        diagram.or_else(|| {
+            let (model, actions) = (&self.0.claimed.model, run.steps.iter().map(|it| &it.0));
+            model.as_svg(Path::from_actions(model, run.initial.clone(), actions)?)
+        })
     }
 }

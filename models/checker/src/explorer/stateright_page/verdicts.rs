@@ -9,6 +9,7 @@ use crate::explorer::searches::SearchView;
 use crate::explorer::titled::Titles;
 use crate::reports::address::RunNumbers;
 use crate::reports::exhibit::{Exhibit, FoundVerdict, ShownClaim};
+use crate::reports::report::AT_DEPTH;
 use crate::reports::shown::Colours;
 
 pub struct Verdicts<'a> {
@@ -89,8 +90,9 @@ impl Verdicts<'_> {
     /// text for each property.
     pub fn status(&self, model: &str) -> Value {
         let search = &self.search;
-        let is_bounded =
-            (search.stopped.as_ref()).is_some_and(|why| why.starts_with("at the model's boundary"));
+        let is_bounded = (search.stopped.as_ref()).is_some_and(|why| {
+            why.starts_with("at the model's boundary") || why.starts_with(AT_DEPTH)
+        });
         json!({
             "done": search.exhausted || is_bounded,
             "model": model,

@@ -27,6 +27,8 @@ pub struct Actors<M: Model> {
     state: Arc<Projection<M::State>>,
     /// Equal actions have equal hashes.
     hash: fn(&M::Action) -> Fingerprint,
+    /// Whether the network drops messages, if that is known without a probe.
+    pub drops: Option<bool>,
 }
 
 impl<M: Checkable> Actors<M> {
@@ -35,6 +37,7 @@ impl<M: Checkable> Actors<M> {
         Self {
             state: Arc::new(|state| state),
             hash: |action| hash_of_characters(action),
+            drops: None,
         }
     }
 
@@ -45,6 +48,7 @@ impl<M: Checkable> Actors<M> {
         Self {
             state: Arc::new(move |state| project(state)),
             hash: |action| fingerprint(action, Bits64),
+            drops: None,
         }
     }
 
@@ -57,7 +61,10 @@ impl<M: Checkable> Actors<M> {
             false => self.each_action("delivery of each message", "Deliver"),
         };
         // A drop disables a delivery, so weak fairness would let a lossy network lose every retry.
-        if probed(|| self.is_lossy(model)) {
+        if self
+            .drops
+            .unwrap_or_else(|| probed(|| self.is_lossy(model)))
+        {
             deliveries.strength = Strength::Strong;
         }
         vec![
