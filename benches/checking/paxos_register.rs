@@ -76,7 +76,9 @@ impl Server {
                 state.to_mut().vote = Some((from, value));
                 Self::send(id, state, from, Phase::Accepted, out);
             }
-            (Phase::Accepted, Some((client, request, value))) if state.promised == Some(id) => {
+            (Phase::Accepted, Some((client, request, value)))
+                if state.vote == Some((id, value)) =>
+            {
                 state.to_mut().acceptances.insert(from);
                 if state.acceptances.len() == quorum {
                     Self::send_all(id, state, &Phase::Chosen(value), out);
