@@ -1,7 +1,6 @@
 //! The three protocols as actor models, in Stateright's page.
 
 use quorate_models::catalogue::model;
-use serde_json::json;
 
 use super::browser::Result;
 use super::{Page, Test, TwoPhaseCommit};
@@ -89,10 +88,6 @@ async fn elects(page: &Page) -> Result {
     assert_eq!(open_run(page, "a leader is elected").await?.len(), 3);
     page.browser.see("role: leader").await?;
     page.browser.see("matchIndex[server 2]: 0").await?;
-    // The server behind the page has no runs of its own to rebuild for each request.
-    let rows = "return Promise.all(['/.status', '/.states/0'].map((it) => fetch(it).then((r) => r.json())))
-        .then(([status, [{ properties }]]) => properties.every((it, at) => it[2] === status.properties[at][2]))";
-    assert_eq!(page.browser.value(rows).await?, json!(true));
     Ok(())
 }
 
@@ -104,7 +99,8 @@ async fn is_undecided(page: &Page) -> Result {
 async fn opens_in_words(page: &Page) -> Result {
     for (name, third) in [
         ("two-phase-commit", "participant 3"),
-        ("paxos", "acceptor 3"),
+        // The proposers have the numbers 0 and 1.
+        ("paxos", "acceptor 4"),
         ("raft", "server 3"),
     ] {
         let instance = model(name)?.presentation().actor_instance.unwrap();

@@ -74,7 +74,7 @@ fn staterights_explorer_opens_on_the_actor_model_with_names_and_three_acceptors(
     );
     let svg = delivery["svg"].as_str().expect("a diagram");
     assert!(
-        svg.contains(">acceptor 3</text>") && !svg.contains("Timeout("),
+        svg.contains(">acceptor 4</text>") && !svg.contains("Timeout("),
         "{svg}"
     );
 }
