@@ -27,10 +27,9 @@ where
             (it.holds, finite.map(|run| run.steps.len()))
         });
         let verdicts: Vec<_> = verdicts.collect();
-        format!(
-            "{:?}",
-            (report.states, &report.stopped, &report.fairness, verdicts)
-        )
+        // Strengths may differ: only the typed call knows that a network without messages is lossy.
+        let fairness: Vec<_> = report.fairness.iter().map(|it| it.name).collect();
+        format!("{:?}", (report.states, &report.stopped, fairness, verdicts))
     };
     let typed = actors(model.clone()).stop_early(false).check();
     assert_eq!(
