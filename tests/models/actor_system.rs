@@ -8,6 +8,7 @@ use quorate_checker::report::{CheckReport, Engine, Outcome};
 use quorate_checker::{Options, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::entry::in_actor_system;
+use quorate_models::raft::properties::ANSWERS_ARE_DURABLE;
 use quorate_models::system::{ActorSystem, Environment, NetworkKind, OfSystem};
 use quorate_models::two_phase_commit;
 
@@ -263,8 +264,12 @@ fn the_actor_model_detects_every_mutant_that_needs_no_buffered_disk() {
             .zip(entry(name).actor_mutants())
         {
             if let ActorMutant::Needs(..) = mutant {
-                let report =
-                    entry(name).check_mutant_in(own, "--disk atomic", &Settings::default());
+                // With an atomic disk, Raft has this property only if the network keeps messages.
+                let flags = match own.breaks {
+                    ANSWERS_ARE_DURABLE => "--disk atomic --network set --link-max 0 --drops 0",
+                    _ => "--disk atomic",
+                };
+                let report = entry(name).check_mutant_in(own, flags, &Settings::default());
                 let report = report.expect("valid parameters");
                 assert!(report.complete && !report.found, "{name} {}", own.mutant);
                 needing += 1;
