@@ -76,11 +76,12 @@ fn symmetry_visits_one_state_of_each_class() {
 fn a_representative_that_is_not_canonical_gives_a_shortest_real_counterexample() {
     let check = counters(3, below(9)).symmetry_fn(|counts| {
         let mut sorted = counts.clone();
-        sorted.each.sort_by_key(|count| count % 2);
+        // One pass of a bubble sort.
+        (0..3).for_each(|at| sorted.each[at..at + 2].sort_unstable());
         sorted
     });
     let report = check.check();
-    assert!(report.states.unique < 256);
+    assert!((36..256).contains(&report.states.unique));
     assert_eq!(
         property(&report, "it")
             .counterexample
@@ -199,5 +200,20 @@ fn an_assertion_that_reaches_a_limit_fails_and_names_it() {
             &panic_of(|| limited.assert_properties()),
             &["it: undecided", limit],
         );
+    }
+}
+
+#[test]
+fn a_static_report_does_not_call_a_search_with_a_depth_bound_exhaustive() {
+    let directory = tempfile::tempdir().unwrap();
+    let arguments = ["counters", "report", directory.path().to_str().unwrap()];
+    assert_eq!(
+        counters(3, below(3)).depth(2).main_with_args(arguments),
+        ExitCode::SUCCESS
+    );
+    for page in ["index.html", "counters/instance-default.html"] {
+        let text = std::fs::read_to_string(directory.path().join(page)).unwrap();
+        assert_contains(&text, &["at its depth bound"]);
+        assert!(!text.contains("exhaustive"), "{text}");
     }
 }

@@ -64,7 +64,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
         Format::Json => json(&json!({ "report": index.to_string_lossy() })),
         Format::Table => print(&format!(
             "{}\nOpen {} in a browser.",
-            pages::result(outcome),
+            pages::result(outcome, pages::is_exhaustive(&models)),
             index.display()
         )),
     }

@@ -34,8 +34,15 @@ pub struct ModelPages<'a> {
     pub mutants: Vec<(MutantReport, Option<Trace>)>,
 }
 
-pub fn result(outcome: Outcome) -> &'static str {
+pub fn is_exhaustive(models: &[ModelPages<'_>]) -> bool {
+    (models.iter().flat_map(|model| model.reports)).all(|report| report.exhausted)
+}
+
+pub fn result(outcome: Outcome, is_exhaustive: bool) -> &'static str {
     match outcome {
+        Outcome::AsExpected if !is_exhaustive => {
+            "Passed: no verdict was unexpected, but a search stopped early or at its depth bound."
+        }
         Outcome::AsExpected => {
             "Passed: every search was exhaustive, and no verdict was unexpected."
         }
@@ -55,7 +62,7 @@ fn marked(outcome: Outcome, text: &str) -> Html {
 fn outcome_word(outcome: Outcome) -> Html {
     marked(
         outcome,
-        result(outcome).split(':').next().unwrap_or_default(),
+        result(outcome, true).split(':').next().unwrap_or_default(),
     )
 }
 
@@ -83,7 +90,7 @@ fn totals<'a>(reports: impl Iterator<Item = &'a CheckReport> + Clone) -> String 
 pub fn summary(models: &[ModelPages<'_>], outcome: Outcome, is_whole: bool) -> String {
     let all = totals(models.iter().flat_map(|model| model.reports));
     let mut body = vec![
-        element("p", marked(outcome, result(outcome))),
+        element("p", marked(outcome, result(outcome, is_exhaustive(models)))),
         element(
             "p",
             format!("{all}. Each verdict applies within its instance's bounds."),
@@ -220,7 +227,7 @@ pub fn instance(
     let back = link(super::INDEX, &format!("All instances of {}", report.model));
     let mut body = vec![element(
         "p",
-        marked(report.outcome(), result(report.outcome())),
+        marked(report.outcome(), result(report.outcome(), report.exhausted)),
     )];
     body.extend(lines.map(|line| element("p", line)));
     if let Some(panic) = &report.panic {
