@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
+
+use crate::environment::{deadline_in, now, sleep};
 
 /// The pause when a node is down, or nobody leads.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -14,7 +16,7 @@ const ATTEMPT_MIN: Duration = Duration::from_millis(40);
 
 /// Whether a request may still be answered before then.
 pub(crate) fn has_time(deadline: Instant) -> bool {
-    Instant::now() + ATTEMPT_MIN < deadline
+    deadline_in(ATTEMPT_MIN) < deadline
 }
 
 /// How well a failed attempt explains why a request has failed.
@@ -93,9 +95,9 @@ impl Backoff {
     ) -> Result<T, E> {
         let silent = self.silent.iter().filter(|silent| **silent == node);
         let turn = silent.fold(turn, |turn, _| 2 * turn);
-        let deadline = self.deadline.min(Instant::now() + turn);
+        let deadline = self.deadline.min(deadline_in(turn));
         let answer = ask(deadline).await;
-        if answer.is_err() && deadline <= Instant::now() {
+        if answer.is_err() && deadline <= now().into() {
             self.silent.push(node);
         }
         answer
@@ -107,7 +109,7 @@ impl Backoff {
         self.pause = (2 * pause).min(PAUSE_MAX);
         let left = self
             .deadline
-            .saturating_duration_since(Instant::now() + ATTEMPT_MIN);
+            .saturating_duration_since(deadline_in(ATTEMPT_MIN));
         sleep(pause.mul_f64(0.5 + fastrand::f64()).min(left)).await;
     }
 }

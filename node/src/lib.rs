@@ -24,9 +24,11 @@
 //! [`Driver`](quorate::protocol::Driver).
 
 mod backoff;
-mod cleaner;
 mod compatibility;
+#[expect(clippy::disallowed_methods, reason = "its threads are not simulated")]
 pub mod deployment;
+#[doc(hidden)]
+pub mod environment;
 pub mod key_value;
 pub mod ledger;
 mod locks;
@@ -36,5 +38,6 @@ pub mod registers;
 pub mod replication;
 pub mod runtime;
 pub mod storage;
+#[expect(clippy::disallowed_methods, reason = "TLS is not simulated")]
 pub mod tls;
 pub mod transport;

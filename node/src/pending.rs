@@ -6,6 +6,7 @@ use std::time::Instant;
 use metrics::{Gauge, Histogram, gauge, histogram};
 use serde::Serialize;
 
+use crate::environment::{elapsed, now};
 use crate::storage::DiskSpace;
 use crate::transport::Caller;
 
@@ -68,7 +69,7 @@ impl PendingRequests {
 
     /// Adds a request whose names and values have so many bytes.
     pub(crate) fn insert(&mut self, ticket: u64, caller: Caller, bytes: usize) {
-        let since = Instant::now();
+        let since = now();
         let request = PendingRequest {
             caller,
             since,
@@ -82,7 +83,7 @@ impl PendingRequests {
     pub(crate) fn answer(&mut self, ticket: u64, answer: impl Serialize) {
         if let Some(request) = self.requests.remove(&ticket) {
             self.bytes -= request.bytes;
-            self.latency.record(request.since.elapsed());
+            self.latency.record(elapsed(request.since));
             request.caller.answer(answer);
         }
     }

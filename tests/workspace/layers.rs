@@ -22,10 +22,7 @@ const SYSTEM: [&str; 7] = [
 ];
 
 const NODE: [&str; 15] = [
-    "backoff",
-    "cleaner",
-    "compatibility",
-    "locks",
+    "locks", "environment", "backoff", "compatibility",
     "network_error",
     "tls",
     "storage",

@@ -10,11 +10,11 @@ use futures_util::future::try_join_all;
 use quorate::protocol::{ProcessId, Protocol};
 use tokio::runtime::Runtime;
 use tokio::task::yield_now;
-use tokio::time::Instant;
 
 use super::service::Answer;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
 use crate::backoff::{Backoff, Clue, has_time};
+use crate::environment::{deadline_in, elapsed, now};
 use crate::pending::FULL;
 use crate::tls::{Files, Tls};
 use crate::transport::{Address, CallError, Calls};
@@ -71,19 +71,19 @@ impl<P: Protocol> Client<P> {
         duration: Duration,
         request: impl Fn(u64) -> (ProcessId, P::Request),
     ) -> Result<Throughput, Error> {
-        let (start, sequence) = (Instant::now(), Cell::new(0));
+        let (start, sequence) = (now(), Cell::new(0));
         let client = async || {
             let mut latencies = Vec::new();
-            while latencies.is_empty() || start.elapsed() < duration {
+            while latencies.is_empty() || elapsed(start) < duration {
                 let (node, request) = request(sequence.replace(sequence.get() + 1));
-                let sent = Instant::now();
+                let sent = now();
                 self.call(node, &request).await?;
-                latencies.push(sent.elapsed());
+                latencies.push(elapsed(sent));
             }
             Ok::<_, Error>(latencies)
         };
         let latencies = self.block_on(try_join_all((0..clients.get()).map(|_| client())))?;
-        let elapsed = start.elapsed();
+        let elapsed = elapsed(start);
         let mut latencies = latencies.concat();
         latencies.sort_unstable();
         let percentile = |percent: usize| latencies[(latencies.len() * percent).div_ceil(100) - 1];
@@ -107,7 +107,7 @@ impl<P: Protocol> Client<P> {
 
     async fn call(&self, node: ProcessId, request: &P::Request) -> Result<P::Output, Error> {
         let address = address_of(&self.addresses, node)?;
-        let deadline = Instant::now() + self.timeout;
+        let deadline = deadline_in(self.timeout);
         let mut backoff = Backoff::until(deadline);
         let error = loop {
             match self.calls.ask(node, request, deadline).await {

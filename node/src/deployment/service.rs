@@ -8,6 +8,7 @@ use quorate::protocol::Protocol;
 use serde::{Deserialize, Serialize};
 
 use super::Deployment;
+use crate::environment::{elapsed, now};
 use crate::runtime;
 use crate::tls::ClientRole;
 use crate::transport::{Caller, Outbox, Request};
@@ -50,7 +51,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     fn ask(&mut self, _: &P::State, client: &Arc<Outbox>, request: Self::Request) {
         // A protocol need not answer every request, and unanswered ones must not fill the node.
         let timeout = self.deployment.timeout;
-        let expired = (self.pending).partition_point(|call| call.since.elapsed() >= timeout);
+        let expired = (self.pending).partition_point(|call| elapsed(call.since) >= timeout);
         self.pending.drain(..expired);
         // Any request may change the state.
         let Some(caller) = Caller::new(client, request.number).require(ClientRole::Write) else {
@@ -62,7 +63,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
         self.queued.push_back(Call {
             request: request.query,
             caller,
-            since: Instant::now(),
+            since: now(),
         });
     }
 

@@ -7,6 +7,7 @@ use quorate::raft::State;
 use super::backup::contents;
 use super::waiting::WaitingClient;
 use super::{Answer, Chunk, Map, Refusal, Summary};
+use crate::environment::{elapsed, now};
 
 /// The time after which a backup is dropped, if the client requests no further part.
 const DROPPED_AFTER: Duration = Duration::from_secs(60);
@@ -33,19 +34,19 @@ impl BackupSource {
             number,
             summary,
             chunks,
-            requested: Instant::now(),
+            requested: now(),
             is_complete: false,
         }
     }
 
     /// Whether the client has gone.
     fn is_abandoned(&self) -> bool {
-        self.requested.elapsed() > DROPPED_AFTER
+        elapsed(self.requested) > DROPPED_AFTER
     }
 
     /// Whether no other backup may take its place yet.
     fn is_busy(&self) -> bool {
-        !self.is_complete && self.requested.elapsed() < REPLACED_AFTER
+        !self.is_complete && elapsed(self.requested) < REPLACED_AFTER
     }
 
     /// The answer to a client that begins the backup.
@@ -57,7 +58,7 @@ impl BackupSource {
     }
 
     fn part(&mut self, part: u64) -> Result<Answer, Refusal> {
-        self.requested = Instant::now();
+        self.requested = now();
         self.is_complete |= part.saturating_add(1) >= self.chunks.len() as u64;
         let chunk = usize::try_from(part)
             .ok()

@@ -14,6 +14,7 @@ use super::operations::{Answer, Operation, Refusal, Status};
 use super::routing::Router;
 use super::{Backup, Change, Chunk, Command, Query, Reply};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
+use crate::environment::{deadline_in, secret};
 use crate::pending::FULL;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, NoAnswer, Roster, Speaker};
@@ -60,12 +61,11 @@ impl Client {
         patience: Duration,
     ) -> Self {
         let router = Router::new(cluster, nodes);
-        let mut id = [0; 16];
-        getrandom::fill(&mut id).expect("the operating system has random numbers");
+
         // Anybody: a cluster's first node may be down.
         let next = AtomicU16::new(fastrand::u16(..router.calls.count()));
         Self {
-            id: ClientId(id),
+            id: ClientId(secret()),
             cluster: cluster.to_owned(),
             router,
             patience,
@@ -283,7 +283,7 @@ impl Client {
 
     /// Asks a node how it is.
     async fn inspect(&self, node: ProcessId, operation: Operation) -> Result<Answer, CallError> {
-        let deadline = self.deadline().min(Instant::now() + self.turn);
+        let deadline = self.deadline().min(deadline_in(self.turn));
         let call = Call::Operation(operation);
         match self
             .router
@@ -304,7 +304,7 @@ impl Client {
 
     /// When a request that begins now is given up.
     fn deadline(&self) -> Instant {
-        Instant::now() + self.patience
+        deadline_in(self.patience)
     }
 
     async fn ask(&self, operation: Operation, deadline: Instant) -> Result<Answer, Failed> {

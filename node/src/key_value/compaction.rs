@@ -6,7 +6,7 @@ use quorate::raft::{Durable, Entry, Index, Log, Record, Request, State, StateMac
 
 use super::reclaim::Reclaim;
 use super::{Command, Map};
-use crate::cleaner::drop_in_background;
+use crate::environment::drop_in_background;
 use crate::storage::DiskSpace;
 
 /// The committed entries that no snapshot covers. Each counts at least as its size in memory, however little it changes in the map.

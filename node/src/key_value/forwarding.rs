@@ -7,10 +7,10 @@ use std::time::Duration;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::roster::Disks;
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
 
 use super::extension::{Call, Request};
 use super::{Answer, Operation, PROTOCOL, Refusal};
+use crate::environment::{Milestone, deadline_in, reach, spawn};
 use crate::tls::Tls;
 use crate::transport::{Address, Caller, Calls};
 
@@ -46,12 +46,13 @@ impl Forwarder {
         let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() else {
             return caller.answer(Err::<Answer, _>(Refusal::Full));
         };
+        reach(Milestone::Forwarded);
         let calls = Arc::clone(&self.calls);
         calls.set_address(leader, address.clone());
         // No node forwards a versioned request again, and no node has a higher version.
         let request = Request::Versioned(u64::MAX, Call::Operation(operation));
-        tokio::spawn(async move {
-            let response = calls.ask(leader, request, Instant::now() + TIMEOUT).await;
+        spawn(async move {
+            let response = calls.ask(leader, request, deadline_in(TIMEOUT)).await;
             let response = response.unwrap_or_else(|why| match why.is_unknown() {
                 true => Err(Refusal::Deposed { leader: None }),
                 false => Err(Refusal::NotLeader { leader: None }),

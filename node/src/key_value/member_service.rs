@@ -9,12 +9,13 @@ use quorate::raft::{
     ConfigurationError, Durable, Entry, Limits, Message, Output, Proposal, Raft, Record, Request,
     Role, Sending, State, StateMachine, Timer,
 };
-use quorate::roster::{Conditions, Coordinator, Decision, Objection, Standard};
+use quorate::roster::{Conditions, Coordinator, Decision, Objection};
 
 use super::access::authorise_call;
 use super::extension::{Call, MemberRequest, Overview, Progress, Response};
 use super::forwarding::Forwarder;
 use super::{Change, Command, KeyValue, Map, Operation, Protocol, Refusal};
+use crate::environment::{elapsed, now, roster_rules};
 use crate::runtime::Service;
 use crate::storage::{self, Version1Log};
 use crate::tls::Tls;
@@ -118,7 +119,7 @@ impl MemberService {
     fn up(&self) -> ProcessSet {
         let silence_max = 2 * self.store.settings().election;
         let heard = self.heard.iter();
-        let heard = heard.filter(|(_, at)| at.elapsed() <= silence_max);
+        let heard = heard.filter(|(_, at)| elapsed(**at) <= silence_max);
         let heard: ProcessSet = heard.map(|(peer, _)| *peer).collect();
         let mut up = heard.both(self.peers.up());
         up.insert(self.peers.me);
@@ -177,7 +178,7 @@ impl MemberService {
         if !matches!(state.role, Role::Leader(_)) {
             return caller.answer(self.redirect(state));
         }
-        if let Some(waiting) = self.coordinator.on_request(&Standard, change, caller) {
+        if let Some(waiting) = self.coordinator.on_request(&roster_rules(), change, caller) {
             waiting.answer(Response::Pending);
         }
     }
@@ -189,7 +190,7 @@ impl MemberService {
             .peers
             .peering_if(coordinator.caller().is_some())
             .and_then(|peering| {
-                coordinator.decide(&Standard, state, &peering, || self.conditions())
+                coordinator.decide(&roster_rules(), state, &peering, || self.conditions())
             });
         self.coordinator = coordinator;
         match decision? {
@@ -218,10 +219,10 @@ impl MemberService {
     }
 
     fn response(&mut self, result: Result<ProcessId, Objection>) -> Response {
-        let since = self.settling_since.take().unwrap_or_else(Instant::now);
+        let since = self.settling_since.take().unwrap_or_else(now);
         match result {
             Ok(node) => Response::Accepted(node),
-            Err(objection) if objection.is_transient() && since.elapsed() < SETTLING => {
+            Err(objection) if objection.is_transient() && elapsed(since) < SETTLING => {
                 self.settling_since = Some(since);
                 Response::Pending
             }
@@ -273,7 +274,7 @@ impl Service<Protocol> for MemberService {
     }
 
     fn arrived(&mut self, state: &State<Map>, from: ProcessId, message: &Message<Map>) {
-        self.heard.insert(from, Instant::now());
+        self.heard.insert(from, now());
         if !self.is_marked
             && let Message::AppendEntries { entries, .. } = message
             && (entries.batches()).any(|batch| batch.iter().any(is_update))

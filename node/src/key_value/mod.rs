@@ -35,6 +35,7 @@ mod recovery;
 mod routing;
 mod service;
 mod settings;
+mod start;
 mod status;
 mod transfers;
 mod waiting;
@@ -51,6 +52,7 @@ pub use quorate::roster::Change;
 pub use recovery::Survivor;
 pub use service::KeyValue;
 pub use settings::KeyValueSettings;
+pub use start::{Located, StartError, Startup};
 
 /// The protocol that the nodes run.
 pub type Protocol = Raft<Map>;

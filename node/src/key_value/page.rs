@@ -16,7 +16,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use twox_hash::XxHash3_64;
 
 use super::packed;
-use crate::cleaner::drop_in_background;
+use crate::environment::drop_in_background;
 
 /// Bytes of keys and values in a page, before it is split. A single pair may have more.
 const BYTES_MAX: usize = 1 << 15;

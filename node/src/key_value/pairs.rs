@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 
 use super::page::{FREED_AT_ONCE_MAX, Page, Pages};
 use super::{Command, Query, Reply};
-use crate::cleaner::drop_in_background;
+use crate::environment::drop_in_background;
 use quorate::raft::StateMachine;
 
 /// Bytes of pairs in a part of a snapshot, and in an answer to a range: at least one pair, and no more than reaches this.

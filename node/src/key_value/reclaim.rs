@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use quorate::raft::{Chunk, Index, State, StateMachine};
 
 use super::Map;
+use crate::environment::now;
 use crate::storage::DiskSpace;
 
 /// For each multiple of this much live data, in bytes, decisions are a further second apart.
@@ -32,7 +33,7 @@ pub(super) struct Reclaim {
 impl Reclaim {
     pub(super) fn new() -> Self {
         Self {
-            next_decision: Instant::now() + interval(0),
+            next_decision: now() + interval(0),
             largest_snapshot: 0,
             smallest_file: 0,
             live_then: 0,
@@ -52,11 +53,11 @@ impl Reclaim {
         self.smallest_file = self.smallest_file.min(disk.occupied());
         // After a restart, the map lacks data until the node has learned the commit index.
         let is_applied = state.log.term(state.commit) == Some(state.term);
-        if self.goal.is_some() || !is_applied || Instant::now() < self.next_decision {
+        if self.goal.is_some() || !is_applied || now() < self.next_decision {
             return;
         }
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
-        self.next_decision = Instant::now() + interval(live);
+        self.next_decision = now() + interval(live);
         self.largest_snapshot = self.largest_snapshot.max(snapshot);
         // Relative to the last attempt, so that overhead which cannot be freed causes no loop.
         let grown = disk.occupied().saturating_sub(self.smallest_file);

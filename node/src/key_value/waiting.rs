@@ -1,6 +1,6 @@
 //! The clients that wait for a response, and their requests that were not submitted yet.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::time::Instant;
 
 use metrics::Histogram;
@@ -9,6 +9,7 @@ use quorate::raft::{ClientId, Index, Origin, Proposal, Request, Ticket};
 
 use super::forwarding::naming_only;
 use super::{Answer, Command, Map, Query, Refusal};
+use crate::environment::{elapsed, now};
 use crate::transport::Caller;
 
 /// The reason why a client waits for the server's output.
@@ -38,13 +39,13 @@ impl WaitingClient {
             caller,
             known,
             purpose: Purpose::Reply,
-            since: Instant::now(),
+            since: now(),
             latency,
         }
     }
 
     pub(super) fn answer(&self, result: Result<Answer, Refusal>) {
-        self.latency.record(self.since.elapsed());
+        self.latency.record(elapsed(self.since));
         self.caller.answer(match self.known {
             Some(known) => naming_only(known, result),
             None => result,
@@ -142,9 +143,10 @@ impl Waiting {
     }
 
     pub(super) fn refuse_all(&mut self, refusal: &Refusal) {
-        let by_ticket = self.by_ticket.drain().map(|(_, waiting)| waiting);
-        let by_origin = self.by_origin.drain().map(|(_, (waiting, _))| waiting);
-        for waiting in by_ticket.chain(by_origin) {
+        // Sorted, so that a simulation repeats exactly.
+        let by_ticket = BTreeMap::from_iter(self.by_ticket.drain()).into_values();
+        let by_origin = BTreeMap::from_iter(self.by_origin.drain()).into_values();
+        for waiting in by_ticket.chain(by_origin.map(|(waiting, _)| waiting)) {
             waiting.answer(Err(refusal.clone()));
         }
     }

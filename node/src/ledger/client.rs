@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use tokio::time::Instant;
-
 use super::service::{ACCOUNT_MAX, Answer, CHANGES_MAX, Operation, Status};
 use crate::backoff::{Backoff, has_time};
+use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
@@ -56,7 +55,7 @@ impl Client {
     ///
     /// If none is made, or nobody has said in time whether they are.
     pub async fn transfer(&self, changes: Vec<Change>) -> Result<(), CallError> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = deadline_in(self.patience);
         let operation = Operation::Transfer(changes);
         let mut backoff = Backoff::until(deadline);
         let answer = loop {
@@ -88,7 +87,7 @@ impl Client {
     ///
     /// If that is not known in time.
     pub async fn balance(&self, account: &str) -> Result<Amount, CallError> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = deadline_in(self.patience);
         let operation = Operation::Balance(account.to_owned());
         let mut backoff = Backoff::until(deadline);
         loop {
@@ -117,7 +116,7 @@ impl Client {
     ///
     /// If it does not answer in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = deadline_in(self.patience);
         match self.calls.inspect(node, Operation::Status, deadline).await {
             Ok(Answer::Status(status)) => Ok(status),
             Ok(other) => Err(unexpected(&other)),

@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::time::Instant;
 
 use super::service::{Answer, NAME_MAX, Name, Operation, PROTOCOL, Status, VALUE_MAX};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
+use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
@@ -91,7 +91,7 @@ impl Client {
     ///
     /// If it does not answer in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = deadline_in(self.patience);
         match self.calls.inspect(node, Operation::Status, deadline).await {
             Ok(Answer::Status(status)) => Ok(status),
             Ok(other) => Err(unexpected(&other)),
@@ -101,7 +101,7 @@ impl Client {
 
     /// Asks one node after the other: what is asked twice is done once, for a register is written once.
     async fn ask(&self, operation: &Operation) -> Result<Answer, CallError> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = deadline_in(self.patience);
         let mut is_unknown = false;
         let mut failures = Failures::default();
         let mut full_disks = HashSet::new();

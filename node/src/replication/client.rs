@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use derive_where::derive_where;
-use tokio::time::Instant;
 
 use super::{Answer, NAME_MAX, Objects, Operation, Status, VALUE_MAX};
 use crate::backoff::{Backoff, has_time};
+use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
@@ -91,7 +91,7 @@ impl<O: Objects> Client<O> {
     ///
     /// If it does not answer in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = deadline_in(self.patience);
         match self
             .calls
             .inspect(node, &Operation::<O::Write>::Status, deadline)
@@ -109,10 +109,7 @@ impl<O: Objects> Client<O> {
     ///
     /// If it does not do so in time.
     pub async fn connect(&self) -> Result<(), CallError> {
-        let (status, deadline) = (
-            Operation::<O::Write>::Status,
-            Instant::now() + self.patience,
-        );
+        let (status, deadline) = (Operation::<O::Write>::Status, deadline_in(self.patience));
         let answer = self.calls.ask(self.node, &status, deadline).await;
         answer.map(drop).map_err(CallError::not_done)
     }
@@ -122,7 +119,7 @@ impl<O: Objects> Client<O> {
         name: String,
         operation: replication::Operation<O::Write>,
     ) -> Result<Response<O::Value>, CallError> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = deadline_in(self.patience);
         let operation = Operation::Request { name, operation };
         let mut backoff = Backoff::until(deadline);
         loop {

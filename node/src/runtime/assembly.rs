@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use quorate::protocol::{ProcessId, Protocol};
-use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::disks::disks_with;
 use super::{Error, Node, NodeSettings, Readiness, Service, Trace};
+use crate::environment::{Accept, Listener};
 use crate::storage::{Disks, FixedSettings, Store};
 use crate::tls::Tls;
 use crate::transport::{Address, Agreement, Checks, Hello, Peers, Speaker};
@@ -27,7 +27,7 @@ pub struct Site {
     /// The node's open store.
     pub store: Store,
     /// The node's listener.
-    pub listener: TcpListener,
+    pub listener: Listener,
     /// The disks of the first nodes. If this is empty, the node takes them from its store. A new
     /// node then waits until it has been [introduced](crate::transport::introduce) to all others.
     pub disks: Disks,
@@ -48,7 +48,7 @@ pub struct Site {
 #[non_exhaustive]
 pub struct Assembly<P: Protocol, S> {
     /// The node.
-    pub node: Node<P, S>,
+    pub node: Node<P, S, Listener>,
     checks: Checks,
 }
 
@@ -60,7 +60,7 @@ impl Site {
         me: ProcessId,
         nodes: Vec<Address>,
         store: Store,
-        listener: TcpListener,
+        listener: impl Accept,
     ) -> Self {
         Self {
             cluster: cluster.to_owned(),
@@ -68,7 +68,7 @@ impl Site {
             me,
             nodes,
             store,
-            listener,
+            listener: Box::new(listener),
             disks: Disks::new(),
             fixed: FixedSettings::new(),
             agreement: None,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use tokio::net::TcpListener;
 
+use crate::environment::Accept;
 use crate::storage::{Disks, Error, Store};
 use crate::tls::Tls;
 use crate::transport::{Address, Checks, Hello, Speaker, TransportSettings, introduce_with};
@@ -50,7 +51,7 @@ pub(super) async fn disks_with(
     store: &Store,
     me: ProcessId,
     hello: &Hello,
-    listener: &TcpListener,
+    listener: &dyn Accept,
     peers: &BTreeMap<ProcessId, Address>,
     settings: &TransportSettings,
     checks: &Checks,

@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::{self, Receiver, UnboundedReceiver, UnboundedSender};
-use tokio::time::sleep_until;
 use tokio_util::sync::CancellationToken;
 
 use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Readiness, Service, Trace};
+use crate::environment::{Accept, Milestone, elapsed, now, reach, sleep, sleep_until};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
 use crate::tls::Tls;
 use crate::transport::{
@@ -81,7 +81,7 @@ impl NodeSettings {
 
 /// A process, and what it runs on.
 #[derive(Debug)]
-pub struct Node<P: Protocol, S> {
+pub struct Node<P: Protocol, S, L = TcpListener> {
     /// The protocol.
     pub protocol: P,
     /// The process that this node runs.
@@ -93,7 +93,7 @@ pub struct Node<P: Protocol, S> {
     /// The identity of this node in handshakes.
     pub hello: Hello,
     /// Where others find it.
-    pub listener: TcpListener,
+    pub listener: L,
     /// Where it finds others.
     pub peers: BTreeMap<ProcessId, Address>,
     /// How it is run.
@@ -170,7 +170,9 @@ where
         };
         self.run_with(stop, readiness, checks).await
     }
+}
 
+impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
     pub(super) async fn run_with(
         self,
         stop: CancellationToken,
@@ -225,7 +227,7 @@ where
         };
         let transport = Transport::start_with(
             &self.hello,
-            self.listener,
+            Box::new(self.listener),
             &self.peers,
             &checks,
             &self.settings.transport,
@@ -237,9 +239,9 @@ where
             service: self.service,
             trace: self.trace,
         };
-        let now = Instant::now();
+        let now = now();
         let mut process = Process::start(self.protocol, self.me, durable, now, &mut surroundings);
-        process.delay_timers(now.elapsed());
+        process.delay_timers(elapsed(now));
         let (to_written, written) = mpsc::unbounded_channel();
         let to_blobs = to_written.clone();
         let blobs = Blobs::new(&self.store, blobs, move |blob, result| {
@@ -371,7 +373,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         readiness: &Readiness,
     ) -> Result<(), Error> {
         let (mut received, mut asked, mut done) = (Vec::new(), Vec::new(), Vec::new());
-        let alarm = sleep_until(Instant::now().into());
+        let (alarm, mut alarm_at) = (sleep_until(now()), None);
         tokio::pin!(alarm);
         self.end_turn()?;
         let mut leaves_by = None;
@@ -381,8 +383,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             let next_alarm = self.next_alarm();
             match next_alarm {
                 // It may go off early: then a turn has nothing to do, and it is set anew.
-                Some(at) if alarm.is_elapsed() || alarm.deadline() > at.into() => {
-                    alarm.as_mut().reset(at.into());
+                Some(at) if alarm_at.is_none_or(|set| set > at) => {
+                    alarm.set(sleep_until(at));
+                    alarm_at = Some(at);
                 }
                 _ => {}
             }
@@ -392,11 +395,11 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 _ = written.recv_many(&mut done, usize::MAX) => {}
                 _ = messages.recv_many(&mut received, self.settings.turn_max) => {}
                 _ = requests.recv_many(&mut asked, self.settings.turn_max) => {}
-                () = &mut alarm, if next_alarm.is_some() => {}
+                () = &mut alarm, if next_alarm.is_some() => alarm_at = None,
             }
-            if next_alarm.is_some_and(|at| at.elapsed() > OVERDUE) {
+            if next_alarm.is_some_and(|at| elapsed(at) > OVERDUE) {
                 // The node was paused or had no CPU time. It receives the messages that have arrived meanwhile before its timer fires.
-                tokio::time::sleep(OVERDUE / 10).await;
+                sleep(OVERDUE / 10).await;
             }
             done.extend(std::iter::from_fn(|| written.try_recv().ok()));
             let room = self.settings.turn_max.saturating_sub(received.len());
@@ -405,9 +408,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             asked.extend(std::iter::from_fn(|| requests.try_recv().ok()).take(room));
 
             if stop.is_cancelled() {
-                let by = *leaves_by.get_or_insert_with(|| Instant::now() + LEAVES_WITHIN);
+                let by = *leaves_by.get_or_insert_with(|| now() + LEAVES_WITHIN);
                 let service = &mut self.surroundings.service;
-                if service.leave(self.process.state()) || by <= Instant::now() {
+                if service.leave(self.process.state()) || by <= now() {
                     break;
                 }
             }
@@ -433,7 +436,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         received: &mut Vec<(ProcessId, P::Message)>,
         asked: &mut Vec<(ReplyTo, S::Request)>,
     ) -> Result<(), Error> {
-        let now = Instant::now();
+        let now = now();
         self.metrics.turns.increment(1);
         self.metrics
             .messages_received
@@ -463,6 +466,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 .messages_ignored
                 .increment(received.len() as u64);
             received.clear();
+            reach(Milestone::BacklogFull);
         }
         for (from, message) in received.drain(..) {
             let state = self.process.state();
@@ -485,7 +489,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             }
         }
         self.end_turn()?;
-        self.metrics.turn_seconds.record(now.elapsed());
+        self.metrics.turn_seconds.record(elapsed(now));
         Ok(())
     }
 
@@ -525,9 +529,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         let is_time = self.process.is_log_awaited()
             || self
                 .lazy_since
-                .is_some_and(|since| since.elapsed() >= self.settings.lazy_max);
+                .is_some_and(|since| elapsed(since) >= self.settings.lazy_max);
         self.lazy_since = match self.process.has_more() && !is_time {
-            true => self.lazy_since.or_else(|| Some(Instant::now())),
+            true => self.lazy_since.or_else(|| Some(now())),
             false => None,
         };
         is_time
@@ -545,7 +549,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 number: self.batches,
                 records,
                 bytes,
-                since: Instant::now(),
+                since: now(),
             };
             let done = move |result: Result<(), _>| {
                 // If the node has ended, nobody needs to know.
@@ -584,6 +588,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             && self.log.prepared.is_none()
             && self.log.checkpoint.is_none()
         {
+            reach(Milestone::CheckpointBegun);
             self.log.batch.reserve(self.process.me(), 1);
             self.log.checkpoint = Some(Checkpoint {
                 reserved_by: self.batches,
@@ -599,6 +604,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         if self.replaced_by.take_if(|by| number >= *by).is_some() {
             let blobs = std::mem::take(&mut self.obsolete);
             self.log.blobs.delete(blobs);
+            reach(Milestone::LogReplaced);
         }
         if let Some(checkpoint) = &mut self.log.checkpoint
             && checkpoint.reserved_by == number

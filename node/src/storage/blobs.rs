@@ -5,14 +5,12 @@
 //! deleted.
 
 use std::collections::BTreeMap;
-use std::fmt::{self, Debug};
 use std::io;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, PoisonError, RwLock};
-use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
 use derive_where::derive_where;
@@ -24,7 +22,7 @@ use redb::{
 use serde::Serialize;
 
 use super::{BEGINS, Error, PIECE, RECORDS, Reader, Store, record, shared};
-use crate::cleaner::drop_in_background;
+use crate::environment::{Milestone, Worker, block_for, drop_in_background, elapsed, now, reach};
 
 /// By blob, and by the number of the piece.
 const BLOBS: TableDefinition<(u64, u32), &[u8]> = TableDefinition::new("blobs");
@@ -89,7 +87,7 @@ pub struct Blobs<R> {
     blobs: Vec<Blob<R>>,
     next: u64,
     pace: Pace,
-    writer: Worker<Job<R>>,
+    writer: Queue<Job<R>>,
 }
 
 /// [`fold`], for the disk of some protocol.
@@ -124,7 +122,7 @@ impl<R: Data> Blobs<R> {
                 done(blob.id, written.map_err(Arc::new));
             }
         };
-        let writer = Worker::start("blobs", move |job: Job<R>| match job {
+        let writer = Queue::start(move |job: Job<R>| match job {
             Job::Write(blob, record) => {
                 report(&blob, &|| write(&shared(&database), &blob, &record, &paced));
             }
@@ -249,10 +247,11 @@ impl<R> Drop for Blobs<R> {
 }
 
 fn shrink(database: &RwLock<Database>) -> Result<(), Error> {
-    let begin = Instant::now();
+    let begin = now();
     let mut database = database.write().unwrap_or_else(PoisonError::into_inner);
     database.compact()?;
-    tracing::info!(took = ?begin.elapsed(), "returned free space to the file system");
+    reach(Milestone::FileShrunk);
+    tracing::info!(took = ?elapsed(begin), "returned free space to the file system");
     Ok(())
 }
 
@@ -263,42 +262,26 @@ fn note(deleted: Result<(), Error>) {
 }
 
 /// A thread that does one job after the other. When this is dropped, it ends, after those that it was given.
-struct Worker<J> {
-    jobs: Option<Sender<J>>,
-    thread: Option<JoinHandle<()>>,
+#[derive_where(Debug)]
+struct Queue<J> {
+    jobs: Sender<J>,
+    worker: Worker<Box<dyn FnMut(J) + Send>, J>,
 }
 
-impl<J: Send + 'static> Worker<J> {
-    fn start(name: &str, work: impl FnMut(J) + Send + 'static) -> Self {
-        let (jobs, queue) = channel::<J>();
-        let thread = thread::Builder::new().name(name.to_owned());
-        let thread = thread.spawn(move || queue.into_iter().for_each(work));
-        Self {
-            jobs: Some(jobs),
-            thread: Some(thread.expect("the operating system has room for a thread")),
-        }
+impl<J: Send + 'static> Queue<J> {
+    fn start(work: impl FnMut(J) + Send + 'static) -> Self {
+        let (jobs, queue) = channel();
+        let work: Box<dyn FnMut(J) + Send> = Box::new(work);
+        let worker = Worker::start("blobs", work, queue, 1, |work, jobs| {
+            jobs.drain(..).for_each(work)
+        });
+        Self { jobs, worker }
     }
 
     fn send(&self, job: J) {
-        let jobs = self.jobs.as_ref();
-        let is_sent = jobs.is_some_and(|jobs| jobs.send(job).is_ok());
+        let is_sent = self.jobs.send(job).is_ok();
         assert!(is_sent, "a thread that writes to the disk has panicked");
-    }
-}
-
-impl<J> Debug for Worker<J> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.thread.fmt(f)
-    }
-}
-
-impl<J> Drop for Worker<J> {
-    fn drop(&mut self) {
-        self.jobs = None;
-        if let Some(thread) = self.thread.take() {
-            // If it has panicked, the panic was reported.
-            let _ = thread.join();
-        }
+        self.worker.wake();
     }
 }
 
@@ -310,7 +293,7 @@ impl Pace {
     /// Pauses after a part that was begun at this time.
     fn pause(&self, begin: Instant) {
         if self.0.load(Ordering::Relaxed) {
-            thread::sleep(begin.elapsed() * PAUSE);
+            block_for(elapsed(begin) * PAUSE);
         }
     }
 }
@@ -396,7 +379,7 @@ impl<R> Parts<'_, R> {
             0 => Durability::Immediate,
             _ => Durability::None,
         };
-        let begin = Instant::now();
+        let begin = now();
         self.commit(self.bytes.len() / PIECE * PIECE, durability)?;
         if self.blob.in_background && self.next > UNPACED {
             self.pace.pause(begin);
@@ -437,7 +420,7 @@ fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
     pace: &Pace,
 ) -> Result<(), Error> {
     loop {
-        let begin = Instant::now();
+        let begin = now();
         let mut transaction = database.begin_write()?;
         let is_set = transaction.set_durability(Durability::None);
         is_set.expect("there are no savepoints, and no other processes");

@@ -218,8 +218,9 @@ impl StorageBackend for ForgetfulDisk {
         contents.operate()?;
         take(&mut contents.syncs_left, "the sync has failed")?;
         contents.syncs += 1;
-        contents.unsynced.clear();
-        contents.synced = contents.now.clone();
+        for operation in std::mem::take(&mut contents.unsynced) {
+            operation.apply(&mut contents.synced);
+        }
         Ok(())
     }
 

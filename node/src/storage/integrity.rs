@@ -5,20 +5,18 @@
 //! is written, or when it is first read, which happens while redb verifies the whole file. This
 //! covers records, blobs and redb's own index, and leaves the stored format unchanged.
 
-use std::fs;
 use std::hash::BuildHasher;
 use std::io;
 use std::ops::Bound;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use foldhash::quality::FixedState;
 use redb::BackendError;
-use tokio::time::sleep;
 
 use super::{Disk, Error, FILE_NAME};
+use crate::environment::{file_system, sleep};
 
 /// The size of redb's smallest page, in bytes. Only its header is read or written in smaller units.
 const PAGE: usize = 4096;
@@ -40,7 +38,7 @@ impl Integrity {
     /// Requires from now on that the store's file stays in this directory.
     pub(super) fn watch_file(&mut self, directory: &Path) -> io::Result<()> {
         let path = std::path::absolute(directory.join(FILE_NAME))?;
-        let id = file_id(&path)?;
+        let id = file_system().file_id(&path)?;
         self.file = Some((path, id));
         Ok(())
     }
@@ -53,7 +51,7 @@ impl Integrity {
         let Some((path, id)) = &self.file else {
             return Ok(());
         };
-        match file_id(path) {
+        match file_system().file_id(path) {
             Ok(found) if found == *id => Ok(()),
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(Error::Disk(error)),
             Ok(_) | Err(_) => Err(Error::Removed),
@@ -71,34 +69,17 @@ impl Integrity {
     }
 }
 
-/// The device and the inode of a file.
-fn file_id(path: &Path) -> io::Result<(u64, u64)> {
-    // Asking for timestamps would slow every sync: Linux then updates the inode on the next write.
-    #[cfg(target_os = "linux")]
-    {
-        use rustix::fs::{AtFlags, CWD, StatxFlags, makedev, statx};
-
-        if let Ok(file) = statx(CWD, path, AtFlags::empty(), StatxFlags::INO) {
-            return Ok((
-                makedev(file.stx_dev_major, file.stx_dev_minor),
-                file.stx_ino,
-            ));
-        }
-    }
-    fs::metadata(path).map(|file| (file.dev(), file.ino()))
-}
-
 /// A disk whose reads fail unless they return what was last written or read.
 #[derive(Debug)]
-pub(super) struct VerifiedDisk<D> {
-    disk: D,
+pub(super) struct VerifiedDisk {
+    disk: Box<dyn Disk>,
     /// Indexed by page number: 2 MiB of memory for each GiB of the file.
     checksums: Mutex<Vec<u64>>,
     damage: Arc<OnceLock<String>>,
 }
 
-impl<D> VerifiedDisk<D> {
-    pub(super) fn new(disk: D) -> (Self, Integrity) {
+impl VerifiedDisk {
+    pub(super) fn new(disk: Box<dyn Disk>) -> (Self, Integrity) {
         let integrity = Integrity::default();
         let verified = Self {
             disk,
@@ -141,7 +122,7 @@ macro_rules! forward_locks {
     )*};
 }
 
-impl<D: Disk> Disk for VerifiedDisk<D> {
+impl Disk for VerifiedDisk {
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
         let damaged = |damage: String| {
             let damage = self.damage.get_or_init(|| damage);

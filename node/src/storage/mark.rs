@@ -10,14 +10,13 @@
 //! The file holds three little-endian `u64`: the two fields of [`Progress`], and their XXH3 hash,
 //! which is seeded with the hash of the store's incarnation.
 
-use std::fs::File;
-use std::io::{self, Read};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::io;
 use std::path::Path;
 
 use twox_hash::XxHash3_64;
 
-use super::{Incarnation, MARK_FILE_NAME};
+use super::{Disk, Incarnation, MARK_FILE_NAME};
+use crate::environment::{Access, file_system};
 
 const BYTES: usize = 3 * size_of::<u64>();
 
@@ -34,15 +33,13 @@ pub(super) struct Progress {
 #[derive(Debug)]
 pub(super) struct Mark {
     /// `None` after a failure. The store then works without a mark, for example on a full disk.
-    file: Option<File>,
+    file: Option<Box<dyn Disk>>,
     seed: u64,
 }
 
 impl Mark {
     pub(super) fn new(directory: &Path, incarnation: &Incarnation) -> Self {
-        let mut options = File::options();
-        options.write(true).create(true).truncate(false).mode(0o600);
-        let file = options.open(directory.join(MARK_FILE_NAME));
+        let file = file_system().open(&directory.join(MARK_FILE_NAME), Access::Create);
         Self {
             file: file.inspect_err(warn).ok(),
             seed: seed(incarnation),
@@ -52,7 +49,7 @@ impl Mark {
     /// Advances the mark to a position that is durable.
     pub(super) fn write(&mut self, progress: Progress) {
         if let Some(file) = &self.file
-            && let Err(error) = file.write_all_at(&encode(progress, self.seed), 0)
+            && let Err(error) = file.write(0, &encode(progress, self.seed))
         {
             warn(&error);
             self.file = None;
@@ -67,8 +64,8 @@ fn warn(error: &io::Error) {
 /// Reads the mark. Returns `None` if it is missing, torn, or belongs to another store.
 pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> Option<Progress> {
     let mut bytes = [0; BYTES];
-    let mut file = File::open(directory.join(MARK_FILE_NAME)).ok()?;
-    file.read_exact(&mut bytes).ok()?;
+    let file = file_system().open(&directory.join(MARK_FILE_NAME), Access::Read);
+    file.ok()?.read(0, &mut bytes).ok()?;
     let (words, _) = bytes.as_chunks();
     let progress = Progress {
         opened: u64::from_le_bytes(words[0]),

@@ -70,9 +70,10 @@ mod writer;
 
 pub use quorate::roster::{Disks, Incarnation};
 
+pub use crate::environment::{create_directory, is_lost_and_found};
 pub use batch::Batch;
 pub use blobs::{Blob, BlobId, Blobs};
-pub use directory::{FILE_NAME, MARK_FILE_NAME, create_directory, is_lost_and_found};
+pub use directory::{FILE_NAME, MARK_FILE_NAME};
 pub use error::Error;
 pub use forgetful::{ForgetfulDisk, Survives};
 pub use migration::Version1Log;
@@ -198,7 +199,7 @@ impl Store {
             directory::abandon(directory)?;
             return Err(Error::NoRoom { room, free });
         }
-        let mut store = match Self::create_on(disk, identity, room) {
+        let mut store = match Self::initialise(disk, identity, room) {
             Ok(store) => store,
             Err(Error::InUse) => return Err(Error::InUse),
             Err(error) => {
@@ -244,7 +245,7 @@ impl Store {
     /// Opens a store, unless it is behind the mark in its directory.
     fn open_in(
         directory: &Path,
-        disk: impl Disk,
+        disk: Box<dyn Disk>,
         identity: &Identity,
     ) -> Result<(Self, Recovery), Error> {
         let (mut store, records) = Self::load(disk, identity)?;
@@ -292,6 +293,10 @@ impl Store {
     ///
     /// If there is something on the disk, or it cannot be written.
     pub fn create_on(disk: impl Disk, identity: &Identity, room: u64) -> Result<Self, Error> {
+        Self::initialise(Box::new(disk), identity, room)
+    }
+
+    fn initialise(disk: Box<dyn Disk>, identity: &Identity, room: u64) -> Result<Self, Error> {
         if disk.len()? != 0 {
             return Err(Error::NotEmpty);
         }
@@ -329,13 +334,13 @@ impl Store {
     ///
     /// If there is none, or it is another's, or it is damaged, or in use.
     pub fn open_on(disk: impl Disk, identity: &Identity) -> Result<(Self, Recovery), Error> {
-        let (mut store, records) = Self::load(disk, identity)?;
+        let (mut store, records) = Self::load(Box::new(disk), identity)?;
         let recovery = store.begin_run(records)?;
         Ok((store, recovery))
     }
 
     /// Verifies a store, and finds the ends of its logs. Also returns the number of its records.
-    fn load(disk: impl Disk, identity: &Identity) -> Result<(Self, u64), Error> {
+    fn load(disk: Box<dyn Disk>, identity: &Identity) -> Result<(Self, u64), Error> {
         if disk.len()? == 0 {
             return Err(Error::Empty);
         }

@@ -19,8 +19,8 @@ const PAGE: u64 = 4096;
 
 /// A disk that only reads the disk beneath it, and takes only shared locks on it.
 #[derive(Debug)]
-pub(super) struct Overlay<D> {
-    disk: D,
+pub(super) struct Overlay {
+    disk: Box<dyn Disk>,
     /// `None` before the first change, because the disk's length may change until redb locks it.
     changes: Mutex<Option<Changes>>,
 }
@@ -34,8 +34,8 @@ struct Changes {
     pages: BTreeMap<u64, Vec<u8>>,
 }
 
-impl<D: Disk> Overlay<D> {
-    pub(super) fn new(disk: D) -> Self {
+impl Overlay {
+    pub(super) fn new(disk: Box<dyn Disk>) -> Self {
         Self {
             disk,
             changes: Mutex::default(),
@@ -89,7 +89,7 @@ macro_rules! forward_locks {
     )*};
 }
 
-impl<D: Disk> Disk for Overlay<D> {
+impl Disk for Overlay {
     fn len(&self) -> io::Result<u64> {
         let changed = lock(&self.changes).as_ref().map(|changes| changes.len);
         changed.map_or_else(|| self.disk.len(), Ok)

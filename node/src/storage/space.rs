@@ -1,16 +1,13 @@
 //! Free space on a node's disk: a node that notices early that its disk is nearly full can refuse writes, and need not fail.
 
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use rustix::fs::statvfs;
-use tokio::time::sleep;
-
 use super::FILE_NAME;
+use crate::environment::{file_system, sleep, spawn};
 
 /// The time between two looks at the disk.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -45,7 +42,7 @@ impl DiskSpace {
     pub fn watch(directory: &Path, reserve: u64) -> Self {
         let space = Self::default();
         let reading = Arc::downgrade(&space.reading);
-        tokio::spawn(watch(directory.to_owned(), reserve, reading));
+        spawn(watch(directory.to_owned(), reserve, reading));
         space
     }
 
@@ -77,10 +74,9 @@ async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
             tracing::warn!(%error, "cannot determine the free disk space");
         }
         is_known = free.is_ok();
-        if let (Ok(free), Ok(file)) = (&free, directory.join(FILE_NAME).metadata()) {
-            reading
-                .occupied
-                .store(file.blocks() * 512, Ordering::Relaxed);
+        let occupied = file_system().occupied_bytes(&directory.join(FILE_NAME));
+        if let (Ok(free), Ok(occupied)) = (&free, occupied) {
+            reading.occupied.store(occupied, Ordering::Relaxed);
             reading.free.store(*free, Ordering::Relaxed);
         }
         let is_now_low = free.is_ok_and(|free| free < reserve);
@@ -106,6 +102,5 @@ async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
 ///
 /// If the system does not tell.
 pub fn free_bytes(directory: &Path) -> io::Result<u64> {
-    let disk = statvfs(directory)?;
-    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+    file_system().free_bytes(directory)
 }

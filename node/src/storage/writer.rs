@@ -1,13 +1,13 @@
 //! Group commit: while one sync runs, all that others want written waits for the next, and shares it.
 
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
-use std::thread::{self, JoinHandle};
+use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 
-use metrics::counter;
+use metrics::{Counter, counter};
 use thiserror::Error;
 
 use super::{Batch, Error, Store};
+use crate::environment::Worker;
 
 /// The callback of a batch. The writer calls it once the batch is durable, or could not be written.
 type Done = Box<dyn FnOnce(Result<(), Arc<Error>>) + Send>;
@@ -15,8 +15,16 @@ type Done = Box<dyn FnOnce(Result<(), Arc<Error>>) + Send>;
 /// A thread that writes what it is given, and syncs once for all that has come meanwhile.
 #[derive(Debug)]
 pub struct Writer {
-    queue: Option<SyncSender<(Batch, Done)>>,
-    thread: Option<JoinHandle<Store>>,
+    /// Dropped before the worker, which then ends.
+    queue: SyncSender<(Batch, Done)>,
+    worker: Worker<Committer, (Batch, Done)>,
+}
+
+/// The state of the writer's thread.
+struct Committer {
+    store: Store,
+    failure: Option<Arc<Error>>,
+    syncs: Counter,
 }
 
 /// A batch is not taken.
@@ -33,14 +41,20 @@ pub enum Refused {
 impl Writer {
     /// Writes to this store; at most so many batches wait.
     pub fn new(store: Store, batches_max: usize) -> Self {
-        let (sender, receiver) = sync_channel(batches_max);
-        let writer = thread::Builder::new().name("writer".to_owned());
-        let thread = writer.spawn(move || write_all(store, &receiver, batches_max));
-        let thread = thread.expect("the operating system has room for a thread");
-        Self {
-            queue: Some(sender),
-            thread: Some(thread),
-        }
+        let (queue, batches) = sync_channel(batches_max);
+        let committer = Committer {
+            store,
+            failure: None,
+            syncs: counter!("quorate_syncs_total"),
+        };
+        let worker = Worker::start(
+            "writer",
+            committer,
+            batches,
+            batches_max + 1,
+            Committer::commit,
+        );
+        Self { queue, worker }
     }
 
     /// Has a batch written, and then calls `done`: with an error if it could not be written, as all that come after it.
@@ -53,54 +67,32 @@ impl Writer {
         batch: Batch,
         done: impl FnOnce(Result<(), Arc<Error>>) + Send + 'static,
     ) -> Result<(), Refused> {
-        let Some(queue) = &self.queue else {
-            return Err(Refused::Ended);
-        };
-        queue
-            .try_send((batch, Box::new(done)))
-            .map_err(|error| match error {
-                TrySendError::Full((batch, _)) => Refused::Full(batch),
-                TrySendError::Disconnected(_) => Refused::Ended,
-            })
+        let sent = self.queue.try_send((batch, Box::new(done)));
+        self.worker.wake();
+        sent.map_err(|error| match error {
+            TrySendError::Full((batch, _)) => Refused::Full(batch),
+            TrySendError::Disconnected(_) => Refused::Ended,
+        })
     }
 
     /// Writes what waits, and gives the store back; nothing if the thread has panicked.
     pub fn finish(mut self) -> Option<Store> {
-        self.queue = None;
-        self.thread.take()?.join().ok()
+        drop(self.queue);
+        Some(self.worker.join()?.store)
     }
 }
 
-impl Drop for Writer {
-    fn drop(&mut self) {
-        self.queue = None;
-        if let Some(thread) = self.thread.take() {
-            // It has told whoever waited; there is nobody left to tell.
-            let _ = thread.join();
+impl Committer {
+    fn commit(&mut self, group: &mut Vec<(Batch, Done)>) {
+        let mut batches = group.iter_mut().map(|(batch, _)| std::mem::take(batch));
+        let mut batch = batches.next().unwrap_or_default();
+        batches.for_each(|more| batch.extend(more));
+        if self.failure.is_none() {
+            self.failure = self.store.write(batch).err().map(Arc::new);
+            self.syncs.increment(1);
+        }
+        for (_, done) in group.drain(..) {
+            done(self.failure.clone().map_or(Ok(()), Err));
         }
     }
-}
-
-fn write_all(mut store: Store, queue: &Receiver<(Batch, Done)>, batches_max: usize) -> Store {
-    let syncs = counter!("quorate_syncs_total");
-    let mut failure: Option<Arc<Error>> = None;
-    let mut waiting = Vec::new();
-    while let Ok((mut batch, done)) = queue.recv() {
-        waiting.push(done);
-        for (more, done) in queue.try_iter().take(batches_max) {
-            batch.extend(more);
-            waiting.push(done);
-        }
-        if failure.is_none() {
-            failure = store.write(batch).err().map(Arc::new);
-            syncs.increment(1);
-        }
-        for done in waiting.drain(..) {
-            done(match &failure {
-                None => Ok(()),
-                Some(error) => Err(Arc::clone(error)),
-            });
-        }
-    }
-    store
 }

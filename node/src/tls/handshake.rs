@@ -9,12 +9,12 @@ use rustls::pki_types::CertificateDer;
 use rustls::{AlertDescription, CommonState};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, copy, sink};
 use tokio::net::TcpStream;
-use tokio::time::{sleep, timeout};
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
 use super::certificate::{self, defect};
 use super::credentials::{Credentials, any_name};
 use super::{Principal, Tls};
+use crate::environment::{sleep, timeout};
 use crate::locks::lock;
 use crate::network_error::Error;
 

@@ -10,7 +10,7 @@ use futures_util::future::{BoxFuture, Shared, WeakShared};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::{
@@ -18,9 +18,10 @@ use super::{
 };
 use crate::backoff::Clue;
 use crate::compatibility::{DENIAL, DENIED, WRONG_STORE};
+use crate::environment::{roster_rules, spawn, timeout_at};
 use crate::tls::{ClientRole, Principal, Tls};
 use quorate::protocol::ProcessId;
-use quorate::roster::{Disks, Rules, Standard};
+use quorate::roster::Disks;
 use thiserror::Error;
 
 /// A request, and by which number whoever asks knows the response.
@@ -317,7 +318,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             Some(connection) => connection,
             None => connected(deadline, self.connect(node)).await?,
         };
-        match Standard.trusts(&lock(&self.disks), &connection.disks) {
+        match roster_rules().trusts(&lock(&self.disks), &connection.disks) {
             true => Ok(connection),
             false => Err(NoAnswer::NotConnected(Error::WrongStore { node }.into())),
         }
@@ -476,7 +477,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
                 *lock(&waiting) = None;
             }
         };
-        tokio::spawn(stop.clone().run_until_cancelled_owned(exchange));
+        spawn(stop.clone().run_until_cancelled_owned(exchange));
         Self {
             has_rosters: hello.has_rosters(),
             disks: hello.disks,

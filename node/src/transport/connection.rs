@@ -8,14 +8,13 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::net::TcpStream;
-use tokio::time::timeout;
 
 use super::hello::{Answer, HELLO_MAX, first, read};
 use super::room::FREE;
-use super::stream::{self, Halves, Reader, Writer};
+use super::stream;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
 use crate::compatibility::NAME;
+use crate::environment::{Halves, Reader, Stream, Writer, timeout};
 use crate::tls::{Authenticated, Principal, Tls, explain};
 
 /// A connection, by which both sides have said who they are.
@@ -95,7 +94,7 @@ impl Connection {
     /// Responds to the hello of the dialling side, unless `check` refuses it. `check` must
     /// [compare](Hello::check) the hellos, and returns the answer.
     pub(super) async fn answer(
-        stream: TcpStream,
+        stream: Stream,
         settings: &TransportSettings,
         tls: Option<&Tls>,
         check: impl Fn(&Hello, Option<&Principal>) -> Result<Hello, Error>,

@@ -4,8 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
 use crate::compatibility::{HAS_ROSTERS, NAME, VERSION};
+use crate::environment::roster_rules;
 use quorate::protocol::ProcessId;
-use quorate::roster::{Disks, Incarnation, Rules, Standard};
+use quorate::roster::{Disks, Incarnation};
 
 /// Bytes of the longest first frame.
 pub(super) const HELLO_MAX: usize = 1 << 12;
@@ -73,7 +74,7 @@ impl Hello {
         {
             return Err(Error::OtherSize { found, expected });
         }
-        if Standard.trusts(&self.disks, &found.disks) {
+        if roster_rules().trusts(&self.disks, &found.disks) {
             return Ok(());
         }
         let mut nodes = self

@@ -21,12 +21,12 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use quorate::protocol::ProcessId;
 use tokio::net::TcpListener;
-use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::listener::accept;
 use super::slots::{Slots, host, occupy};
 use super::{Address, Checks, Connection, Error, Hello, Limit, Speaker, TransportSettings, lock};
+use crate::environment::{Accept, sleep};
 use crate::storage::Disks;
 use crate::tls::Principal;
 
@@ -94,7 +94,7 @@ pub async fn introduce<E>(
 
 pub(crate) async fn introduce_with<E>(
     hello: Hello,
-    listener: &TcpListener,
+    listener: &dyn Accept,
     peers: &BTreeMap<ProcessId, Address>,
     settings: &TransportSettings,
     checks: &Checks,
@@ -135,8 +135,9 @@ pub(crate) async fn introduce_with<E>(
         }
     };
     tokio::select! {
-        never = answer_all(listener, &hello, &not_met, peers, settings, checks) => match never {},
+        biased;
         disks = meet_all => disks,
+        never = answer_all(listener, &hello, &not_met, peers, settings, checks) => match never {},
     }
 }
 
@@ -168,7 +169,7 @@ async fn meet(
 
 /// Answers other nodes for ever, and refuses clients. `not_met` has the reasons why peers were not met.
 async fn answer_all(
-    listener: &TcpListener,
+    listener: &dyn Accept,
     hello: &impl Fn() -> Hello,
     not_met: &Mutex<BTreeMap<ProcessId, String>>,
     peers: &BTreeMap<ProcessId, Address>,
@@ -212,12 +213,13 @@ async fn answer_all(
     let (mut answers, failures) = (FuturesUnordered::new(), Limit::default());
     loop {
         tokio::select! {
+            biased;
+            Some(()) = answers.next() => {}
             (stream, from) = accept(listener, &failures) => {
                 let token = CancellationToken::new();
                 slots.add(host(from), from, token.clone());
                 answers.push(occupy(token, answer(stream)));
             }
-            Some(()) = answers.next() => {}
         }
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use super::lock;
+use crate::environment::{elapsed, now};
 
 /// The shortest time between two lines.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -24,11 +25,11 @@ impl Limit {
     /// Whether an event may be logged now: then, how many events before it were not.
     pub(super) fn allows(&self) -> Option<u64> {
         let mut last = lock(&self.0);
-        if last.logged.is_some_and(|logged| logged.elapsed() < PAUSE) {
+        if last.logged.is_some_and(|logged| elapsed(logged) < PAUSE) {
             last.unlogged += 1;
             return None;
         }
-        last.logged = Some(Instant::now());
+        last.logged = Some(now());
         Some(std::mem::take(&mut last.unlogged))
     }
 }

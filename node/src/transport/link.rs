@@ -4,13 +4,12 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::sleep;
-
 use super::peers::Direction;
 use super::{
     Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Program,
     Speaker, TransportSettings, count,
 };
+use crate::environment::sleep;
 use quorate::protocol::ProcessId;
 use quorate::roster::Route;
 
@@ -154,6 +153,7 @@ async fn send_until_it_breaks(connection: Connection, outbox: &Outbox) -> Error 
         ..
     } = connection;
     tokio::select! {
+        biased;
         error = receiver.until_invalid() => error,
         error = sender.send_all(outbox) => error,
         // Nothing comes by a connection that this side has dialled, but its end.

@@ -1,6 +1,7 @@
 //! What comes in: other nodes, and clients.
 
 use std::collections::{BTreeMap, HashMap};
+use std::future::poll_fn;
 use std::hash::Hash;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -8,20 +9,21 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::yield_now;
-use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::connection::Opening;
 use super::peers::Direction;
 use super::room::FREE;
 use super::slots::{Slots, host, occupy};
-use super::stream::look_up;
 use super::{
     Address, Checks, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Peers, Receiver,
     ReplyTo, Room, Sender, Speaker, TransportSettings, count, lock,
+};
+use crate::environment::{
+    Accept, Listener, Stream, bind_tcp, look_up, simulator, sleep, spawn, timeout,
 };
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
@@ -53,15 +55,27 @@ pub async fn bind(address: &Address, allows_remote: bool) -> Result<TcpListener,
         let address = address.clone();
         return Err(Error::OnlyHere { address });
     }
-    Ok(TcpListener::bind(&found[..]).await?)
+    Ok(bind_tcp(&found).await?)
+}
+
+/// Like [`bind`], but also works in a simulation.
+///
+/// # Errors
+///
+/// As for [`bind`].
+pub async fn listen(address: &Address, allows_remote: bool) -> Result<Listener, Error> {
+    match simulator() {
+        Some(simulator) => Ok(simulator.bind(address)?),
+        None => Ok(Box::new(bind(address, allows_remote).await?)),
+    }
 }
 
 /// Waits until the node has another address than `bound`, and can listen there.
-async fn bind_when_moved(peers: &Peers, bound: &Address) -> (TcpListener, Address) {
+async fn bind_when_moved(peers: &Peers, bound: &Address) -> (Listener, Address) {
     let mut reported = None;
     loop {
         let address = peers.until_moved_from(bound).await;
-        match bind(&address, peers.allows_remote).await {
+        match listen(&address, peers.allows_remote).await {
             Ok(listener) => return (listener, address),
             Err(error) if reported.as_ref() != Some(&address) => tracing::error!(
                 %address,
@@ -77,9 +91,9 @@ async fn bind_when_moved(peers: &Peers, bound: &Address) -> (TcpListener, Addres
 }
 
 /// Waits for the next connection that the system can accept.
-pub(super) async fn accept(listener: &TcpListener, failures: &Limit) -> (TcpStream, SocketAddr) {
+pub(super) async fn accept(listener: &dyn Accept, failures: &Limit) -> (Stream, SocketAddr) {
     loop {
-        match listener.accept().await {
+        match poll_fn(|context| listener.poll_accept(context)).await {
             Ok(accepted) => return accepted,
             Err(error) => {
                 if let Some(unlogged) = failures.allows() {
@@ -125,7 +139,7 @@ where
     Request: DeserializeOwned + Send + 'static,
 {
     /// Receives whoever dials, for ever.
-    pub(super) async fn receive_all(self: Arc<Self>, mut listener: TcpListener) {
+    pub(super) async fn receive_all(self: Arc<Self>, mut listener: Listener) {
         let members = self.checks.members.as_ref();
         let Some((peers, mut address)) = members.and_then(|it| Some((it, it.listens_at.clone()?)))
         else {
@@ -133,6 +147,7 @@ where
         };
         loop {
             (listener, address) = tokio::select! {
+                biased;
                 moved = bind_when_moved(peers, &address) => moved,
                 () = self.receive_at(&listener) => return,
             };
@@ -140,7 +155,7 @@ where
         }
     }
 
-    async fn receive_at(self: &Arc<Self>, listener: &TcpListener) {
+    async fn receive_at(self: &Arc<Self>, listener: &dyn Accept) {
         let (mut greetings, failures) = (Slots::new(self.settings.greetings_max), Limit::default());
         loop {
             for _ in 0..HANDSHAKE_BATCH {
@@ -157,7 +172,7 @@ where
     /// Runs a task until the node stops, or the returned token is cancelled.
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) -> CancellationToken {
         let token = self.stop.child_token();
-        tokio::spawn(occupy(token.clone(), task));
+        spawn(occupy(token.clone(), task));
         token
     }
 
@@ -223,7 +238,7 @@ where
     }
 
     /// Answers a hello, and starts the task for what follows.
-    async fn greet(self: Arc<Self>, stream: TcpStream, from: SocketAddr) {
+    async fn greet(self: Arc<Self>, stream: Stream, from: SocketAddr) {
         let place = OnceLock::new();
         let respond_to = |found: &Hello, principal: Option<&Principal>| match found.speaker {
             Speaker::Node(node) | Speaker::NewNode(node) if !self.peers.contains_key(&node) => {

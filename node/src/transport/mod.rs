@@ -31,6 +31,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
+use crate::environment::spawn;
 use crate::locks::lock;
 use crate::tls::Tls;
 
@@ -50,6 +51,8 @@ mod slots;
 mod stream;
 
 pub use crate::compatibility::VERSION;
+#[doc(inline)]
+pub use crate::environment::{Accept, Listener};
 pub use crate::network_error::Error;
 pub use agreement::Agreement;
 pub use calls::{CallError, Caller, Calls, NoAnswer, Request, Response};
@@ -57,7 +60,7 @@ pub use connection::{Connection, Receiver, Sender};
 pub use hello::{Hello, Speaker};
 pub(crate) use introduction::introduce_with;
 pub use introduction::{Introduction, introduce};
-pub use listener::bind;
+pub use listener::{bind, listen};
 pub use outbox::Outbox;
 pub use peers::Peers;
 pub(crate) use peers::Program;
@@ -214,7 +217,7 @@ impl Transport {
     {
         Self::start_with(
             hello,
-            listener,
+            Box::new(listener),
             peers,
             &Checks::default(),
             settings,
@@ -225,7 +228,7 @@ impl Transport {
     /// Like [`Transport::start`]. If `checks` has members, their roster replaces the `fixed` peers.
     pub(crate) fn start_with<Message, Request>(
         hello: &Hello,
-        listener: TcpListener,
+        listener: Listener,
         fixed: &BTreeMap<ProcessId, Address>,
         checks: &Checks,
         settings: &TransportSettings,
@@ -260,12 +263,12 @@ impl Transport {
             let stop = stop.clone();
             match members {
                 Some(members) => {
-                    tokio::spawn(stop.run_until_cancelled_owned(link.follow(members.clone())))
+                    spawn(stop.run_until_cancelled_owned(link.follow(members.clone())))
                 }
                 None => {
                     let address = fixed[&peer].clone();
                     let keep_up = async move { link.keep_up(&address, None).await };
-                    tokio::spawn(stop.run_until_cancelled_owned(keep_up))
+                    spawn(stop.run_until_cancelled_owned(keep_up))
                 }
             };
         }
@@ -289,7 +292,7 @@ impl Transport {
             stop: stop.clone(),
         };
         let receive = Arc::new(reception).receive_all(listener);
-        tokio::spawn(stop.clone().run_until_cancelled_owned(receive));
+        spawn(stop.clone().run_until_cancelled_owned(receive));
         Self {
             outboxes,
             counters,

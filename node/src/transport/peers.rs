@@ -6,13 +6,11 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::roster::{
-    Changes, Greeting, Incarnation, Peering, Rejection, Relocation, Route, Rules, Standard,
-};
+use quorate::roster::{Changes, Greeting, Incarnation, Peering, Rejection, Relocation, Route};
 use tokio::sync::{SetOnce, watch};
-use tokio::time::sleep;
 
 use super::{Address, Error, Roster, lock};
+use crate::environment::{now, roster_rules, sleep};
 
 /// How long a removed node keeps its connections. A removed leader still has to announce the commit
 /// index and name its successor.
@@ -124,12 +122,12 @@ impl Peers {
 
     /// Treats the node as new for this long: it stops if a peer names another disk for it.
     pub(crate) fn with_probation(self, duration: Duration) -> Self {
-        let probation = Some(Instant::now() + duration);
+        let probation = Some(now() + duration);
         Self { probation, ..self }
     }
 
     pub(crate) fn probation_left(&self) -> Duration {
-        let left = |end: Instant| end.saturating_duration_since(Instant::now());
+        let left = |end: Instant| end.saturating_duration_since(now());
         self.probation.map_or(Duration::ZERO, left)
     }
 
@@ -216,7 +214,7 @@ impl Peers {
     pub(crate) fn up(&self) -> ProcessSet {
         let outbound = self.routes(Direction::Outbound(Program::Current));
         let inbound = self.routes(Direction::Inbound);
-        (self.shared.peering.borrow()).up(&Standard, &outbound, &inbound)
+        (self.shared.peering.borrow()).up(&roster_rules(), &outbound, &inbound)
     }
 
     /// The connected peers that do not support changes.
@@ -234,7 +232,7 @@ impl Peers {
     }
 
     pub(super) fn keeps(&self, route: &Route) -> bool {
-        self.shared.peering.borrow().keeps(&Standard, route)
+        self.shared.peering.borrow().keeps(&roster_rules(), route)
     }
 
     /// Learns from a peer's greeting, if it has sent one, and checks that the peer is a member.
@@ -248,7 +246,7 @@ impl Peers {
             None => Program::Outdated,
         };
         let mut admitted = Ok(());
-        self.update(|peering| admitted = peering.admit(&Standard, node, greeting));
+        self.update(|peering| admitted = peering.admit(&roster_rules(), node, greeting));
         match admitted {
             Ok(()) => Ok(program),
             Err(Rejection::Removed) => Err(Error::Removed { node }),
@@ -260,7 +258,7 @@ impl Peers {
 
     /// A running peer has named another disk for this node.
     pub(super) fn on_contradiction(&self, peer: ProcessId) {
-        if Standard.yields(&self.roster(), !self.probation_left().is_zero()) {
+        if roster_rules().yields(&self.roster(), !self.probation_left().is_zero()) {
             // The first such peer is the one to report.
             let _ = self.shared.contradiction.set(peer);
         }
@@ -280,14 +278,20 @@ impl Peers {
 
     /// Waits until a peer is to be dialled.
     pub(super) async fn until_dialled(&self, peer: ProcessId) -> (Address, Route) {
-        self.until_some(|it| Some((it.address_to_dial(&Standard, peer)?.clone(), it.route(peer))))
-            .await
+        self.until_some(|it| {
+            Some((
+                it.address_to_dial(&roster_rules(), peer)?.clone(),
+                it.route(peer),
+            ))
+        })
+        .await
     }
 
     /// Waits until a connection must end, because one end has moved or the peer was removed.
     pub(super) async fn until_ended(&self, route: &Route) {
         tokio::select! {
-            () = self.until_some(|it| (!it.keeps(&Standard, route)).then_some(())) => {}
+            biased;
+            () = self.until_some(|it| (!it.keeps(&roster_rules(), route)).then_some(())) => {}
             () = self.until_removed(route.peer) => {}
         }
     }

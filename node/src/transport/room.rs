@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Instant;
 
 use super::{Outbox, lock};
+use crate::environment::now;
 
 /// Bytes that each buffer may have without room.
 pub(super) const FREE: usize = 1 << 14;
@@ -55,7 +56,7 @@ impl Room {
             number,
             Holder {
                 bytes: 0,
-                since: Instant::now(),
+                since: now(),
                 outbox,
             },
         );
@@ -87,7 +88,7 @@ impl Share {
             let holders = &mut *lock(&self.room.0);
             if let Some(holder) = holders.connections.get_mut(&self.number) {
                 if holder.bytes == 0 || to < from {
-                    holder.since = Instant::now();
+                    holder.since = now();
                 }
                 holder.bytes = holder.bytes + to - from;
                 holders.bytes = holders.bytes + to - from;

@@ -1,44 +1,32 @@
 //! The byte stream beneath a connection's frames: TCP, with or without TLS.
 
-use std::fmt::Debug;
-use std::io::{self, Cursor};
-use std::net::SocketAddr;
+use std::io::Cursor;
 use std::time::Duration;
 
 use socket2::{SockRef, TcpKeepalive};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, split};
-use tokio::net::{TcpStream, lookup_host};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, split};
+use tokio::net::TcpStream;
 
 use super::hello::{Answer, first};
 use super::{Address, Error, TransportSettings};
+use crate::environment::{Halves, Reader, Stream, Writer, connect_tcp, simulator};
 use crate::tls::{Authenticated, Mode, Tls, linger};
-
-pub(super) trait Reader: AsyncRead + Debug + Send + Sync + Unpin {}
-impl<T: AsyncRead + Debug + Send + Sync + Unpin> Reader for T {}
-
-pub(super) trait Writer: AsyncWrite + Debug + Send + Sync + Unpin {}
-impl<T: AsyncWrite + Debug + Send + Sync + Unpin> Writer for T {}
-
-pub(super) type Halves = (Box<dyn Reader>, Box<dyn Writer>);
 
 /// The other side's certificate, or `None` for plain text.
 type Credential = Option<Authenticated>;
-
-/// The IP addresses of a host.
-pub(super) async fn look_up(address: &Address) -> io::Result<Vec<SocketAddr>> {
-    let found: Vec<_> = lookup_host(address.to_string()).await?.collect();
-    match found.is_empty() {
-        true => Err(io::ErrorKind::NotFound.into()),
-        false => Ok(found),
-    }
-}
 
 pub(super) async fn dial(
     address: &Address,
     settings: &TransportSettings,
     tls: Option<&Tls>,
 ) -> Result<(Halves, Credential), Error> {
-    let stream = TcpStream::connect(&look_up(address).await?[..]).await?;
+    if let Some(simulator) = simulator() {
+        return Ok((
+            simulator.connect(address, settings.stall_timeout).await?,
+            None,
+        ));
+    }
+    let stream = connect_tcp(address).await?;
     configure(&stream, settings)?;
     match tls.filter(|tls| tls.mode() != Mode::Accept) {
         Some(tls) => {
@@ -51,10 +39,14 @@ pub(super) async fn dial(
 
 /// The inner error is a denial that the caller must send in response to the hello.
 pub(super) async fn accept(
-    mut stream: TcpStream,
+    stream: Stream,
     settings: &TransportSettings,
     tls: Option<&Tls>,
 ) -> Result<(Halves, Result<Credential, Error>), Error> {
+    let mut stream = match stream {
+        Stream::Tcp(stream) => stream,
+        Stream::Simulated(halves) => return Ok((halves, Ok(None))),
+    };
     configure(&stream, settings)?;
     let mut head = [0; 3];
     match stream.read(&mut head).await? {

@@ -8,18 +8,17 @@ use std::thread;
 
 use anyhow::{Context, Error, Result, anyhow};
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_node::key_value::{self, MemberSettings};
+use quorate_node::key_value::{self, Located, MemberSettings};
 use quorate_node::runtime::{self, Assembly, Readiness, Service, Site, Trace};
 use quorate_node::storage::{self, DiskSpace, Store};
-use quorate_node::transport::{Address, Peers, TransportSettings};
+use quorate_node::transport::{Address, Listener, Peers, TransportSettings};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use super::config::Cluster;
-use super::member_start::{self, Member};
+use super::member_start;
 use super::roster_file::RosterFile;
 use super::{agreement, data_loss, last_cluster, relocation, store};
 
@@ -30,14 +29,14 @@ pub(crate) struct Host<'a> {
     /// The name of the protocol in the nodes' handshake.
     pub(crate) handshake: &'static str,
     /// `None` once the node has been assembled.
-    pub(crate) listener: Option<TcpListener>,
+    pub(crate) listener: Option<Listener>,
     /// The address of the listener.
     pub(crate) address: Address,
     /// Whether the listener stays there when the node's address changes.
     pub(crate) has_fixed_listener: bool,
     pub(crate) roster_file: RosterFile,
     /// `None` unless this is a node of Raft that has a store.
-    pub(crate) member: Option<Member>,
+    pub(crate) member: Option<Located>,
     pub(crate) directory: &'a Path,
     /// Whether the node has never run before.
     pub(crate) is_new: bool,
@@ -68,16 +67,14 @@ impl Host<'_> {
 
     /// Runs a node of the key-value store, until it is told to stop or is removed.
     pub(crate) async fn run_member(mut self, mut settings: MemberSettings) -> Result<()> {
-        let (store, version) = match self.member.take() {
-            Some(member) => {
-                (settings.joined, settings.relocation) = (member.joined, member.relocation);
-                (member.store, member.version)
-            }
-            None => (self.open()?, 0),
+        settings.listens_at = Some((self.address.clone(), 0));
+        let store = match self.member.take() {
+            Some(member) => member.into_store(&mut settings),
+            None => self.open()?,
         };
         settings.disk = self.disk();
         settings.allows_remote = self.cluster.allows_remote_nodes();
-        settings.listens_at = (!self.has_fixed_listener).then(|| (self.address.clone(), version));
+        settings.listens_at.take_if(|_| self.has_fixed_listener);
         let relocation = settings.relocation.clone();
         let assembled = key_value::assemble(self.site(store)?, settings).await;
         if let Some(peers) = assembled.as_ref().ok().and_then(Assembly::members) {

@@ -1,28 +1,21 @@
-//! The start of a node: it opens its store, checks that the store is its own, and finds its address.
+//! The start of a node: the files beside its store, and the errors for its operator.
 
 use std::fmt::Display;
 use std::fs;
 use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
 
-use anyhow::{Context, Error, Result, anyhow, bail};
+use anyhow::{Error, Result, anyhow};
 use quorate::protocol::ProcessId;
-use quorate::roster::{Incarnation, Peering, Relocation, Rules, Standard};
-use quorate_node::key_value::PROTOCOL;
+use quorate_node::key_value::{Located, StartError, Startup};
 use quorate_node::storage::{self, Store};
-use quorate_node::transport::{self, Address, Roster};
-use tokio::net::TcpListener;
+use quorate_node::transport::{Address, Listener, listen};
 
 use super::config::Cluster;
-use super::join::{self, Joined};
 use super::roster_file::{RosterFile, check_nodes};
 use super::{data_loss, last_cluster, relocation, store};
 
 /// The file whose existence says that a peer has contradicted the node. It has the reason as text.
 const CONTRADICTED: &str = "contradicted";
-/// How long a node that cannot listen asks its peers whether it has been moved.
-const PATIENCE: Duration = Duration::from_secs(3);
 
 /// A node that is being started.
 #[derive(Clone, Copy, Debug)]
@@ -33,121 +26,91 @@ pub(crate) struct Start<'a> {
     pub(crate) roster_file: &'a RosterFile,
 }
 
-/// A node of Raft whose store is open.
-#[derive(Debug)]
-pub(crate) struct Member {
-    pub(crate) store: Store,
-    /// The roster of a node that the cluster file does not list.
-    pub(crate) joined: Option<Roster>,
-    pub(crate) relocation: Option<Relocation>,
-    /// The version of the roster that has the node's address.
-    pub(crate) version: u64,
-    address: Address,
-    /// The roster in effect.
-    roster: Arc<Roster>,
-}
-
-impl Start<'_> {
+impl<'a> Start<'a> {
     /// Refuses to create a node of Raft that the roster file knows already.
     pub(crate) fn check_new(self) -> Result<()> {
         self.check_not_contradicted()?;
-        self.check_disk(None)
+        self.startup()
+            .check_new()
+            .map_err(|error| self.explain(error))
     }
 
     /// Opens the store of a node of Raft. With `may_join`, an added node creates it.
-    pub(crate) async fn open(self, may_join: bool) -> Result<Member> {
-        let Self {
-            cluster,
-            me,
-            directory,
-            ..
-        } = self;
-        let in_file = cluster.roster.as_ref();
+    pub(crate) async fn open(self, may_join: bool) -> Result<Located> {
         self.check_not_contradicted()?;
-        if in_file.is_some_and(|roster| roster.is_removed(me)) {
-            return Err(join::removed(me));
+        let (startup, explain) = (self.startup(), |error| self.explain(error));
+        let (store, roster) = startup.open(may_join).await.map_err(explain)?;
+        let relocation = relocation::read(self.directory, roster.version)?;
+        let member = startup.locate(store, roster, relocation).map_err(explain)?;
+        let newest = member.newest_roster();
+        if let Some(last) = last_cluster::read(self.directory)?.filter(|_| newest.version > 0) {
+            check_nodes(
+                &self.cluster.nodes,
+                &last.nodes.into_iter().collect(),
+                newest,
+            )?;
         }
-        let listed = Roster::new(&cluster.nodes, &cluster.disks());
-        let (store, roster) = match listed.first.contains(me) {
-            true => {
-                let store = open_store(cluster, PROTOCOL, me, directory, false)?;
-                let stored = Roster::stored(&store);
-                let stored = stored.map_err(|it| data_loss::explain(&it, cluster, directory))?;
-                (store, stored.unwrap_or_else(|| listed.clone()))
-            }
-            false => {
-                let Joined { store, roster } = join::open(cluster, me, directory, may_join).await?;
-                (store, roster)
-            }
-        };
-        let disk = store.incarnation()?;
-        self.check_disk(Some(&disk))?;
-        if roster.is_removed(me) {
-            // `quorate cluster` then stops starting this node. The removal is the error to report.
-            let _ = self.roster_file.update(&roster);
-            return Err(join::removed(me));
-        }
-        let relocation = relocation::read(directory, roster.version)?;
-        let peering = Peering::new(me, disk, Arc::new(roster.clone()), relocation.clone());
-        let newest = in_file.filter(|it| it.version > roster.version);
-        let newest = newest.unwrap_or(peering.roster());
-        if let Some(last) = last_cluster::read(directory)?.filter(|_| newest.version > 0) {
-            check_nodes(&cluster.nodes, &last.nodes.into_iter().collect(), newest)?;
-        }
-        let address = peering.address_at_start(&Standard, in_file.unwrap_or(&listed));
-        Ok(Member {
-            store,
-            version: newest.version,
-            address: address.ok_or_else(|| join::removed(me))?.clone(),
-            roster: Arc::clone(peering.roster()),
-            joined: (!listed.first.contains(me)).then_some(roster),
-            relocation,
-        })
+        Ok(member)
     }
 
-    pub(crate) async fn bind(self, address: &Address) -> Result<(TcpListener, Address)> {
-        let bound = transport::bind(address, self.cluster.allows_remote_nodes()).await;
-        let what = || format!("node {} cannot listen on {address}", self.me.0);
-        Ok((bound.with_context(what)?, address.clone()))
-    }
-
-    /// Listens on the member's address. If that fails, the node may have been moved while it was
-    /// down, and asks the leader.
-    pub(crate) async fn bind_member(self, member: &mut Member) -> Result<(TcpListener, Address)> {
-        let bound = self.bind(&member.address).await;
-        if bound.is_ok() || member.roster.current().count() == 1 {
-            return bound;
-        }
-        let client = self
-            .cluster
-            .key_client(PATIENCE)
-            .with_roster(&member.roster);
-        let roster = client.overview().await.map(|overview| overview.roster);
-        let roster = roster.ok().filter(|roster| roster.version > member.version);
-        match roster
-            .as_ref()
-            .and_then(|it| Some((it.version, it.address(self.me)?)))
-        {
-            Some((version, address)) => {
-                member.version = version;
-                self.bind(address).await
-            }
-            None => bound,
+    pub(crate) async fn bind(self, address: &Address) -> Result<(Listener, Address)> {
+        match listen(address, self.cluster.allows_remote_nodes()).await {
+            Ok(listener) => Ok((listener, address.clone())),
+            Err(error) => Err(self.explain(StartError::Listen(address.clone(), error))),
         }
     }
 
-    fn check_disk(self, disk: Option<&Incarnation>) -> Result<()> {
-        let in_file = self.cluster.roster.as_ref().and_then(|it| it.disk(self.me));
-        if Standard.starts(in_file, disk) {
-            return Ok(());
+    pub(crate) async fn bind_member(self, member: &mut Located) -> Result<(Listener, Address)> {
+        let bound = self.startup().listen(member).await;
+        Ok((
+            bound.map_err(|error| self.explain(error))?,
+            member.address().clone(),
+        ))
+    }
+
+    fn startup(self) -> Startup<'a> {
+        let cluster = self.cluster;
+        let mut startup = Startup::new(&cluster.name, &cluster.nodes, self.me, self.directory);
+        startup.disks = cluster.disks();
+        startup.roster = cluster.roster.as_ref();
+        startup.fixed = cluster.fixed_settings();
+        startup.room = cluster.room_bytes;
+        startup.tls = cluster.credentials.clone();
+        startup.allows_remote = cluster.allows_remote_nodes();
+        startup
+    }
+
+    fn explain(self, error: StartError) -> Error {
+        let id = self.me.0;
+        match error {
+            StartError::Store(error) => data_loss::explain(&error, self.cluster, self.directory),
+            StartError::Create(error) => anyhow!("{}: {error}", self.directory.display()),
+            StartError::Removed(_, ref roster) => {
+                // `quorate cluster` then stops starting this node. The removal is the error to report.
+                let _ = self.roster_file.update(roster);
+                error.into()
+            }
+            StartError::OtherDisk => anyhow!(
+                "according to {}, node {id} has run on another store: start it on its original \
+                 directory, without --new. If that is lost, run `quorate member replace {id}`. \
+                 Delete the file only if that whole cluster is gone",
+                self.roster_file.path().display()
+            ),
+            StartError::NotJoined => anyhow!(
+                "there is no node {id}: the cluster file has nodes 0 to {}, and the directory has \
+                 no member's data. Check --node and --directory, or start a node that `quorate \
+                 member` has added with --join",
+                self.cluster.nodes.len() - 1
+            ),
+            // The exit status depends on the `CallError`.
+            StartError::Unreachable(error) => Error::from(error).context(
+                "cannot reach the cluster: if its first nodes were replaced, copy \
+                 cluster.members.json too",
+            ),
+            StartError::Join(error) => error.into(),
+            StartError::Listen(..) => anyhow!("node {id} {error}"),
+            error => error.into(),
         }
-        bail!(
-            "according to {}, node {id} has run on another store: start it on its original \
-             directory, without --new. If that is lost, run `quorate member replace {id}`. Delete \
-             the file only if that whole cluster is gone",
-            self.roster_file.path().display(),
-            id = self.me.0
-        )
     }
 
     fn check_not_contradicted(self) -> Result<()> {

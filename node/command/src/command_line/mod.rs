@@ -24,7 +24,6 @@ mod config;
 mod data;
 mod data_loss;
 mod host;
-mod join;
 mod last_cluster;
 mod measurement;
 mod member;

@@ -4,6 +4,8 @@ use std::sync::LazyLock;
 use std::sync::mpsc::{Sender, channel};
 use std::thread;
 
+use super::simulator::simulator;
+
 /// The queue of the one thread that all nodes of a program share.
 static GARBAGE: LazyLock<Sender<Box<dyn Send>>> = LazyLock::new(|| {
     let (garbage, queue) = channel();
@@ -15,6 +17,9 @@ static GARBAGE: LazyLock<Sender<Box<dyn Send>>> = LazyLock::new(|| {
 
 /// Drops a value soon. It may never be dropped if the program ends, so it must own nothing but memory.
 pub(crate) fn drop_in_background(value: impl Send + 'static) {
+    if simulator().is_some() {
+        return;
+    }
     // A closed queue returns the value, and it is dropped here.
     let _ = GARBAGE.send(Box::new(value));
 }

@@ -1,0 +1,126 @@
+//! The operations on files that a store needs.
+
+use std::ffi::OsString;
+use std::fs::{self, DirBuilder, DirEntry, File};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::path::Path;
+
+use redb::StorageBackend as Disk;
+use redb::backends::FileBackend;
+use rustix::fs::statvfs;
+
+/// How a file is opened.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Access {
+    /// The file must exist, and is only read.
+    Read,
+    /// The file must exist.
+    Write,
+    /// The file is created if it is missing.
+    Create,
+    /// The file is created or emptied. If it is locked, the error is `WouldBlock`.
+    Overwrite,
+}
+
+/// A real or a simulated file system.
+pub trait FileSystem: Sync {
+    /// Creates a directory if it is missing, and lists its entries except `lost+found`.
+    fn prepare_directory(&self, directory: &Path) -> io::Result<Vec<OsString>>;
+    /// Makes a directory and the names in it durable.
+    fn sync_directory(&self, directory: &Path) -> io::Result<()>;
+    /// Opens a file. Only its owner can use a new one.
+    fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn Disk>>;
+    /// Renames a file atomically.
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
+    /// Removes a file.
+    fn remove(&self, path: &Path) -> io::Result<()>;
+    /// The device and the inode of a file.
+    fn file_id(&self, path: &Path) -> io::Result<(u64, u64)>;
+    /// The space that a file occupies.
+    fn occupied_bytes(&self, path: &Path) -> io::Result<u64>;
+    /// The free space on the disk of a directory.
+    fn free_bytes(&self, directory: &Path) -> io::Result<u64>;
+}
+
+pub(super) struct OsFiles;
+
+impl FileSystem for OsFiles {
+    fn prepare_directory(&self, directory: &Path) -> io::Result<Vec<OsString>> {
+        create_directory(directory)?;
+        let entries = fs::read_dir(directory)?;
+        let entries = entries.filter(|entry| !entry.as_ref().is_ok_and(is_lost_and_found));
+        entries.map(|entry| Ok(entry?.file_name())).collect()
+    }
+
+    fn sync_directory(&self, directory: &Path) -> io::Result<()> {
+        File::open(directory)?.sync_all()?;
+        match directory.canonicalize()?.parent() {
+            Some(parent) => File::open(parent)?.sync_all(),
+            None => Ok(()),
+        }
+    }
+
+    fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn Disk>> {
+        let creates = matches!(access, Access::Create | Access::Overwrite);
+        let mut options = File::options();
+        options.read(true).write(access != Access::Read);
+        let file = options.create(creates).mode(0o600).open(path)?;
+        if access == Access::Overwrite {
+            file.try_lock()?;
+            file.set_len(0)?;
+            // The engine has locks of its own.
+            file.unlock()?;
+        }
+        Ok(Box::new(FileBackend::new(file).map_err(io::Error::other)?))
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        fs::rename(from, to)
+    }
+
+    fn remove(&self, path: &Path) -> io::Result<()> {
+        fs::remove_file(path)
+    }
+
+    fn file_id(&self, path: &Path) -> io::Result<(u64, u64)> {
+        // Asking for timestamps would slow every sync: Linux then updates the inode on the next write.
+        #[cfg(target_os = "linux")]
+        {
+            use rustix::fs::{AtFlags, CWD, StatxFlags, makedev, statx};
+
+            if let Ok(file) = statx(CWD, path, AtFlags::empty(), StatxFlags::INO) {
+                return Ok((
+                    makedev(file.stx_dev_major, file.stx_dev_minor),
+                    file.stx_ino,
+                ));
+            }
+        }
+        fs::metadata(path).map(|file| (file.dev(), file.ino()))
+    }
+
+    fn occupied_bytes(&self, path: &Path) -> io::Result<u64> {
+        Ok(path.metadata()?.blocks() * 512)
+    }
+
+    fn free_bytes(&self, directory: &Path) -> io::Result<u64> {
+        let disk = statvfs(directory)?;
+        Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+    }
+}
+
+/// Makes a directory that only its owner can use, with those above it that are missing.
+///
+/// # Errors
+///
+/// If the system does not allow it.
+pub fn create_directory(path: &Path) -> io::Result<()> {
+    let mut builder = DirBuilder::new();
+    builder.recursive(true).mode(0o700).create(path)
+}
+
+/// Whether this is the directory `lost+found`, which even a fresh mount point has.
+pub fn is_lost_and_found(entry: &DirEntry) -> bool {
+    entry.file_name() == "lost+found" && entry.file_type().is_ok_and(|kind| kind.is_dir())
+}

@@ -1,0 +1,27 @@
+//! The only access of nodes and clients to clocks, tasks, threads, sockets and files.
+//!
+//! Each function uses the operating system, unless a [`Simulator`] is installed on the calling
+//! thread. `clippy.toml` keeps the other modules from bypassing this one. TLS is not simulated.
+//!
+//! The public items exist for `quorate-simulation`, and may change in any release.
+
+#![expect(clippy::disallowed_methods, reason = "this module wraps them")]
+
+mod cleaner;
+mod files;
+mod network;
+mod simulator;
+mod tasks;
+mod time;
+mod worker;
+
+pub(crate) use cleaner::drop_in_background;
+pub use files::{Access, FileSystem, create_directory, is_lost_and_found};
+pub use network::{Accept, Halves, Listener, Reader, Stream, Writer};
+pub(crate) use network::{bind_tcp, connect_tcp, look_up};
+pub use simulator::{Milestone, Pending, Simulator, install};
+pub(crate) use simulator::{file_system, reach, roster_rules, secret, simulator};
+pub(crate) use tasks::spawn;
+pub use time::{Elapsed, elapsed, now, sleep, timeout};
+pub(crate) use time::{block_for, deadline_in, sleep_until, timeout_at};
+pub(crate) use worker::Worker;

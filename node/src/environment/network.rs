@@ -1,0 +1,69 @@
+//! Listeners and byte streams.
+
+use std::fmt::Debug;
+use std::io;
+use std::net::SocketAddr;
+use std::task::{Context, Poll};
+
+use quorate::roster::Address;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream, lookup_host};
+
+/// The receiving half of a connection.
+pub trait Reader: AsyncRead + Debug + Send + Sync + Unpin {}
+impl<T: AsyncRead + Debug + Send + Sync + Unpin> Reader for T {}
+
+/// The sending half of a connection.
+pub trait Writer: AsyncWrite + Debug + Send + Sync + Unpin {}
+impl<T: AsyncWrite + Debug + Send + Sync + Unpin> Writer for T {}
+
+/// One end of a connection.
+pub type Halves = (Box<dyn Reader>, Box<dyn Writer>);
+
+/// A connection that a listener has accepted.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Stream {
+    /// A socket, which may carry TLS.
+    Tcp(TcpStream),
+    /// A simulated connection in plain text.
+    Simulated(Halves),
+}
+
+/// A source of connections, such as a [`TcpListener`].
+pub trait Accept: Debug + Send + Sync + 'static {
+    /// Polls for the next connection, and the address of its other end.
+    fn poll_accept(&self, context: &mut Context<'_>) -> Poll<io::Result<(Stream, SocketAddr)>>;
+}
+
+/// A real or a simulated listener.
+pub type Listener = Box<dyn Accept>;
+
+impl Accept for TcpListener {
+    fn poll_accept(&self, context: &mut Context<'_>) -> Poll<io::Result<(Stream, SocketAddr)>> {
+        Self::poll_accept(self, context).map_ok(|(stream, from)| (Stream::Tcp(stream), from))
+    }
+}
+
+impl Accept for Listener {
+    fn poll_accept(&self, context: &mut Context<'_>) -> Poll<io::Result<(Stream, SocketAddr)>> {
+        (**self).poll_accept(context)
+    }
+}
+
+/// The IP addresses of a host.
+pub(crate) async fn look_up(address: &Address) -> io::Result<Vec<SocketAddr>> {
+    let found: Vec<_> = lookup_host(address.to_string()).await?.collect();
+    match found.is_empty() {
+        true => Err(io::ErrorKind::NotFound.into()),
+        false => Ok(found),
+    }
+}
+
+pub(crate) async fn bind_tcp(addresses: &[SocketAddr]) -> io::Result<TcpListener> {
+    TcpListener::bind(addresses).await
+}
+
+pub(crate) async fn connect_tcp(address: &Address) -> io::Result<TcpStream> {
+    TcpStream::connect(&look_up(address).await?[..]).await
+}

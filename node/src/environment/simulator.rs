@@ -1,0 +1,86 @@
+//! The interface of a simulator, and the choice between it and the operating system.
+
+use std::cell::Cell;
+use std::io;
+use std::pin::Pin;
+use std::time::{Duration, Instant};
+
+use futures_util::future::BoxFuture;
+use quorate::roster::{Address, Rules, Standard};
+
+use super::files::{FileSystem, OsFiles};
+use super::network::{Halves, Listener};
+
+/// An operation that takes simulated time.
+pub type Pending<T> = Pin<Box<dyn Future<Output = T> + Send + Sync>>;
+
+/// An event inside a node that its service cannot observe.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Milestone {
+    /// The node has reserved the place of a checkpoint.
+    CheckpointBegun,
+    /// A checkpoint or a snapshot has durably replaced the log.
+    LogReplaced,
+    /// The node has ignored messages, because its disk is too far behind.
+    BacklogFull,
+    /// The node has forwarded a request to the leader.
+    Forwarded,
+    /// The node has returned free space to the file system.
+    FileShrunk,
+}
+
+/// Replaces the operating system. Each method acts for the simulated process that is running.
+pub trait Simulator: FileSystem {
+    /// The time on the machine's clock.
+    fn now(&self) -> Instant;
+    /// Waits until that clock shows a time.
+    fn sleep_until(&self, at: Instant) -> Pending<()>;
+    /// Waits for as long as one write and its sync take.
+    fn wait_for_disk(&self) -> Pending<()>;
+    /// Starts a task that ends with the process.
+    fn spawn(&self, task: BoxFuture<'static, ()>);
+    /// Listens on an address.
+    fn bind(&self, address: &Address) -> io::Result<Listener>;
+    /// Opens a connection, which breaks once a partition has lasted for `stall_timeout`.
+    fn connect(&self, address: &Address, stall_timeout: Duration) -> Pending<io::Result<Halves>>;
+    /// Records an event.
+    fn reach(&self, milestone: Milestone);
+    /// The decisions about members. Tests of the simulator plant wrong ones.
+    fn roster_rules(&self) -> &'static dyn Rules;
+}
+
+thread_local! {
+    static SIMULATOR: Cell<Option<&'static dyn Simulator>> = const { Cell::new(None) };
+}
+
+/// Sets or removes the simulator of this thread.
+pub fn install(simulator: Option<&'static dyn Simulator>) {
+    SIMULATOR.set(simulator);
+}
+
+pub(crate) fn simulator() -> Option<&'static dyn Simulator> {
+    SIMULATOR.get()
+}
+
+pub(crate) fn file_system() -> &'static dyn FileSystem {
+    simulator().map_or(&OsFiles, |simulator| simulator)
+}
+
+pub(crate) fn reach(milestone: Milestone) {
+    simulator().inspect(|simulator| simulator.reach(milestone));
+}
+
+pub(crate) fn roster_rules() -> &'static dyn Rules {
+    simulator().map_or(&Standard, Simulator::roster_rules)
+}
+
+/// Bytes that cannot be guessed. Other randomness comes from `fastrand`, which a simulator seeds.
+pub(crate) fn secret() -> [u8; 16] {
+    let mut bytes = [0; 16];
+    match simulator() {
+        Some(_) => fastrand::fill(&mut bytes),
+        None => getrandom::fill(&mut bytes).expect("the operating system has random numbers"),
+    }
+    bytes
+}

@@ -1,0 +1,72 @@
+//! The monotonic clock and its timers.
+
+use std::future::pending;
+use std::time::{Duration, Instant};
+
+use futures_util::future::Either;
+use tokio::time::{Instant as Deadline, Sleep};
+
+use super::simulator::{Pending, simulator};
+
+type Timer = Either<Sleep, Pending<()>>;
+
+/// A timeout has expired.
+#[derive(Debug)]
+pub struct Elapsed;
+
+/// The time on this machine's clock.
+pub fn now() -> Instant {
+    simulator().map_or_else(Instant::now, |simulator| simulator.now())
+}
+
+/// The time since an instant. It is zero if the instant is in the future.
+pub fn elapsed(instant: Instant) -> Duration {
+    now().saturating_duration_since(instant)
+}
+
+pub(crate) fn deadline_in(duration: Duration) -> Deadline {
+    (now() + duration).into()
+}
+
+/// Waits for a duration, or forever if the clock cannot represent its end.
+pub fn sleep(duration: Duration) -> Timer {
+    let end = now().checked_add(duration);
+    end.map_or_else(|| Either::Right(Box::pin(pending()) as _), sleep_until)
+}
+
+pub(crate) fn sleep_until(at: Instant) -> Timer {
+    match simulator() {
+        Some(simulator) => Either::Right(simulator.sleep_until(at)),
+        None => Either::Left(tokio::time::sleep_until(at.into())),
+    }
+}
+
+/// Runs a future for at most this long.
+pub fn timeout<F: Future>(
+    duration: Duration,
+    future: F,
+) -> impl Future<Output = Result<F::Output, Elapsed>> {
+    before(sleep(duration), future)
+}
+
+pub(crate) fn timeout_at<F: Future>(
+    deadline: Deadline,
+    future: F,
+) -> impl Future<Output = Result<F::Output, Elapsed>> {
+    before(sleep_until(deadline.into()), future)
+}
+
+async fn before<F: Future>(timer: Timer, future: F) -> Result<F::Output, Elapsed> {
+    tokio::select! {
+        biased;
+        output = future => Ok(output),
+        () = timer => Err(Elapsed),
+    }
+}
+
+/// Pauses the thread of a worker. A simulated job is one step, and cannot pause.
+pub(crate) fn block_for(duration: Duration) {
+    if simulator().is_none() {
+        std::thread::sleep(duration);
+    }
+}
