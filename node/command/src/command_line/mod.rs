@@ -43,6 +43,7 @@ mod security;
 mod serve;
 mod services;
 mod setting;
+mod simulate;
 mod store;
 mod survivor;
 mod table;
@@ -258,6 +259,10 @@ enum Command {
     },
     /// Measure the throughput and latency of a local cluster.
     Bench(bench::Arguments),
+    /// Test whole nodes under simulated faults, reproducibly.
+    ///
+    /// Exits with 6 if a run violates a check.
+    Simulate(simulate::Arguments),
     /// Transfer Raft leadership and print the new leader.
     ///
     /// Exits with 4 if the transfer fails.
@@ -431,6 +436,7 @@ pub(crate) fn run() -> ExitCode {
         Command::Recover { from, cluster } => recover::recover(&cluster, &from),
         Command::Restore { from, cluster } => recover::restore(&cluster, &from),
         Command::Check { client } => backup::check(&client),
+        Command::Simulate(arguments) => simulate::run(&arguments),
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Deposit {
             account,

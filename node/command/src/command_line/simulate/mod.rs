@@ -1,0 +1,210 @@
+//! The command that runs simulations.
+
+use std::fmt;
+use std::io;
+use std::num::{NonZeroU64, NonZeroUsize};
+use std::path::PathBuf;
+use std::sync::Mutex;
+use std::sync::mpsc::sync_channel;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail};
+use quorate_simulation::{self as simulation, Plan, Protocol};
+use tracing_subscriber::EnvFilter;
+use tracing_subscriber::fmt::format::Writer;
+
+use super::output::{Exit, Format, note, print_line};
+use super::seconds;
+
+mod report;
+
+use report::Totals;
+
+/// The number of seeds if the user sets no limit.
+const SEEDS: u64 = 200;
+/// Unoptimised futures need more than the default stack of a thread.
+const STACK_BYTES: usize = 16 << 20;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Arguments {
+    /// Repeat the run of this seed.
+    #[arg(long, value_name = "N", conflicts_with_all = ["seeds", "first", "seconds", "shard"])]
+    seed: Option<u64>,
+    /// With --seed: inject only the faults with these numbers.
+    #[arg(long, value_name = "N,...", requires = "seed", value_delimiter = ',', num_args = 0..=1)]
+    faults: Option<Vec<usize>>,
+    /// With --seed: print the logs of all nodes. RUST_LOG sets the level.
+    #[arg(long, requires = "seed")]
+    log: bool,
+    /// With --seed: write the clients' history to this file.
+    #[arg(long, value_name = "FILE", requires = "seed")]
+    history: Option<PathBuf>,
+    /// The number of seeds [default: 200, or no limit with --seconds].
+    #[arg(long, value_name = "N")]
+    seeds: Option<NonZeroU64>,
+    /// The first seed.
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    first: u64,
+    /// Start no further seed after this many seconds.
+    #[arg(long, value_parser = seconds)]
+    seconds: Option<Duration>,
+    /// Run only every Nth of the seeds, beginning with the Ith (1 to N).
+    #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
+    shard: (u32, u32),
+    /// Simulate only raft, paxos or 2pc [default: the seed decides].
+    #[arg(long, value_parser = protocol)]
+    protocol: Option<Protocol>,
+    /// The number of threads [default: all cores].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    threads: Option<u16>,
+    /// Continue after a failure, and do not shrink its faults.
+    #[arg(long)]
+    keep_going: bool,
+    /// Exit with 6 if a counter stays at zero.
+    #[arg(long, conflicts_with = "protocol")]
+    require_coverage: bool,
+    /// The directory for the histories of failures.
+    #[arg(long, value_name = "DIR", default_value = "quorate-failures")]
+    failures: PathBuf,
+    /// The output format.
+    #[arg(long, default_value = "text")]
+    format: Format,
+}
+
+fn shard(text: &str) -> Result<(u32, u32), &'static str> {
+    let parts = text.split_once('/');
+    let parts = parts.and_then(|(index, count)| index.parse().ok().zip(count.parse().ok()));
+    let parts = parts.filter(|(index, count)| (1..=*count).contains(index));
+    parts.ok_or("expected I/N with I from 1 to N, such as 2/8")
+}
+
+fn protocol(text: &str) -> Result<Protocol, &'static str> {
+    let text = if text == "two-phase-commit" {
+        "2pc"
+    } else {
+        text
+    };
+    let found = Protocol::ALL.iter().find(|it| it.name() == text);
+    found.copied().ok_or("expected raft, paxos or 2pc")
+}
+
+impl Arguments {
+    fn plan(&self, seed: u64) -> Plan {
+        Plan::new(seed, self.protocol.unwrap_or(Protocol::of_seed(seed)))
+    }
+
+    fn seeds(&self) -> Result<impl Iterator<Item = u64> + use<>> {
+        let last = match (self.seeds, self.seconds) {
+            (None, Some(_)) => Some(u64::MAX),
+            (seeds, _) => self.first.checked_add(seeds.map_or(SEEDS, u64::from) - 1),
+        };
+        let last = last.with_context(|| format!("the last seed would exceed {}", u64::MAX))?;
+        let (index, count) = self.shard;
+        if last - self.first < u64::from(index - 1) {
+            bail!("shard {index}/{count} has no seeds: raise --seeds");
+        }
+        Ok((self.first + u64::from(index - 1)..=last).step_by(count as usize))
+    }
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
+    let mut totals = Totals::new(arguments.format);
+    let failed = match arguments.seed {
+        Some(seed) => run_one(arguments, seed, &mut totals)?,
+        None => run_many(arguments, &mut totals)?,
+    };
+    for mut plan in failed {
+        let outcome = simulation::run(&plan);
+        let first = outcome.violations.keys().next();
+        let first =
+            *first.with_context(|| format!("{plan} failed, but not again: this is a bug"))?;
+        if !arguments.keep_going && arguments.faults.is_none() {
+            note(format_args!(
+                "{plan}: {first}; shrinking {} faults",
+                plan.faults.len()
+            ));
+            plan = simulation::shrink(plan, first, simulation::run);
+        }
+        report::failure(
+            &plan,
+            &simulation::run(&plan),
+            &arguments.failures,
+            arguments.format,
+        )?;
+    }
+    let has_passed = totals.finish(arguments.require_coverage)?;
+    Ok(Exit::done_if(has_passed, Exit::NotMet))
+}
+
+fn run_one(arguments: &Arguments, seed: u64, totals: &mut Totals) -> Result<Vec<Plan>> {
+    let mut plan = arguments.plan(seed);
+    if let Some(kept) = &arguments.faults {
+        if let Some(wrong) = kept.iter().find(|it| !plan.faults.contains_key(it)) {
+            bail!(
+                "there is no fault {wrong}: {plan} has faults 1 to {}",
+                plan.faults.len()
+            );
+        }
+        plan.faults.retain(|number, _| kept.contains(number));
+    }
+    let position: fn(&mut Writer<'_>) -> fmt::Result =
+        |line| line.write_str(&simulation::position());
+    let log = tracing_subscriber::fmt()
+        .with_env_filter(EnvFilter::try_from_default_env().unwrap_or_else(|_| "info".into()))
+        .with_timer(position)
+        .with_target(false)
+        .with_ansi(false)
+        .with_writer(io::stderr)
+        .log_internal_errors(false);
+    let outcome = match arguments.log {
+        true => tracing::subscriber::with_default(log.finish(), || simulation::run(&plan)),
+        false => simulation::run(&plan),
+    };
+    if let Some(file) = &arguments.history {
+        report::write_history(&outcome, file)?;
+    }
+    if arguments.format == Format::Text && outcome.violations.is_empty() {
+        print_line(plan.report(&outcome))?;
+    }
+    totals.add(&plan, &outcome)?;
+    Ok(Vec::from_iter(
+        (!outcome.violations.is_empty()).then_some(plan),
+    ))
+}
+
+/// Returns the plans that have failed.
+fn run_many(arguments: &Arguments, totals: &mut Totals) -> Result<Vec<Plan>> {
+    let (seeds, start) = (Mutex::new(arguments.seeds()?), Instant::now());
+    let next = || seeds.lock().ok()?.next();
+    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    thread::scope(|scope| {
+        let (sender, results) = sync_channel(cores);
+        for sender in vec![sender; arguments.threads.map_or(cores, usize::from)] {
+            let work = move || {
+                while let Some(plan) = next().map(|seed| arguments.plan(seed))
+                    && sender.send((simulation::run(&plan), plan)).is_ok()
+                    && arguments
+                        .seconds
+                        .is_none_or(|limit| start.elapsed() < limit)
+                {}
+            };
+            let thread = thread::Builder::new().stack_size(STACK_BYTES);
+            thread
+                .spawn_scoped(scope, work)
+                .context("cannot start a thread")?;
+        }
+        let mut failed = Vec::new();
+        for (outcome, plan) in results {
+            totals.add(&plan, &outcome)?;
+            totals.show_progress();
+            if !outcome.violations.is_empty() {
+                failed.push(plan);
+                if !arguments.keep_going {
+                    break;
+                }
+            }
+        }
+        Ok(failed)
+    })
+}

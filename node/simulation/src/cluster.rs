@@ -1,0 +1,298 @@
+//! The nodes of a run. Each has a supervisor, which restarts it as a service manager would.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+
+use futures_util::future::LocalBoxFuture;
+use quorate::protocol::{ProcessId, Protocol};
+use quorate_node::environment::sleep;
+use quorate_node::runtime::{self, Assembly, Readiness, Service, Site};
+use quorate_node::storage::{self, DiskSpace, FILE_NAME, Identity, Store};
+use quorate_node::transport::{Address, Listener, listen};
+use tokio::sync::oneshot;
+use tokio_util::sync::CancellationToken;
+
+use crate::events::Event;
+use crate::outcome::{Violation, count, violate};
+use crate::plan::Plan;
+use crate::world::machine::{HARNESS, Machine, Undo};
+use crate::world::{disk, network, pipe, scheduler, triggers};
+
+/// The name of the cluster.
+pub const CLUSTER: &str = "simulated";
+pub(crate) const DIRECTORY: &str = "/data";
+/// The time between two looks of the harness at a condition that it waits for.
+pub(crate) const POLL: Duration = Duration::from_millis(10);
+/// The time after which a supervisor restarts a node that has exited with an error.
+const RESTART_DELAY: Duration = Duration::from_millis(300);
+
+/// Why a node has exited.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Exit {
+    /// The node is no longer a member.
+    Removed,
+    /// The node cannot listen or join at present.
+    Retry(String),
+    /// The store is missing or damaged.
+    DataLoss(String),
+    /// The store has failed in another way.
+    Disk(String),
+    /// Any other error.
+    Failed(String),
+}
+
+impl From<runtime::Error> for Exit {
+    fn from(error: runtime::Error) -> Self {
+        match &error {
+            runtime::Error::Storage(it) if it.is_data_loss() => Self::DataLoss(it.to_string()),
+            runtime::Error::Storage(it) => Self::Disk(it.to_string()),
+            _ => Self::Failed(error.to_string()),
+        }
+    }
+}
+
+impl From<storage::Error> for Exit {
+    fn from(error: storage::Error) -> Self {
+        runtime::Error::from(error).into()
+    }
+}
+
+/// The process of a node.
+pub type Running = LocalBoxFuture<'static, Result<(), Exit>>;
+
+/// A node, across its restarts.
+#[derive(Debug, Default)]
+pub(crate) struct Node {
+    pub(crate) id: Machine,
+    /// The number of faults that keep the node down.
+    holds: Cell<usize>,
+    /// The signal to stop, while the node has a process.
+    pub(crate) stop: RefCell<Option<CancellationToken>>,
+    /// Whether the node has ever got past its introduction.
+    pub(crate) has_run: Cell<bool>,
+    /// Whether the node never runs again.
+    pub(crate) is_retired: Cell<bool>,
+    pub(crate) is_damaged: Cell<bool>,
+    /// Whether the node runs on an empty disk in place of its own.
+    pub(crate) is_wiped: Cell<bool>,
+}
+
+impl Node {
+    /// Keeps the supervisor from starting the node.
+    pub(crate) fn hold(self: &Rc<Self>) -> Undo {
+        let node = Rc::clone(self);
+        node.holds.update(|holds| holds + 1);
+        Undo::new(move || node.holds.update(|holds| holds - 1))
+    }
+
+    /// Kills the node, and keeps it down.
+    pub(crate) fn kill(self: &Rc<Self>) -> Undo {
+        scheduler::kill(self.id);
+        self.hold()
+    }
+
+    async fn on_exit(&self, exit: Exit) {
+        let has_disk_failed = disk::take_failure(self.id);
+        match exit {
+            Exit::Retry(_) => {}
+            Exit::Disk(_) if has_disk_failed => count(Event::DiskError),
+            _ if self.is_wiped.get() => {
+                count(Event::WipedNodeRefused);
+                until(|| !self.is_wiped.get()).await;
+            }
+            Exit::Removed => {
+                count(Event::Removed);
+                self.is_retired.set(true);
+            }
+            Exit::DataLoss(_) if self.is_damaged.get() => {
+                count(Event::DamageDetected);
+                self.is_retired.set(true);
+            }
+            Exit::DataLoss(why) | Exit::Disk(why) | Exit::Failed(why) => {
+                violate(Violation::NodeFailure, format!("node {}: {why}", self.id));
+                self.is_retired.set(true);
+            }
+        }
+        sleep(RESTART_DELAY).await;
+    }
+}
+
+pub(crate) async fn until(condition: impl Fn() -> bool) {
+    while !condition() {
+        sleep(POLL).await;
+    }
+}
+
+/// The nodes of a run.
+#[expect(missing_debug_implementations, reason = "the program has none")]
+pub struct Cluster {
+    pub(crate) plan: Plan,
+    /// The addresses in the cluster file.
+    pub addresses: Vec<Address>,
+    nodes: RefCell<BTreeMap<Machine, Rc<Node>>>,
+    program: Box<dyn Fn(Boot) -> Running>,
+}
+
+impl Cluster {
+    /// Starts the first nodes. Each start of a node calls `program`.
+    pub fn start(plan: Plan, size: u16, program: impl Fn(Boot) -> Running + 'static) -> Rc<Self> {
+        tracing::info!("{:?}", plan.settings);
+        network::set_latency(plan.settings.network_latency);
+        let cluster = Rc::new(Self {
+            plan,
+            addresses: (0..size).map(|node| pipe::address(node, true)).collect(),
+            nodes: RefCell::default(),
+            program: Box::new(program),
+        });
+        (0..size).for_each(|id| cluster.add(id));
+        cluster
+    }
+
+    /// Starts a node, unless it has a supervisor already.
+    pub(crate) fn add(self: &Rc<Self>, id: Machine) {
+        self.nodes.borrow_mut().entry(id).or_insert_with(|| {
+            let node = Rc::new(Node {
+                id,
+                ..Node::default()
+            });
+            disk::set_latency(id, self.plan.settings.disk_latency);
+            scheduler::spawn(
+                HARNESS,
+                Box::pin(Rc::clone(self).supervise(Rc::clone(&node))),
+            );
+            node
+        });
+    }
+
+    /// All nodes that were ever started.
+    pub(crate) fn all(&self) -> Vec<Rc<Node>> {
+        self.nodes.borrow().values().cloned().collect()
+    }
+
+    /// The nodes that are not retired.
+    pub(crate) fn nodes(&self) -> Vec<Rc<Node>> {
+        self.all()
+            .into_iter()
+            .filter(|node| !node.is_retired.get())
+            .collect()
+    }
+
+    pub(crate) fn node(&self, id: Machine) -> Option<Rc<Node>> {
+        self.nodes().into_iter().find(|node| node.id == id)
+    }
+
+    /// Whether the first nodes have all met. Until then, the cluster needs all of them.
+    pub(crate) fn is_founded(&self) -> bool {
+        let mut first = self.all().into_iter().take(self.addresses.len());
+        first.all(|node| node.has_run.get() || node.is_retired.get())
+    }
+
+    async fn supervise(self: Rc<Self>, node: Rc<Node>) {
+        loop {
+            sleep(Duration::from_micros(fastrand::u64(1..5000))).await;
+            until(|| node.holds.get() == 0).await;
+            if node.is_retired.get() {
+                return;
+            }
+            let result = self.run_once(&node).await;
+            node.stop.take();
+            let interrupted = triggers::take_crash_events(node.id);
+            match result {
+                Some(Ok(())) => count(Event::CleanStop),
+                Some(Err(exit)) => node.on_exit(exit).await,
+                None => {
+                    tracing::info!("node {} has crashed", node.id);
+                    interrupted
+                        .into_iter()
+                        .chain([Event::Crash])
+                        .for_each(count);
+                }
+            }
+        }
+    }
+
+    /// Runs one process of a node. Returns `None` if it crashes.
+    async fn run_once(self: &Rc<Self>, node: &Rc<Node>) -> Option<Result<(), Exit>> {
+        let (stop, id) = (CancellationToken::new(), node.id);
+        node.stop.replace(Some(stop.clone()));
+        disk::take_failure(id);
+        let process = (self.program)(Boot {
+            cluster: Rc::clone(self),
+            node: Rc::clone(node),
+            stop,
+        });
+        let (sender, receiver) = oneshot::channel();
+        let process = async move {
+            tracing::info!("starting");
+            triggers::count_on_crash(Event::CrashInStart, true);
+            let result = process.await;
+            if !scheduler::is_killed(id) {
+                tracing::info!(?result, "exited");
+                sender.send(result).expect("the supervisor waits");
+                scheduler::kill(id);
+            }
+        };
+        scheduler::spawn(id, Box::pin(process));
+        receiver.await.ok()
+    }
+}
+
+/// One start of a node.
+#[expect(missing_debug_implementations, reason = "the cluster has none")]
+pub struct Boot {
+    pub(crate) cluster: Rc<Cluster>,
+    pub(crate) node: Rc<Node>,
+    pub(crate) stop: CancellationToken,
+}
+
+impl Boot {
+    pub(crate) fn me(&self) -> ProcessId {
+        ProcessId(self.node.id)
+    }
+
+    /// Whether the operator passes `--new`.
+    pub(crate) fn is_new(&self) -> bool {
+        self.me().index() < self.cluster.addresses.len()
+            && (!self.node.has_run.get() || self.node.is_wiped.get())
+            && !disk::has_file(self.node.id, FILE_NAME)
+    }
+
+    pub(crate) fn disk(&self) -> DiskSpace {
+        DiskSpace::watch(Path::new(DIRECTORY), disk::RESERVE)
+    }
+
+    /// The site of one of the first nodes, at its address in the cluster file.
+    pub async fn site(&self, handshake: &str) -> Result<Site, Exit> {
+        let listener = listen(&self.cluster.addresses[self.me().index()], false).await;
+        let listener = listener.map_err(|error| Exit::Retry(error.to_string()))?;
+        let identity = Identity {
+            cluster: CLUSTER.to_owned(),
+            node: self.node.id.into(),
+            protocol: handshake.to_owned(),
+        };
+        let (directory, room) = (Path::new(DIRECTORY), self.cluster.plan.settings.room);
+        let store = match self.is_new() {
+            true => Store::create(directory, &identity, room)?,
+            false => Store::open(directory, &identity)?.0,
+        };
+        Ok(self.site_with(handshake, store, listener))
+    }
+
+    pub(crate) fn site_with(&self, handshake: &str, store: Store, listener: Listener) -> Site {
+        let nodes = self.cluster.addresses.clone();
+        let mut site = Site::new(CLUSTER, handshake, self.me(), nodes, store, listener);
+        site.settings = self.cluster.plan.settings.node.clone();
+        site
+    }
+
+    /// Runs the node until it is stopped.
+    pub async fn run<P: Protocol, S: Service<P>>(&self, node: Assembly<P, S>) -> Result<(), Exit> {
+        self.node.has_run.set(true);
+        triggers::count_on_crash(Event::CrashInStart, false);
+        Ok(node.run(self.stop.clone(), &Readiness::default()).await?)
+    }
+}

@@ -1,0 +1,64 @@
+//! The events that a run counts, to show that it has reached rare paths.
+
+use std::fmt;
+
+macro_rules! events {
+    ($($event:ident: $text:literal,)*) => {
+        /// An event that a run counts.
+        #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+        #[non_exhaustive]
+        pub enum Event {
+            $(#[doc = $text] $event,)*
+        }
+
+        impl Event {
+            /// All events.
+            pub const ALL: &[Self] = &[$(Self::$event),*];
+        }
+
+        impl fmt::Display for Event {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.pad(match self {
+                    $(Self::$event => $text,)*
+                })
+            }
+        }
+    };
+}
+
+events! {
+    Operation: "operation completed",
+    UnknownOutcome: "write with an unknown outcome",
+    Crash: "crash",
+    PowerCutInWrite: "power cut during a write",
+    CrashInStart: "crash during a start",
+    CleanStop: "clean stop",
+    DiskError: "node stopped by a disk error",
+    DamageDetected: "damaged store refused",
+    WipedNodeRefused: "wiped node refused",
+    ConnectionTimeout: "connection timed out",
+    BacklogFull: "messages ignored for a slow disk",
+    FileShrunk: "file shrunk",
+    CheckpointBegun: "checkpoint begun",
+    CrashInCheckpoint: "crash during a checkpoint",
+    LogReplaced: "log replaced",
+    Vote: "vote received",
+    SnapshotTaken: "snapshot taken",
+    CrashInSnapshot: "crash while a snapshot is written",
+    SnapshotChunk: "snapshot chunk received",
+    InterruptedSnapshot: "snapshot transfer interrupted",
+    EvictedSession: "command of an evicted session",
+    Forwarded: "request forwarded",
+    JointConfiguration: "joint configuration entered",
+    CrashInJoint: "crash in a joint configuration",
+    Added: "addition accepted",
+    Replaced: "replacement accepted",
+    Moved: "move accepted",
+    Cancelled: "cancellation accepted",
+    Removed: "removed node stopped",
+    Transferred: "leadership transferred",
+    Backup: "backup checked",
+    ContendedRegister: "register taken by another write",
+    Prepared: "transaction prepared",
+    CrashInDoubt: "crash of a shard in doubt",
+}

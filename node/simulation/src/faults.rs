@@ -1,0 +1,133 @@
+//! The faults of a plan, as data.
+
+use std::fmt::{self, Display};
+use std::time::Duration;
+
+use crate::events::Event;
+
+/// A fault, or an action of the operator. It does not depend on the other faults of its plan.
+#[derive(Clone, Debug)]
+pub struct Fault {
+    pub(crate) at: Duration,
+    pub(crate) duration: Duration,
+    pub(crate) kind: Kind,
+    pub(crate) target: Target,
+    /// Determines the details, such as the other end of a link.
+    pub(crate) seed: u64,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Kind {
+    Stop,
+    Kill,
+    PowerCut,
+    Blackout,
+    Isolate,
+    Split,
+    Deafen,
+    Mute,
+    CutLink,
+    Clog,
+    Pause,
+    Drift,
+    SlowDisk,
+    NearlyFullDisk,
+    FullDisk,
+    FailingDisk,
+    DamageDisk,
+    Wipe,
+    Operator(Command),
+}
+
+/// An action of the operator of a Raft cluster.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Command {
+    Add,
+    Remove,
+    Replace,
+    ReplaceLost,
+    AbandonReplacement,
+    Cancel,
+    Move,
+    MoveWrongly,
+    Transfer,
+    Backup,
+}
+
+/// The node that a fault affects. It is chosen when the fault begins.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Target {
+    Any,
+    /// The latest leader of Raft, and otherwise the first node.
+    Leader,
+    /// The node at which this event occurs next.
+    After(Event),
+}
+
+impl Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Any => write!(f, "a node"),
+            Self::Leader => write!(f, "the leader"),
+            Self::After(event) => write!(f, "the node of the next \"{event}\""),
+        }
+    }
+}
+
+impl Fault {
+    /// The fault in words, with this name for its node.
+    pub(crate) fn describe(&self, node: impl Display) -> String {
+        let lasting = |action: String| format!("{action} for {} ms", self.duration.as_millis());
+        lasting(match self.kind {
+            Kind::Stop => format!("stop {node}"),
+            Kind::Kill => format!("kill {node}"),
+            Kind::PowerCut => format!("cut the power of {node}"),
+            Kind::Blackout => "cut the power of all nodes".to_owned(),
+            Kind::Isolate => format!("isolate {node} from its peers"),
+            Kind::Split => "partition nodes and clients in two".to_owned(),
+            Kind::Deafen => format!("partition the links to {node}"),
+            Kind::Mute => format!("partition the links from {node}"),
+            Kind::CutLink => format!("partition one link of {node}"),
+            Kind::Clog => format!("clog some links of {node}"),
+            Kind::Pause => format!("pause {node}"),
+            Kind::Drift => format!("change the clock rate of {node}"),
+            Kind::SlowDisk => format!("slow the disk of {node}"),
+            Kind::NearlyFullDisk => format!("nearly fill the disk of {node}"),
+            Kind::FullDisk => format!("fill the disk of {node}"),
+            Kind::FailingDisk => format!("fail writes and syncs of {node}"),
+            Kind::Wipe => format!("start {node} on an empty disk"),
+            Kind::DamageDisk => return format!("flip a bit on the disk of {node}"),
+            Kind::Operator(command) => return command.describe(node),
+        })
+    }
+}
+
+impl Command {
+    fn describe(self, node: impl Display) -> String {
+        match self {
+            Self::Add => "add a member".to_owned(),
+            Self::Remove => format!("remove {node}"),
+            Self::Replace => format!("replace {node} at a new address"),
+            Self::ReplaceLost => {
+                format!("discard the damaged node, or else {node}, and replace it")
+            }
+            Self::AbandonReplacement => format!("begin to replace {node}, but restart it instead"),
+            Self::Cancel => "cancel the next addition or replacement".to_owned(),
+            Self::Move => format!("move {node}"),
+            Self::MoveWrongly => format!("move {node} to a wrong address"),
+            Self::Transfer => format!("transfer leadership to {node}"),
+            Self::Backup => "take a backup".to_owned(),
+        }
+    }
+}
+
+impl Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{:6.3} s: {}",
+            self.at.as_secs_f64(),
+            self.describe(self.target)
+        )
+    }
+}

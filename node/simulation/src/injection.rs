@@ -1,0 +1,233 @@
+//! Carries out the faults of a plan.
+
+use std::io::ErrorKind;
+use std::rc::Rc;
+use std::time::Duration;
+
+use fastrand::Rng;
+use futures_util::future::join_all;
+use quorate_node::environment::{sleep, timeout};
+
+use crate::cluster::{Cluster, Node, until};
+use crate::faults::{Command, Fault, Kind, Target};
+use crate::settings::pick;
+use crate::world::disk::Condition::{Fails, NearlyFull, Slow};
+use crate::world::machine::{FIRST_CLIENT, HARNESS, MACHINES, Machine, OPERATOR, Undo};
+use crate::world::network::Condition::{Delayed, Partitioned};
+use crate::world::network::{Link, links_of};
+use crate::world::{clock, disk, network, scheduler, triggers};
+
+/// How long a power cut waits for a write that it can interrupt.
+const FUSE: Duration = Duration::from_millis(50);
+
+/// The parts of faults that depend on the protocol. The defaults suit fixed members.
+pub(crate) trait Subject: Clone + 'static {
+    fn cluster(&self) -> &Rc<Cluster>;
+
+    fn leader(&self) -> Machine {
+        0
+    }
+
+    /// Whether a majority remains if one more node loses its data.
+    fn can_lose_node(&self) -> bool {
+        self.cluster()
+            .all()
+            .iter()
+            .all(|node| !node.is_damaged.get())
+    }
+
+    /// Prepares to start a node on an empty disk. `None` if nothing could detect that.
+    fn before_wipe(&self, _node: &Node, _rng: &mut Rng) -> Option<Undo> {
+        Some(Undo::all([]))
+    }
+
+    async fn operate(&self, command: Command, _node: Rc<Node>, _rng: &mut Rng) {
+        unreachable!("only plans for Raft have {command:?}")
+    }
+}
+
+impl Subject for Rc<Cluster> {
+    fn cluster(&self) -> &Rc<Cluster> {
+        self
+    }
+}
+
+/// Injects the plan's faults into a cluster with fixed members. All have ended when this returns.
+pub async fn inject_faults(cluster: &Rc<Cluster>) {
+    inject_all(cluster).await;
+}
+
+pub(crate) async fn inject_all(subject: &impl Subject) {
+    let plan = &subject.cluster().plan;
+    for (number, fault) in plan.faults.clone() {
+        let subject = subject.clone();
+        scheduler::spawn(
+            OPERATOR,
+            Box::pin(async move {
+                sleep(fault.at).await;
+                let rng = &mut Rng::with_seed(fault.seed);
+                if let Some(node) = choose(&subject, fault.target, rng).await {
+                    tracing::warn!(
+                        "{number}: {}",
+                        fault.describe(format_args!("node {}", node.id))
+                    );
+                    let is_done = inject(&subject, &fault, node, rng).await.is_some();
+                    tracing::info!("{number}: {}", if is_done { "ended" } else { "skipped" });
+                }
+            }),
+        );
+    }
+    sleep(plan.period).await;
+    scheduler::kill(OPERATOR);
+    sleep(Duration::from_nanos(1)).await;
+    tracing::warn!("the period of faults has ended");
+}
+
+async fn choose(subject: &impl Subject, target: Target, rng: &mut Rng) -> Option<Rc<Node>> {
+    let id = match target {
+        Target::Any => rng.choice(subject.cluster().nodes())?.id,
+        Target::Leader => subject.leader(),
+        Target::After(event) => triggers::next(event).await,
+    };
+    sleep(subject.cluster().plan.settings.disk_latency * pick(rng, &[0, 0, 1, 3])).await;
+    subject.cluster().node(id)
+}
+
+/// Returns `None` if the fault is skipped, because no cluster could survive it.
+async fn inject(
+    subject: &impl Subject,
+    fault: &Fault,
+    node: Rc<Node>,
+    rng: &mut Rng,
+) -> Option<()> {
+    let (cluster, id) = (subject.cluster(), node.id);
+    let undo = match fault.kind {
+        Kind::Stop => {
+            node.stop.borrow().iter().for_each(|stop| stop.cancel());
+            node.hold()
+        }
+        Kind::Kill => node.kill(),
+        Kind::PowerCut => cut_power(&node, rng.u32(..12)).await,
+        Kind::Blackout => Undo::all(
+            join_all(
+                cluster
+                    .nodes()
+                    .iter()
+                    .map(|it| cut_power(it, rng.u32(..12))),
+            )
+            .await,
+        ),
+        Kind::Isolate => network::impose(Partitioned, peer_links(id)),
+        Kind::Split => network::impose(Partitioned, split(cluster, rng)),
+        Kind::Deafen => network::impose(Partitioned, peer_links(id).filter(|(_, to)| *to == id)),
+        Kind::Mute => network::impose(Partitioned, links_of(id).filter(|(from, _)| *from == id)),
+        Kind::CutLink => {
+            let others = cluster.nodes().into_iter().filter(|other| other.id != id);
+            let other = rng.choice(Vec::from_iter(others))?.id;
+            network::impose(Partitioned, [(id, other), (other, id)])
+        }
+        Kind::Clog => {
+            let delay = fault.duration / pick(rng, &[1, 4, 16]);
+            network::impose(Delayed(delay), links_of(id).filter(|_| rng.bool()))
+        }
+        Kind::Pause => scheduler::pause(id),
+        Kind::Drift => clock::drift(id, pick(rng, &[25, 80, 125, 400])),
+        Kind::SlowDisk => disk::impose(id, Slow(fault.duration / pick(rng, &[2, 8, 32]))),
+        Kind::NearlyFullDisk => disk::impose(id, NearlyFull),
+        Kind::FullDisk => {
+            Undo::all([NearlyFull, Fails(ErrorKind::StorageFull)].map(|it| disk::impose(id, it)))
+        }
+        Kind::FailingDisk => disk::impose(id, Fails(ErrorKind::Other)),
+        Kind::DamageDisk => return damage(subject, &node, rng),
+        Kind::Wipe => wipe(subject, node, rng)?,
+        Kind::Operator(command) => {
+            subject.operate(command, node, rng).await;
+            return Some(());
+        }
+    };
+    sleep(fault.duration).await;
+    drop(undo);
+    if fault.kind == Kind::PowerCut && rng.u8(..4) == 0 {
+        let _during_recovery = disk::cut_power_after(id, rng.u32(..30));
+        sleep(FUSE).await;
+    }
+    Some(())
+}
+
+/// Cuts the power during a write, if there is one soon. The machine then responds to nothing.
+async fn cut_power(node: &Rc<Node>, changes: u32) -> Undo {
+    let (hold, _fuse) = (node.hold(), disk::cut_power_after(node.id, changes));
+    // An idle node loses its power after the timeout.
+    let _ = timeout(FUSE, until(|| node.stop.borrow().is_none())).await;
+    disk::cut_power(node.id);
+    Undo::all([hold, network::impose(Partitioned, links_of(node.id))])
+}
+
+pub(crate) fn peer_links(node: Machine) -> impl Iterator<Item = Link> {
+    links_of(node).filter(|(from, to)| *from < HARNESS && *to < HARNESS)
+}
+
+/// The links between two random halves of the machines.
+fn split(cluster: &Cluster, rng: &mut Rng) -> Vec<Link> {
+    let machines = cluster
+        .nodes()
+        .into_iter()
+        .map(|node| node.id)
+        .chain(FIRST_CLIENT..MACHINES);
+    let (left, right): (Vec<Machine>, Vec<Machine>) = machines.partition(|_| rng.bool());
+    let links = left
+        .into_iter()
+        .flat_map(|a| right.iter().flat_map(move |&b| [(a, b), (b, a)]));
+    links.collect()
+}
+
+fn damage(subject: &impl Subject, node: &Node, rng: &mut Rng) -> Option<()> {
+    let is_spare = node.is_damaged.get() || subject.can_lose_node();
+    (is_spare && subject.cluster().is_founded() && !node.is_wiped.get()).then(|| {
+        node.is_damaged.set(true);
+        disk::damage(node.id, rng);
+        if rng.bool() {
+            scheduler::kill(node.id);
+        }
+    })
+}
+
+fn wipe(subject: &impl Subject, node: Rc<Node>, rng: &mut Rng) -> Option<Undo> {
+    let cluster = subject.cluster();
+    if !cluster.is_founded()
+        || !node.has_run.get()
+        || cluster.all().iter().any(|it| it.is_wiped.get())
+    {
+        return None;
+    }
+    let (prepared, mounted) = (subject.before_wipe(&node, rng)?, disk::mount_empty(node.id));
+    node.is_wiped.set(true);
+    Some(Undo::all([
+        prepared,
+        mounted,
+        Undo::new(move || node.is_wiped.set(false)),
+    ]))
+}
+
+/// Kills, pauses or partitions a node that is not among the healed majority.
+pub(crate) fn disable(node: &Rc<Node>) -> Undo {
+    let (how, undo) = match fastrand::u8(..3) {
+        0 => ("down", node.kill()),
+        1 => ("paused", scheduler::pause(node.id)),
+        _ => (
+            "isolated",
+            network::impose(Partitioned, peer_links(node.id)),
+        ),
+    };
+    tracing::warn!("node {} stays {how}", node.id);
+    undo
+}
+
+/// Cuts the power of all nodes at one instant. They restart at once.
+pub(crate) fn power_cycle(cluster: &Cluster) {
+    tracing::warn!("all nodes lose their power");
+    cluster
+        .nodes()
+        .iter()
+        .for_each(|node| disk::cut_power(node.id));
+}

@@ -1,0 +1,59 @@
+//! Runs whole nodes, with their stores and clients, on a virtual clock, network and disk.
+//!
+//! A seed determines a [`Plan`], and a plan determines every step of its run. `quorate simulate` is
+//! the command line, and `docs/simulation.md` says what is simulated.
+//!
+//! ```
+//! use quorate_simulation::{Plan, Protocol, run};
+//!
+//! let plan = Plan::new(1, Protocol::Paxos);
+//! let outcome = run(&plan);
+//! assert!(outcome.violations.is_empty());
+//! assert_eq!(outcome.digest, run(&plan).digest);
+//! ```
+
+mod cluster;
+mod events;
+mod faults;
+mod history;
+mod injection;
+mod ledger;
+mod observer;
+mod outcome;
+mod paxos;
+mod plan;
+mod raft;
+mod settings;
+mod shrink;
+mod workload;
+mod world;
+
+pub use events::Event;
+pub use faults::Fault;
+pub use history::History;
+pub use outcome::{Outcome, Violation};
+pub use plan::{Plan, Protocol};
+pub use shrink::shrink;
+pub use world::scheduler::position;
+
+/// The parts from which tests build nodes with planted bugs. They may change in any release.
+#[doc(hidden)]
+pub mod harness {
+    pub use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
+    pub use crate::injection::inject_faults;
+    pub use crate::outcome::violate;
+    pub use crate::raft::{MemberBoot, scenario as raft, serve as serve_member};
+    pub use crate::world::{Defects, simulate};
+}
+
+/// Runs a plan on the calling thread, which must not be within a tokio runtime.
+pub fn run(plan: &Plan) -> Outcome {
+    let (seed, plan) = (plan.seed, plan.clone());
+    world::simulate(seed, world::Defects::default(), async move {
+        match plan.protocol {
+            Protocol::Raft => raft::scenario(plan, raft::serve).await,
+            Protocol::Paxos => paxos::scenario(plan).await,
+            Protocol::TwoPhaseCommit => ledger::scenario(plan).await,
+        }
+    })
+}

@@ -1,0 +1,79 @@
+//! Lets the checks see a node's state, without changing its behaviour.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use quorate::protocol::{ProcessId, Protocol, RecordOf};
+use quorate_node::runtime::Service;
+use quorate_node::storage::{self, Version1Log};
+use quorate_node::transport::Outbox;
+
+pub(crate) trait Observer<P: Protocol>: Send + 'static {
+    /// Called after each iteration of the event loop. The state may not be durable yet.
+    fn on_state(&mut self, _state: &P::State) {}
+    fn on_message(&mut self, _from: ProcessId, _message: &P::Message) {}
+    fn on_output(&mut self, _output: &P::Output) {}
+}
+
+/// A service and its observer.
+pub(crate) struct Observed<S, O>(pub(crate) S, pub(crate) O);
+
+#[deny(clippy::missing_trait_methods)]
+impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O> {
+    type Request = S::Request;
+
+    fn turned(&mut self, state: &P::State) {
+        self.1.on_state(state);
+        self.0.turned(state);
+    }
+
+    fn arrived(&mut self, state: &P::State, from: ProcessId, message: &P::Message) {
+        self.1.on_message(from, message);
+        self.0.arrived(state, from, message);
+    }
+
+    fn tell(&mut self, output: P::Output) {
+        self.1.on_output(&output);
+        self.0.tell(output);
+    }
+
+    fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: S::Request) {
+        self.0.ask(state, client, request);
+    }
+
+    fn submit(&mut self, state: &P::State) -> Vec<P::Request> {
+        self.0.submit(state)
+    }
+
+    fn prepare(&mut self, state: &P::State) -> Option<(RecordOf<P>, P::Durable)> {
+        self.0.prepare(state)
+    }
+
+    fn prepared(&mut self) {
+        self.0.prepared();
+    }
+
+    fn requests_shrink(&mut self, state: &P::State) -> bool {
+        self.0.requests_shrink(state)
+    }
+
+    fn is_ready(&self, state: &P::State) -> bool {
+        self.0.is_ready(state)
+    }
+
+    fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<P>>, storage::Error> {
+        self.0.migrate(log)
+    }
+
+    fn leave(&mut self, state: &P::State) -> bool {
+        self.0.leave(state)
+    }
+
+    fn duration(&mut self, timer: &P::Timer) -> Duration {
+        self.0.duration(timer)
+    }
+
+    fn duration_in(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
+        self.0.duration_in(state, timer)
+    }
+}

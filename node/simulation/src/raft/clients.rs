@@ -1,0 +1,211 @@
+//! The clients of the key-value store.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use fastrand::Rng;
+use quorate::protocol::ProcessId;
+use quorate::raft::{ClientId, Origin, StateMachine};
+use quorate_node::environment::now;
+use quorate_node::key_value::{
+    Answer, Backup, Command, Map, Operation, PROTOCOL, Query, Refusal, Reply, Session,
+};
+use quorate_node::transport::{CallError, Calls};
+
+use super::run::Run;
+use crate::cluster::{CLUSTER, until};
+use crate::events::Event;
+use crate::history::{Action, History, Key, Value};
+use crate::outcome::{count, history};
+use crate::workload::{check_kept, record, think};
+
+fn name(key: Key) -> Bytes {
+    key.to_string().into()
+}
+
+fn shared_key(run: &Run, rng: &mut Rng) -> Key {
+    run.workload.shared_key(rng, 2, 12)
+}
+
+pub(super) async fn work(run: Run, number: u16, mut rng: Rng) {
+    until(|| run.monitor().roster.is_some()).await;
+    loop {
+        think(&run.cluster.plan, &mut rng).await;
+        // A client without a roster cannot recognise a wiped sole founder.
+        let Err(error) = match number == 2 && run.cluster.addresses.len() > 1 {
+            true => work_without_roster(&run, &mut rng).await,
+            false => work_in_session(&run, &mut rng).await,
+        };
+        tracing::debug!(%error, "the client restarts");
+    }
+}
+
+async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallError> {
+    let (plan, workload) = (&run.cluster.plan, &run.workload);
+    let mut client = run.client_by_file(plan.settings.patience);
+    if rng.bool() {
+        client = client.with_roster(&run.roster());
+    }
+    let client = Arc::new(client);
+    let mut session = client.session().await?;
+    let mut seen = BTreeMap::<Key, Value>::new();
+    // A client that only reads is not driven away from a deposed leader by its own writes.
+    let choices = if rng.u8(..4) == 0 { 4 } else { 10 };
+    loop {
+        think(plan, rng).await;
+        let (key, new) = (shared_key(run, rng), || Some(workload.number()));
+        let read = async { Ok(Action::Read(workload.decode(client.get(name(key)).await?))) };
+        let result = match rng.u8(..choices) {
+            0..4 => record(key, None, read).await,
+            4..6 => write(run, &mut session, key, new()).await,
+            6 => write(run, &mut session, key, None).await,
+            7 => write_permanently(run, &mut session).await,
+            _ => {
+                swap(
+                    run,
+                    &mut session,
+                    key,
+                    seen.get(&key).copied().flatten(),
+                    new(),
+                )
+                .await
+            }
+        };
+        match result {
+            Ok(Action::Read(value) | Action::Write(value) | Action::Swap(_, value)) => {
+                seen.insert(key, value);
+            }
+            Err(error) if rng.u8(..3) == 0 => return Err(error),
+            _ => {}
+        }
+    }
+}
+
+async fn write(
+    run: &Run,
+    session: &mut Session,
+    key: Key,
+    value: Value,
+) -> Result<Action, CallError> {
+    let call = async {
+        match value {
+            Some(number) => session.put(name(key), run.workload.encode(number)).await?,
+            None => session.delete(name(key)).await.map(drop)?,
+        }
+        Ok(Action::Write(value))
+    };
+    record(key, Some(Action::Write(value)), call).await
+}
+
+async fn swap(
+    run: &Run,
+    session: &mut Session,
+    key: Key,
+    old: Value,
+    new: Value,
+) -> Result<Action, CallError> {
+    let encode = |value: Value| value.map(|number| run.workload.encode(number));
+    let call = async {
+        Ok(
+            match session
+                .compare_and_swap(name(key), encode(old), encode(new))
+                .await?
+            {
+                true => Action::Swap(old, new),
+                false => Action::FailedSwap(old, new),
+            },
+        )
+    };
+    record(key, Some(Action::Swap(old, new)), call).await
+}
+
+/// Writes a key that nothing overwrites.
+pub(super) async fn write_permanently(
+    run: &Run,
+    session: &mut Session,
+) -> Result<Action, CallError> {
+    let (key, number) = (run.workload.unique_key(), run.workload.number());
+    let action = swap(run, session, key, None, Some(number)).await?;
+    run.workload.permanent.borrow_mut().insert(key, number);
+    Ok(action)
+}
+
+/// Uses the released wire at one node of the cluster file, which may have to forward the requests.
+async fn work_without_roster(run: &Run, rng: &mut Rng) -> Result<Infallible, CallError> {
+    let (plan, workload) = (&run.cluster.plan, &run.workload);
+    let calls =
+        Calls::<Result<Answer, Refusal>>::new(CLUSTER, PROTOCOL, run.cluster.addresses.clone());
+    let (node, client) = (
+        ProcessId(rng.u16(..calls.count())),
+        ClientId(rng.u128(..).to_le_bytes()),
+    );
+    let ask = async |operation: Operation| {
+        let answer = calls
+            .ask(node, operation, (now() + plan.settings.patience).into())
+            .await?;
+        answer.map_err(|refusal| match (format!("{refusal:?}"), refusal) {
+            (why, Refusal::Deposed { .. }) => CallError::Unknown { why },
+            (why, _) => CallError::NotDone { why },
+        })
+    };
+    let mut origin = match ask(Operation::Open { client }).await? {
+        Answer::Opened(session) => Origin {
+            client,
+            session,
+            sequence: 0,
+        },
+        other => panic!("{other:?} does not open a session"),
+    };
+    loop {
+        think(plan, rng).await;
+        origin.sequence += 1;
+        let (key, number) = (shared_key(run, rng), workload.number());
+        let command = Command::Put {
+            key: name(key),
+            value: workload.encode(number),
+        };
+        let (intent, operation) = match rng.bool() {
+            true => (
+                Some(Action::Write(Some(number))),
+                Operation::Execute { origin, command },
+            ),
+            false => (None, Operation::Read(Query::Get { key: name(key) })),
+        };
+        let call = async {
+            match (ask(operation).await?, intent) {
+                (Answer::Replied(Reply::Done), Some(write)) => Ok(write),
+                (Answer::Replied(Reply::Value(it)), None) => Ok(Action::Read(workload.decode(it))),
+                (other, _) => panic!("{other:?} does not answer {intent:?}"),
+            }
+        };
+        record(key, intent, call).await?;
+    }
+}
+
+/// Takes a backup, and checks it as a read of every key.
+pub(super) async fn check_backup(run: &Run) -> Result<(), CallError> {
+    let (invoked, acknowledged) = (
+        history(History::tick),
+        run.workload.permanent.borrow().clone(),
+    );
+    let mut file = Vec::new();
+    run.client()
+        .backup()
+        .await?
+        .write(&mut file)
+        .expect("the parts match the summary");
+    let backup = Backup::read(&mut &file[..]).expect("the file is a backup");
+    let map = Map::restore(&backup.chunks).expect("the parts are a map");
+    for key in history(|it| it.keys()) {
+        let Reply::Value(found) = map.query(&Query::Get { key: name(key) }) else {
+            unreachable!("a get returns a value")
+        };
+        let found = run.workload.decode(found);
+        check_kept(key, acknowledged.get(&key).copied(), found);
+        history(|it| it.complete(invoked, key, Action::Read(found)));
+    }
+    count(Event::Backup);
+    Ok(())
+}

@@ -1,0 +1,168 @@
+//! The end of a run: a bare majority must serve, then all members must catch up, and finally all
+//! data must survive a power cut.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{Index, Membership, Stage};
+use quorate::roster::Change;
+use quorate_node::environment::sleep;
+use quorate_node::transport::CallError;
+
+use super::clients::{check_backup, write_permanently};
+use super::run::Run;
+use crate::cluster::POLL;
+use crate::injection::{disable, power_cycle};
+use crate::outcome::Violation::{LaggingFollower, Unavailable};
+use crate::workload::eventually;
+use crate::world::machine::Undo;
+use crate::world::pipe;
+
+pub(super) async fn write(run: &Run) -> Result<(), CallError> {
+    write_permanently(run, &mut run.client().session().await?)
+        .await
+        .map(drop)
+}
+
+/// The members that were started, and have their data and an address that exists.
+pub(super) fn usable(run: &Run) -> ProcessSet {
+    let roster = run.roster();
+    let nodes = run
+        .cluster
+        .nodes()
+        .into_iter()
+        .map(|node| ProcessId(node.id));
+    nodes
+        .filter(|node| {
+            roster
+                .member(*node)
+                .is_some_and(|it| pipe::exists(&it.address))
+        })
+        .collect()
+}
+
+/// The sets of voters whose majorities are needed: those of the committed membership, and those of
+/// later memberships in the logs of healed nodes.
+fn electorates(run: &Run, healed: ProcessSet) -> Vec<ProcessSet> {
+    let committed = run.roster().membership;
+    let monitor = run.monitor();
+    let views = healed.iter().filter_map(|node| monitor.views.get(&node));
+    let proposed = views
+        .filter(|it| it.last > monitor.committed.index)
+        .filter_map(|it| it.proposed);
+    let sets = |it: Membership| {
+        [
+            it.voters,
+            if it.stage == Stage::Joint {
+                it.next
+            } else {
+                it.voters
+            },
+        ]
+    };
+    [committed]
+        .into_iter()
+        .chain(proposed)
+        .flat_map(sets)
+        .collect()
+}
+
+/// Disables as many nodes as the cluster can spare. If a change that was under way makes more nodes
+/// necessary, they are healed too.
+async fn keep_bare_majority(run: &Run) -> ! {
+    let mut order = Vec::from_iter(run.cluster.nodes().iter().map(|node| ProcessId(node.id)));
+    fastrand::shuffle(&mut order);
+    let mut healed =
+        ProcessSet::from_iter(order.iter().copied().filter(|_| !run.cluster.is_founded()));
+    let mut disabled = BTreeMap::new();
+    loop {
+        let usable = usable(run);
+        for voters in electorates(run, healed) {
+            for node in order
+                .iter()
+                .filter(|node| voters.both(usable).contains(**node))
+            {
+                if 2 * healed.both(usable).both(voters).len() <= voters.len() {
+                    healed.insert(*node);
+                }
+            }
+        }
+        for node in run.cluster.nodes() {
+            if !healed.contains(ProcessId(node.id)) {
+                disabled.entry(node.id).or_insert_with(|| disable(&node));
+            } else if disabled.remove(&node.id).is_some() {
+                tracing::warn!("node {} is needed, and is healed", node.id);
+            }
+        }
+        sleep(5 * POLL).await;
+    }
+}
+
+pub(super) async fn heal_majority(run: &Run) -> Option<()> {
+    tokio::select! {
+        biased;
+        never = keep_bare_majority(run) => never,
+        served = eventually(Unavailable, "a write by a majority", async || write(run).await) => served,
+    }
+}
+
+/// Corrects wrong addresses, and waits until changes are complete and all members have caught up.
+pub(super) async fn heal_all(run: &Run) -> Option<()> {
+    tracing::warn!("all nodes are healed");
+    // A restart also discards the operator's requests that are still in flight.
+    power_cycle(&run.cluster);
+    let correct = async || {
+        write(run).await?;
+        for (node, _) in run
+            .roster()
+            .current()
+            .filter(|(_, it)| !pipe::exists(&it.address))
+        {
+            let address = run.new_address(true);
+            run.change(Change::SetAddress { node, address }).await?;
+        }
+        Ok::<(), CallError>(())
+    };
+    eventually(Unavailable, "the correction of all addresses", correct).await?;
+    let is_complete = async || {
+        let index = run.monitor().committed.index;
+        has_caught_up(run, index)?;
+        match run.roster().membership {
+            it if it.stage != Stage::Joint && it.learners().both(usable(run)).is_empty() => Ok(()),
+            it => Err(format!("the membership is {it:?}")),
+        }
+    };
+    eventually(LaggingFollower, "all members to catch up", is_complete).await
+}
+
+pub(super) fn has_caught_up(run: &Run, index: Index) -> Result<(), String> {
+    usable(run).iter().try_for_each(|node| {
+        match run.monitor().views.get(&node).map_or(0, |view| view.commit) {
+            commit if commit < index => Err(format!(
+                "node {} has applied {commit} of {index} entries",
+                node.0
+            )),
+            _ => Ok(()),
+        }
+    })
+}
+
+/// Restarts all nodes when the addresses that they have left no longer exist, and reads all keys.
+pub(super) async fn restart_and_audit(run: &Run) -> Option<()> {
+    // The nodes store their rosters meanwhile.
+    sleep(Duration::from_millis(200)).await;
+    let (roster, first) = (run.roster(), run.cluster.addresses.iter().cloned());
+    let left = first.filter(|address| roster.current().all(|(_, it)| it.address != *address));
+    let _withdrawn = Undo::all(left.map(pipe::withdraw));
+    power_cycle(&run.cluster);
+    eventually(Unavailable, "a backup after a restart", async || {
+        check_backup(run).await
+    })
+    .await?;
+    let index = run.monitor().committed.index;
+    eventually(LaggingFollower, "all members to restart", async || {
+        has_caught_up(run, index)
+    })
+    .await
+}

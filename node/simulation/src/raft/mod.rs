@@ -1,0 +1,45 @@
+//! The scenario of the key-value store.
+
+use std::rc::Rc;
+
+use crate::cluster::{Cluster, Running};
+use crate::injection::inject_all;
+use crate::plan::Plan;
+use crate::workload::{Workload, start_clients};
+
+mod clients;
+mod healing;
+mod member;
+mod monitor;
+mod operator;
+mod run;
+mod steadiness;
+
+pub use member::{MemberBoot, serve};
+
+/// Runs a plan on nodes with this program. Returns `None` if a check has timed out.
+pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> Option<()> {
+    let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
+    let shared = Rc::<run::Shared>::default();
+    let of_nodes = Rc::clone(&shared);
+    let cluster = Cluster::start(plan, size, move |boot| {
+        program(MemberBoot {
+            boot,
+            shared: Rc::clone(&of_nodes),
+        })
+    });
+    let run = run::Run {
+        cluster,
+        workload,
+        shared,
+    };
+    let clients = start_clients(&run.cluster.plan, |number, rng| {
+        clients::work(run.clone(), number, rng)
+    });
+    inject_all(&run).await;
+    healing::heal_majority(&run).await?;
+    drop(clients);
+    healing::heal_all(&run).await?;
+    steadiness::check(&run).await?;
+    healing::restart_and_audit(&run).await
+}

@@ -1,0 +1,65 @@
+//! The state that the parts of the scenario share.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use quorate::roster::{Address, Disks, Roster};
+use quorate_node::key_value::Client;
+
+use super::monitor::Monitor;
+use crate::cluster::{CLUSTER, Cluster};
+use crate::workload::Workload;
+use crate::world::machine::Machine;
+use crate::world::pipe::{self, lock};
+
+/// The time after which the operator or a check gives up a request.
+pub(super) const PATIENCE: Duration = Duration::from_secs(5);
+
+#[derive(Default)]
+pub(super) struct Shared {
+    pub(super) monitor: Arc<Mutex<Monitor>>,
+    /// The contents of `cluster.members.json` on each machine.
+    pub(super) roster_files: RefCell<BTreeMap<Machine, Arc<Roster>>>,
+    addresses: Cell<u16>,
+}
+
+#[derive(Clone)]
+pub(super) struct Run {
+    pub(super) cluster: Rc<Cluster>,
+    pub(super) workload: Rc<Workload>,
+    pub(super) shared: Rc<Shared>,
+}
+
+impl Run {
+    pub(super) fn monitor(&self) -> MutexGuard<'_, Monitor> {
+        lock(&self.shared.monitor)
+    }
+
+    /// The latest committed roster.
+    pub(super) fn roster(&self) -> Arc<Roster> {
+        let listed = || Arc::new(Roster::new(&self.cluster.addresses, &Disks::new()));
+        self.monitor().roster.clone().unwrap_or_else(listed)
+    }
+
+    /// A client that has only the cluster file.
+    pub(super) fn client_by_file(&self, patience: Duration) -> Client {
+        let client = Client::new(CLUSTER, self.cluster.addresses.clone(), patience);
+        match self.cluster.plan.settings.clients_know_disks {
+            true => client.with_disks(self.roster().first_disks()),
+            false => client,
+        }
+    }
+
+    /// A client that also has a current roster file.
+    pub(super) fn client(&self) -> Arc<Client> {
+        Arc::new(self.client_by_file(PATIENCE).with_roster(&self.roster()))
+    }
+
+    pub(super) fn new_address(&self, exists: bool) -> Address {
+        self.shared.addresses.update(|count| count + 1);
+        pipe::address(100 + self.shared.addresses.get(), exists)
+    }
+}

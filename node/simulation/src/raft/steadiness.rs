@@ -1,0 +1,142 @@
+//! Checks that one impaired node does not disturb an otherwise healthy cluster.
+
+use std::time::Duration;
+
+use quorate::protocol::ProcessId;
+use quorate_node::environment::{sleep, timeout};
+use quorate_node::key_value::MemberSettings;
+use quorate_node::runtime::NodeSettings;
+use quorate_node::transport::CallError;
+
+use super::healing::{has_caught_up, usable, write};
+use super::run::Run;
+use crate::cluster::until;
+use crate::injection::peer_links;
+use crate::outcome::Violation::{DeafLeaderStays, DeposedLeader, LaggingFollower, Unavailable};
+use crate::outcome::violate;
+use crate::workload::eventually;
+use crate::world::machine::Machine;
+use crate::world::network::Condition::{Delayed, Partitioned};
+use crate::world::{network, scheduler};
+
+/// Runs one of the checks, if the cluster can spare a node.
+pub(super) async fn check(run: &Run) -> Option<()> {
+    let settings = &run.cluster.plan.settings;
+    // All connections are then established.
+    sleep(2 * settings.node.transport.redial_max).await;
+    let (voters, leader) = (run.roster().membership.voters, run.monitor().leader.1);
+    let is_intact = run
+        .cluster
+        .nodes()
+        .iter()
+        .all(|node| !node.is_damaged.get());
+    if voters.len() < 3 || usable(run) != voters || !is_intact {
+        return Some(());
+    }
+    let followers = voters.iter().filter(|node| node.0 != leader);
+    let ProcessId(follower) = fastrand::choice(Vec::from_iter(followers))?;
+    let (limits, node) = (MemberSettings::default().limits, NodeSettings::default());
+    let has_bandwidth = settings.limits.in_flight_messages_max == limits.in_flight_messages_max
+        && settings.node.backlog_max == node.backlog_max
+        && settings.node.transport.outbox_max == node.transport.outbox_max;
+    match fastrand::u8(..3) {
+        0 => deaf_leader_is_replaced(run, leader).await,
+        1 if has_bandwidth && settings.raft.snapshot_bytes <= 2000 => {
+            slow_follower_catches_up(run, follower).await
+        }
+        _ => absent_follower_deposes_nobody(run, follower).await,
+    }
+}
+
+async fn deaf_leader_is_replaced(run: &Run, leader: Machine) -> Option<()> {
+    tracing::warn!("node {leader} receives nothing from its peers");
+    let _deaf = network::impose(
+        Partitioned,
+        peer_links(leader).filter(|(_, to)| *to == leader),
+    );
+    // After this time, the connections break, which ends any leadership.
+    let limit = run.cluster.plan.settings.node.transport.stall_timeout;
+    if timeout(limit, until(|| run.monitor().leader.1 != leader))
+        .await
+        .is_err()
+    {
+        violate(
+            DeafLeaderStays,
+            format!("node {leader} has no successor after {limit:?}"),
+        );
+    }
+    Some(())
+}
+
+async fn absent_follower_deposes_nobody(run: &Run, follower: Machine) -> Option<()> {
+    tracing::warn!("node {follower} is absent for three election timeouts");
+    let (election, before) = (
+        run.cluster.plan.settings.raft.election,
+        run.monitor().leader.0,
+    );
+    let absence = match fastrand::bool() {
+        true => network::impose(Partitioned, peer_links(follower)),
+        false => scheduler::pause(follower),
+    };
+    sleep(3 * election).await;
+    drop(absence);
+    sleep(election).await;
+    eventually(
+        Unavailable,
+        "a write after a follower's return",
+        async || write(run).await,
+    )
+    .await?;
+    let after = run.monitor().leader.0;
+    if after != before {
+        violate(
+            DeposedLeader,
+            format!("the return of node {follower} led from term {before} to {after}"),
+        );
+    }
+    Some(())
+}
+
+/// The transfer of a snapshot takes longer than the leader needs to make the next one.
+async fn slow_follower_catches_up(run: &Run, follower: Machine) -> Option<()> {
+    tracing::warn!("node {follower} catches up on slow links");
+    let down = run.cluster.node(follower)?.kill();
+    let _slow = network::impose(Delayed(Duration::from_millis(200)), peer_links(follower));
+    let load = async || -> Result<(), CallError> {
+        let mut session = run.client().session().await?;
+        // The leader keeps a tail of its log only up to the size of its snapshot.
+        session
+            .put("ballast".into(), vec![0; 40_000].into())
+            .await?;
+        loop {
+            session.put("load".into(), vec![0; 1000].into()).await?;
+            sleep(Duration::from_millis(60)).await;
+        }
+    };
+    let load = async {
+        loop {
+            let result = load().await;
+            tracing::info!(?result, "the load restarts");
+        }
+    };
+    let catch_up = async {
+        sleep(Duration::from_secs(2)).await;
+        drop(down);
+        let is_in_log = async || {
+            let index = run.monitor().committed.index;
+            sleep(Duration::from_millis(300)).await;
+            has_caught_up(run, index)
+        };
+        eventually(
+            LaggingFollower,
+            "a slow follower to catch up under load",
+            is_in_log,
+        )
+        .await
+    };
+    tokio::select! {
+        biased;
+        result = catch_up => result,
+        never = load => never,
+    }
+}

@@ -1,0 +1,88 @@
+//! The settings that a seed draws. Small limits let a short run reach the code behind them.
+
+use std::time::Duration;
+
+use fastrand::Rng;
+use quorate::raft::Limits;
+use quorate_node::key_value::{KeyValueSettings, MemberSettings};
+use quorate_node::runtime::NodeSettings;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Settings {
+    pub(crate) nodes: u16,
+    pub(crate) clients: u16,
+    /// The mean pause of a client between two operations.
+    pub(crate) think_time: Duration,
+    /// The time after which a client gives up an operation.
+    pub(crate) patience: Duration,
+    /// The size of one value in eight, in bytes. The others are short.
+    pub(crate) long_value: usize,
+    pub(crate) network_latency: Duration,
+    pub(crate) disk_latency: Duration,
+    /// The bytes that a new store preallocates.
+    pub(crate) room: u64,
+    pub(crate) node: NodeSettings,
+    pub(crate) raft: KeyValueSettings,
+    pub(crate) limits: Limits,
+    /// Whether nodes can write their roster file.
+    pub(crate) keeps_roster_file: bool,
+    /// Whether the clients' cluster file names the disks of the first nodes.
+    pub(crate) clients_know_disks: bool,
+}
+
+pub(crate) fn pick<T: Copy>(rng: &mut Rng, values: &[T]) -> T {
+    values[rng.usize(..values.len())]
+}
+
+/// Replaces a default by a small value in one run of four.
+fn lower<T: Copy>(rng: &mut Rng, setting: &mut T, values: &[T]) {
+    if rng.u8(..4) == 0 {
+        *setting = pick(rng, values);
+    }
+}
+
+impl Settings {
+    pub(crate) fn draw(rng: &mut Rng, sizes: &[u16]) -> Self {
+        let long_value = pick(rng, &[16, 16, 16, 300, 300, 300, 3000, 40_000]);
+        let threshold =
+            |rng: &mut Rng| pick(rng, &[2000, 2000, 10_000, 1 << 20]).max(3 * long_value);
+        let mut node = NodeSettings {
+            log_bytes_max: threshold(rng),
+            ..NodeSettings::default()
+        };
+        lower(rng, &mut node.inbox_max, &[1, 4]);
+        lower(rng, &mut node.turn_max, &[1, 3]);
+        lower(rng, &mut node.backlog_max, &[500, 5000]);
+        lower(rng, &mut node.lazy_max, &[Duration::ZERO]);
+        lower(rng, &mut node.transport.outbox_max, &[4000, 64_000]);
+        lower(rng, &mut node.transport.idle_max, &[Duration::from_secs(2)]);
+        let mut limits = MemberSettings::default().limits;
+        lower(rng, &mut limits.message_bytes_max, &[1, 300]);
+        lower(rng, &mut limits.in_flight_messages_max, &[1, 3]);
+        lower(rng, &mut limits.unmarked_max, &[1, 20]);
+        lower(rng, &mut limits.uncommitted_max, &[3, 10]);
+        lower(rng, &mut limits.reads_max, &[2]);
+        lower(rng, &mut limits.sessions_max, &[3, 6]);
+        let (heartbeat, election) = pick(rng, &[(30, 150), (50, 300), (100, 500)]);
+        let clients = rng.u16(2..=6);
+        Self {
+            nodes: pick(rng, sizes),
+            clients,
+            think_time: Duration::from_millis(pick(rng, &[6, 20, 20, 60])) * clients.into(),
+            patience: Duration::from_millis(pick(rng, &[300, 2000, 8000])),
+            long_value,
+            network_latency: Duration::from_micros(pick(rng, &[100, 1000, 5000])),
+            disk_latency: Duration::from_micros(pick(rng, &[100, 2000, 8000])),
+            room: pick(rng, &[0, 0, 0, 1 << 20]),
+            node,
+            raft: KeyValueSettings {
+                heartbeat: Duration::from_millis(heartbeat),
+                election: Duration::from_millis(election),
+                snapshot_bytes: threshold(rng) as u64,
+            },
+            limits,
+            keeps_roster_file: rng.bool(),
+            clients_know_disks: rng.bool(),
+        }
+    }
+}

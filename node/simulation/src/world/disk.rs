@@ -1,0 +1,304 @@
+//! The disk of each machine: one directory, whose files and names are volatile until they are synced.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::time::Duration;
+
+use fastrand::Rng;
+use quorate_node::environment::{Access, FileSystem};
+use quorate_node::storage::{Disk, ForgetfulDisk, Survives};
+
+use super::machine::{self, Machine, Undo};
+use super::{clock, scheduler};
+use crate::events::Event;
+use crate::outcome::{count, trace};
+
+/// The free bytes below which a node considers its disk nearly full.
+pub(crate) const RESERVE: u64 = 16 << 20;
+
+/// The system calls of the running process.
+pub(super) struct System;
+
+#[derive(Default)]
+struct Contents {
+    /// By inode.
+    files: Vec<ForgetfulDisk>,
+    names: BTreeMap<OsString, usize>,
+    synced_names: BTreeMap<OsString, usize>,
+    /// The inode, offset and length of each write.
+    writes: Vec<(usize, u64, u64)>,
+}
+
+/// A fault of a disk.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Condition {
+    Slow(Duration),
+    /// The disk has less than the reserve, but writes still succeed.
+    NearlyFull,
+    /// One in four writes and syncs fails.
+    Fails(ErrorKind),
+}
+
+#[derive(Default)]
+struct Drive {
+    contents: Contents,
+    latency: Duration,
+    conditions: Vec<Condition>,
+    /// The number of changes that precede a power cut.
+    fuse: Option<u32>,
+    has_failed: bool,
+}
+
+thread_local! {
+    static DRIVES: RefCell<BTreeMap<Machine, Drive>> = RefCell::default();
+    static IGNORES_SYNCS_AFTER: Cell<Option<Duration>> = const { Cell::new(None) };
+}
+
+pub(super) fn reset(ignores_syncs_after: Option<Duration>) {
+    DRIVES.take();
+    IGNORES_SYNCS_AFTER.set(ignores_syncs_after);
+}
+
+fn drive<T>(machine: Machine, access: impl FnOnce(&mut Drive) -> T) -> T {
+    DRIVES.with_borrow_mut(|drives| access(drives.entry(machine).or_default()))
+}
+
+pub(crate) fn set_latency(machine: Machine, latency: Duration) {
+    drive(machine, |drive| drive.latency = latency);
+}
+
+pub(super) fn draw_latency(machine: Machine) -> Duration {
+    let mean = drive(machine, |drive| {
+        drive
+            .conditions
+            .iter()
+            .fold(drive.latency, |mean, condition| match condition {
+                Condition::Slow(latency) => mean.max(*latency),
+                _ => mean,
+            })
+    });
+    mean * fastrand::u32(20..180) / 100
+}
+
+pub(crate) fn impose(machine: Machine, condition: Condition) -> Undo {
+    drive(machine, |drive| drive.conditions.push(condition));
+    Undo::new(move || {
+        drive(machine, |drive| {
+            drive
+                .conditions
+                .extract_if(.., |it| *it == condition)
+                .next()
+        });
+    })
+}
+
+/// Whether an operation has failed since the last call.
+pub(crate) fn take_failure(machine: Machine) -> bool {
+    drive(machine, |drive| std::mem::take(&mut drive.has_failed))
+}
+
+pub(crate) fn has_file(machine: Machine, name: &str) -> bool {
+    drive(machine, |drive| drive.contents.inode(name.as_ref()).is_ok())
+}
+
+/// Cuts the power after this many further changes of the disk.
+pub(crate) fn cut_power_after(machine: Machine, changes: u32) -> Undo {
+    drive(machine, |drive| drive.fuse = Some(changes));
+    Undo::new(move || drive(machine, |drive| drive.fuse = None))
+}
+
+/// Kills the process. Each write that was not synced is then kept, torn or lost.
+pub(crate) fn cut_power(machine: Machine) {
+    scheduler::kill(machine);
+    let percent_kept = [0, 50, 90][fastrand::usize(..3)];
+    let survives = |_| match fastrand::u8(..100) < percent_kept {
+        true if fastrand::u8(..4) == 0 => {
+            Survives::Prefix(fastrand::usize(..1 << fastrand::u8(4..14)))
+        }
+        true => Survives::Whole,
+        false => Survives::Not,
+    };
+    drive(machine, |Drive { contents, fuse, .. }| {
+        *fuse = None;
+        for file in contents.files.iter_mut().filter(|file| file.unsynced() > 0) {
+            *file = file.crash(survives);
+        }
+        match fastrand::bool() {
+            true => contents.names = contents.synced_names.clone(),
+            false => contents.synced_names = contents.names.clone(),
+        }
+    });
+}
+
+/// Flips a bit, most often in a recent write. The system has flushed its cache before.
+pub(crate) fn damage(machine: Machine, rng: &mut Rng) {
+    drive(machine, |Drive { contents, .. }| {
+        let recent = contents.writes.iter().rev().take(1 << rng.u8(2..8));
+        if let Some(&(inode, offset, length)) = rng.choice(recent) {
+            // The end of a page is often unused.
+            let used = length.min(1 << rng.u8(4..16));
+            let (file, offset, mut byte) = (&contents.files[inode], offset + rng.u64(..used), [0]);
+            if file.read(offset, &mut byte).is_ok() {
+                file.write(offset, &[byte[0] ^ 1 << rng.u8(..8)])
+                    .expect("memory");
+            }
+        }
+        contents
+            .files
+            .iter()
+            .try_for_each(Disk::sync_data)
+            .expect("memory");
+        contents.synced_names = contents.names.clone();
+    });
+}
+
+/// Kills the process, and mounts an empty disk in place of the machine's own.
+pub(crate) fn mount_empty(machine: Machine) -> Undo {
+    let mount = move |contents: Contents| {
+        scheduler::kill(machine);
+        drive(machine, |drive| {
+            std::mem::replace(&mut drive.contents, contents)
+        })
+    };
+    let own = mount(Contents::default());
+    Undo::new(move || drop(mount(own)))
+}
+
+fn inspect<T>(access: impl FnOnce(&mut Contents) -> io::Result<T>) -> io::Result<T> {
+    match machine::current() {
+        machine if scheduler::is_killed(machine) => Err(io::Error::other("the process has ended")),
+        machine => drive(machine, |drive| access(&mut drive.contents)),
+    }
+}
+
+/// Changes the disk of the running process, unless a fault intervenes.
+fn change<T>(edit: impl FnOnce(&mut Contents) -> io::Result<T>) -> io::Result<T> {
+    inspect(|_| Ok(()))?;
+    let machine = machine::current();
+    if drive(machine, |drive| drive.fuse) == Some(0) {
+        count(Event::PowerCutInWrite);
+        cut_power(machine);
+    }
+    drive(machine, |drive| {
+        drive.fuse = drive.fuse.map(|left| left - 1);
+        for condition in &drive.conditions {
+            if let Condition::Fails(kind) = condition
+                && fastrand::u8(..4) == 0
+            {
+                drive.has_failed = true;
+                return Err(*kind);
+            }
+        }
+        Ok(())
+    })?;
+    inspect(edit)
+}
+
+fn name(path: &Path) -> OsString {
+    path.file_name().unwrap_or_default().to_owned()
+}
+
+impl Contents {
+    fn inode(&self, path: &Path) -> io::Result<usize> {
+        let inode = self.names.get(path.file_name().unwrap_or_default());
+        Ok(*inode.ok_or(ErrorKind::NotFound)?)
+    }
+
+    fn unlink(&mut self, path: &Path) -> io::Result<usize> {
+        Ok(self.names.remove(&name(path)).ok_or(ErrorKind::NotFound)?)
+    }
+
+    fn create(&mut self, path: &Path) -> usize {
+        let inode = self.files.len();
+        self.files.push(ForgetfulDisk::new());
+        self.names.insert(name(path), inode);
+        inode
+    }
+}
+
+impl FileSystem for System {
+    fn prepare_directory(&self, _: &Path) -> io::Result<Vec<OsString>> {
+        inspect(|contents| Ok(contents.names.keys().cloned().collect()))
+    }
+
+    fn sync_directory(&self, _: &Path) -> io::Result<()> {
+        change(|contents| {
+            contents.synced_names = contents.names.clone();
+            Ok(())
+        })
+    }
+
+    fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn Disk>> {
+        let file = File(match (inspect(|contents| contents.inode(path)), access) {
+            (Err(_), Access::Create | Access::Overwrite) => change(|it| Ok(it.create(path)))?,
+            (found, _) => found?,
+        });
+        if access == Access::Overwrite {
+            file.set_len(0)?;
+        }
+        Ok(Box::new(file))
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        change(|contents| {
+            let inode = contents.unlink(from)?;
+            contents.names.insert(name(to), inode);
+            Ok(())
+        })
+    }
+
+    fn remove(&self, path: &Path) -> io::Result<()> {
+        change(|contents| contents.unlink(path).map(drop))
+    }
+
+    fn file_id(&self, path: &Path) -> io::Result<(u64, u64)> {
+        inspect(|contents| Ok((0, contents.inode(path)? as u64)))
+    }
+
+    fn occupied_bytes(&self, path: &Path) -> io::Result<u64> {
+        inspect(|contents| contents.files[contents.inode(path)?].len())
+    }
+
+    fn free_bytes(&self, _: &Path) -> io::Result<u64> {
+        let is_low = drive(machine::current(), |it| {
+            it.conditions.contains(&Condition::NearlyFull)
+        });
+        Ok(if is_low { RESERVE - 1 } else { 1 << 40 })
+    }
+}
+
+/// An open file, by its inode.
+#[derive(Debug)]
+struct File(usize);
+
+impl Disk for File {
+    fn len(&self) -> io::Result<u64> {
+        inspect(|contents| contents.files[self.0].len())
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        inspect(|contents| contents.files[self.0].read(offset, out))
+    }
+
+    fn set_len(&self, length: u64) -> io::Result<()> {
+        change(|contents| contents.files[self.0].set_len(length))
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        match IGNORES_SYNCS_AFTER.get() {
+            Some(time) if time < clock::time() => Ok(()),
+            _ => change(|contents| contents.files[self.0].sync_data()),
+        }
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        change(|contents| {
+            trace(data);
+            contents.writes.push((self.0, offset, data.len() as u64));
+            contents.files[self.0].write(offset, data)
+        })
+    }
+}

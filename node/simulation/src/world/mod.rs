@@ -1,0 +1,112 @@
+//! The simulated operating system. Its state is local to the thread of the run.
+
+use std::cell::Cell;
+use std::io;
+use std::time::{Duration, Instant};
+
+use futures_util::future::BoxFuture;
+use quorate::roster::{Address, Rules, Standard};
+use quorate_node::environment::{self, Halves, Listener, Milestone, Pending, Simulator};
+
+use crate::events::Event;
+use crate::history::Objection;
+use crate::outcome::{OUTCOME, Outcome, Violation, history, violate};
+
+pub(crate) mod clock;
+pub(crate) mod disk;
+pub(crate) mod machine;
+pub(crate) mod network;
+pub(crate) mod pipe;
+pub(crate) mod scheduler;
+pub(crate) mod triggers;
+
+use disk::System;
+
+/// Bugs that a test plants beneath the nodes.
+#[derive(Clone, Copy, Default)]
+#[non_exhaustive]
+#[expect(missing_debug_implementations, reason = "rules have none")]
+pub struct Defects {
+    /// Wrong decisions about members.
+    pub roster_rules: Option<&'static dyn Rules>,
+    /// The time after which syncs have no effect.
+    pub ignores_syncs_after: Option<Duration>,
+}
+
+thread_local! {
+    static RULES: Cell<&'static dyn Rules> = const { Cell::new(&Standard) };
+}
+
+/// Runs a scenario in a new world, and checks its history.
+pub fn simulate(seed: u64, defects: Defects, scenario: impl Future + 'static) -> Outcome {
+    let outer_seed = fastrand::get_seed();
+    fastrand::seed(seed);
+    RULES.set(defects.roster_rules.unwrap_or(&Standard));
+    clock::reset();
+    disk::reset(defects.ignores_syncs_after);
+    network::reset();
+    pipe::reset();
+    triggers::reset();
+    environment::install(Some(&System));
+    scheduler::run(Box::pin(async { drop(scenario.await) }));
+    environment::install(None);
+    fastrand::seed(outer_seed);
+    for objection in history(|history| history.objections()) {
+        match objection {
+            Objection::Violated(key, count) => violate(
+                Violation::InconsistentHistory,
+                format!("{count} operations on key {key} are not linearizable"),
+            ),
+            Objection::Undecided(key) => violate(Violation::Undecided, format!("key {key}")),
+        }
+    }
+    Outcome {
+        duration: clock::time(),
+        ..OUTCOME.take()
+    }
+}
+
+impl Simulator for System {
+    fn now(&self) -> Instant {
+        clock::now(machine::current())
+    }
+
+    fn sleep_until(&self, at: Instant) -> Pending<()> {
+        Box::pin(clock::sleep_until(machine::current(), at))
+    }
+
+    fn wait_for_disk(&self) -> Pending<()> {
+        self.sleep_until(self.now() + disk::draw_latency(machine::current()))
+    }
+
+    fn spawn(&self, task: BoxFuture<'static, ()>) {
+        scheduler::spawn(machine::current(), task);
+    }
+
+    fn bind(&self, address: &Address) -> io::Result<Listener> {
+        pipe::bind(address)
+    }
+
+    fn connect(&self, address: &Address, stall_timeout: Duration) -> Pending<io::Result<Halves>> {
+        Box::pin(pipe::connect(address.clone(), stall_timeout))
+    }
+
+    fn reach(&self, milestone: Milestone) {
+        let event = match milestone {
+            Milestone::CheckpointBegun => Event::CheckpointBegun,
+            Milestone::LogReplaced => Event::LogReplaced,
+            Milestone::BacklogFull => Event::BacklogFull,
+            Milestone::Forwarded => Event::Forwarded,
+            Milestone::FileShrunk => Event::FileShrunk,
+            _ => return,
+        };
+        if matches!(event, Event::CheckpointBegun | Event::LogReplaced) {
+            triggers::count_on_crash(Event::CrashInCheckpoint, event == Event::CheckpointBegun);
+        }
+        triggers::announce(machine::current(), event);
+    }
+
+    fn roster_rules(&self) -> &'static dyn Rules {
+        RULES.get()
+    }
+}
