@@ -40,13 +40,13 @@ impl Violation {
 #[derive(Debug)]
 pub struct Failure {
     /// `None` after a timeout, a panic or an error of the test itself.
-    violation: Option<Violation>,
+    pub violation: Option<Violation>,
     message: String,
 }
 
 impl Failure {
-    pub fn during(mut self, fault: impl fmt::Debug) -> Self {
-        self.message = format!("{fault:?}: {}", self.message);
+    pub fn during(mut self, fault: &str) -> Self {
+        self.message = format!("{fault}: {}", self.message);
         self
     }
 }

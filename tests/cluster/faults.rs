@@ -1,6 +1,6 @@
 //! What befalls nodes, while clients are at work.
 
-use std::panic::resume_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::thread;
@@ -77,6 +77,8 @@ fn faults(bug: Bug) -> &'static [Fault] {
         Bug::AcceptsAnyDisk => &[Fault::DiskReplaced],
         // `snapshots::a_follower_catches_up` shows this bug.
         Bug::RestartsTransfers => &[],
+        // Only the simulation plants this bug.
+        Bug::PromotesEarly => &[],
     }
 }
 
@@ -323,16 +325,14 @@ pub fn only_the_expected_violation_counts() {
 }
 
 /// Runs a test to its end. A panic becomes an error.
-pub fn run<E: From<String> + Send + 'static>(
-    test: impl Future<Output = Result<(), E>> + Send + 'static,
-) -> Result<(), E> {
+pub fn run<E: From<String>>(test: impl Future<Output = Result<(), E>>) -> Result<(), E> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
         .build()
         .map_err(|error| error.to_string())?;
-    let outcome = runtime.block_on(async { tokio::spawn(test).await });
-    outcome.unwrap_or_else(|panic| Err(panic.to_string().into()))
+    let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(test)));
+    outcome.unwrap_or_else(|_| Err("the test has panicked".to_owned().into()))
 }
 
 /// Runs a test at the first side of new network namespaces.

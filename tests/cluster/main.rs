@@ -21,6 +21,7 @@ mod processes;
 mod programs;
 mod promises;
 mod python;
+mod simulated;
 mod snapshots;
 mod steadiness;
 
@@ -271,6 +272,7 @@ fn main() {
         // Slow: .ci/nightly runs it.
         trials.push(trial.with_ignored_flag(true));
     }
+    trials.extend(simulated::trials());
     // One cluster at a time: they compete for the machine, and a slow one shows less.
     let arguments = Arguments {
         test_threads: Some(1),

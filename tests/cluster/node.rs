@@ -11,7 +11,7 @@ use quorate_models::mutant::{Mutated, unforced};
 use quorate_node::key_value::{
     self, KeyValueSettings, Map, MemberRequest, MemberService, MemberSettings, PROTOCOL,
 };
-use quorate_node::runtime::{Assembly, Readiness, Service, Trace};
+use quorate_node::runtime::{self, Assembly, Readiness, Service, Site, Trace};
 use quorate_node::storage::{self, Store, Version1Log};
 use quorate_node::transport::{self, Outbox};
 use serde::{Deserialize, Serialize};
@@ -39,6 +39,8 @@ pub enum Bug {
     RestartsTransfers,
     /// All stores have the same incarnation, so that a replaced disk is accepted.
     AcceptsAnyDisk,
+    /// A learner is promoted while it lacks entries of any size.
+    PromotesEarly,
 }
 
 /// The arguments of a node.
@@ -57,6 +59,14 @@ struct NeedsNoQuorumToRead;
 
 impl Rules for NeedsNoQuorumToRead {
     fn is_confirmed(&self, _: u64, _: u64) -> bool {
+        true
+    }
+}
+
+struct LagsByAnySize;
+
+impl Rules for LagsByAnySize {
+    fn may_lag(&self, _: usize, _: usize, _: bool) -> bool {
         true
     }
 }
@@ -162,6 +172,7 @@ impl Service<Mutated<Server>> for MutatedService {
 fn protocol(bug: Bug, server: Raft<Map>) -> Mutated<Server> {
     let rules: &'static dyn Rules = match bug {
         Bug::ReadsWithoutQuorum => &NeedsNoQuorumToRead,
+        Bug::PromotesEarly => &LagsByAnySize,
         _ => &Published,
     };
     let server = match bug {
@@ -183,22 +194,32 @@ fn protocol(bug: Bug, server: Raft<Map>) -> Mutated<Server> {
         | Bug::NeverSyncs
         | Bug::LacksExtensions
         | Bug::RestartsTransfers
-        | Bug::AcceptsAnyDisk => {}
+        | Bug::AcceptsAnyDisk
+        | Bug::PromotesEarly => {}
     }
     mutated
 }
 
+/// Runs a start that may create a store.
+pub async fn creating_store<T>(bug: Bug, start: impl Future<Output = T>) -> T {
+    if bug != Bug::AcceptsAnyDisk {
+        return start.await;
+    }
+    let seed = fastrand::u64(..);
+    // A new store draws its incarnation from this generator.
+    fastrand::seed(0);
+    let started = start.await;
+    fastrand::seed(seed);
+    started
+}
+
 /// Runs until it is killed.
 pub async fn run(arguments: Arguments) {
-    let seed = fastrand::u64(..);
-    if arguments.bug == Bug::AcceptsAnyDisk {
-        // A new store draws its incarnation from this generator.
-        fastrand::seed(0);
-    }
-    let store = arguments
-        .place
-        .store(PROTOCOL, arguments.bug != Bug::NeverSyncs);
-    fastrand::seed(seed);
+    let Arguments { place, bug, .. } = &arguments;
+    let store = creating_store(*bug, async {
+        place.store(PROTOCOL, *bug != Bug::NeverSyncs)
+    })
+    .await;
     let trace = arguments.place.trace();
     assemble(arguments, store, Some(trace))
         .await
@@ -220,21 +241,30 @@ pub async fn assemble(
         snapshot_bytes: arguments.snapshot_bytes,
     };
     settings.allows_remote = !arguments.place.address.ip().is_loopback();
+    let site = arguments.place.site(PROTOCOL, store, trace).await;
+    let mut assembly = plant(bug, site, settings).await.expect("a disk that works");
+    assembly.node.settings.log_bytes_max = LOG_BYTES_MAX;
+    assembly
+}
+
+/// Assembles a real or a simulated node with a bug.
+pub async fn plant(
+    bug: Bug,
+    mut site: Site,
+    mut settings: MemberSettings,
+) -> Result<Assembly<Mutated<Server>, MutatedService>, runtime::Error> {
     if bug == Bug::RestartsTransfers {
         settings.limits.tail_bytes_max = 0;
     }
-    let mut site = arguments.place.site(PROTOCOL, store, trace).await;
     if bug == Bug::AcceptsAnyDisk {
-        let disk = site.store.incarnation().expect("a disk that works");
+        let disk = site.store.incarnation()?;
         let nodes = (0..).map(ProcessId).take(site.nodes.len());
         site.disks = nodes.map(|node| (node, disk.clone())).collect();
     }
-    let assembly = key_value::assemble(site, settings).await;
-    let mut assembly = assembly.expect("a disk that works");
-    assembly.node.settings.log_bytes_max = LOG_BYTES_MAX;
-    assembly.map(|server, service| {
+    let assembly = key_value::assemble(site, settings).await?;
+    Ok(assembly.map(|server, service| {
         let protocol = protocol(bug, server);
         let replaced = protocol.replaced;
         (protocol, MutatedService { service, replaced })
-    })
+    }))
 }

@@ -21,15 +21,16 @@ use quorate::replication::{Output, Request, SetWrite};
 use quorate_command::links::Condition;
 use quorate_models::mutant::{self, Mutated, RewriteRecovered, unforced};
 use quorate_models::replication::quorum as quorum_model;
+use quorate_node::environment::{now, sleep};
 use quorate_node::replication::{
     CAUSAL_REGISTERS, Client, Counters, MERGED_COUNTERS, MERGED_REGISTERS, MERGED_SETS, Objects,
     PRIMARY_BACKUP_REGISTERS, QUORUM_REGISTERS, Registers, ReplicationSettings, Service, Sets,
     T_CONNECTED_REGISTERS,
 };
-use quorate_node::runtime::Readiness;
-use quorate_node::transport::CallError;
+use quorate_node::runtime::{Readiness, Site};
+use quorate_node::transport::{Address, CallError};
+use quorate_simulation::harness::{Boot, Exit};
 use serde::{Deserialize, Serialize};
-use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::Program;
@@ -143,7 +144,7 @@ impl Kind {
         Self::MergedRegisters,
     ];
 
-    fn nodes(self) -> u16 {
+    pub fn nodes(self) -> u16 {
         match self {
             Self::Abd => 5,
             _ => 3,
@@ -151,7 +152,7 @@ impl Kind {
     }
 
     /// The name in handshakes.
-    fn handshake(self) -> &'static str {
+    pub fn handshake(self) -> &'static str {
         match self {
             Self::PrimaryBackup | Self::Asynchronous | Self::ReadsAnywhere => {
                 PRIMARY_BACKUP_REGISTERS
@@ -221,7 +222,28 @@ fn last_writer_wins(size: u16) -> quorum::Configuration {
 }
 
 /// Runs a node until it is killed.
-pub async fn run(arguments: Arguments) {
+pub async fn run(Arguments { place, kind, bug }: Arguments) {
+    let store = place.store(kind.handshake(), true);
+    let site = place.site(kind.handshake(), store, None).await;
+    let ended = run_at(Start {
+        site,
+        kind,
+        bug,
+        boot: None,
+    })
+    .await;
+    ended.expect("a disk that works");
+}
+
+/// A real node, or a simulated one if it has a `boot`.
+pub struct Start {
+    pub site: Site,
+    pub kind: Kind,
+    pub bug: Bug,
+    pub boot: Option<Boot>,
+}
+
+pub async fn run_at(arguments: Start) -> Result<(), Exit> {
     let three = NonZeroU16::new(3).expect("it is 3");
     let forgets_tags = |_, durable: &mut quorum::Durable<String, Bytes>| {
         let versions = durable.0.values_mut();
@@ -230,18 +252,18 @@ pub async fn run(arguments: Arguments) {
     match arguments.kind {
         Kind::PrimaryBackup => {
             let protocol = primary_backup(Replication::Synchronous, Reads::Primary);
-            serve::<Registers, _>(arguments, protocol, |_, _| ()).await;
+            serve::<Registers, _>(arguments, protocol, |_, _| ()).await
         }
         Kind::Asynchronous => {
             let protocol = primary_backup(Replication::Asynchronous, Reads::Primary);
-            serve::<Registers, _>(arguments, protocol, |_, _| ()).await;
+            serve::<Registers, _>(arguments, protocol, |_, _| ()).await
         }
         Kind::ReadsAnywhere => {
             let protocol = primary_backup(Replication::Synchronous, Reads::Any);
-            serve::<Registers, _>(arguments, protocol, |_, _| ()).await;
+            serve::<Registers, _>(arguments, protocol, |_, _| ()).await
         }
         Kind::TConnected => {
-            serve::<Registers, _>(arguments, TConnected::new(three), |_, _| ()).await;
+            serve::<Registers, _>(arguments, TConnected::new(three), |_, _| ()).await
         }
         Kind::Abd => {
             let configuration = quorum::Configuration {
@@ -249,22 +271,22 @@ pub async fn run(arguments: Arguments) {
                 ..quorum::Configuration::linearizable(3)
             };
             let protocol = quorums(arguments.bug, configuration);
-            serve::<Registers, _>(arguments, protocol, forgets_tags).await;
+            serve::<Registers, _>(arguments, protocol, forgets_tags).await
         }
         Kind::LastWriterWins => {
             let protocol = quorums(arguments.bug, last_writer_wins(2));
-            serve::<Registers, _>(arguments, protocol, forgets_tags).await;
+            serve::<Registers, _>(arguments, protocol, forgets_tags).await
         }
         Kind::AnyReplica => {
             let protocol = quorums(arguments.bug, last_writer_wins(1));
-            serve::<Registers, _>(arguments, protocol, forgets_tags).await;
+            serve::<Registers, _>(arguments, protocol, forgets_tags).await
         }
         Kind::CausalMemory => {
             let protocol = OperationBased::<_, operation_based::Register<Bytes>>::new(three);
             let forgets_clock = |_, durable: &mut operation_based::Durable<_, _>| {
                 durable.clock = Default::default();
             };
-            serve::<Registers, _>(arguments, protocol, forgets_clock).await;
+            serve::<Registers, _>(arguments, protocol, forgets_clock).await
         }
         Kind::MergedRegisters => {
             let protocol = StateBased::<_, state_based::LastWriterWins<Bytes>>::new(three);
@@ -273,28 +295,33 @@ pub async fn run(arguments: Arguments) {
                 let states = copies.filter_map(|copy| copy.state.as_mut());
                 states.for_each(|state| state.tag.number = 0);
             })
-            .await;
+            .await
         }
         Kind::MergedSets => {
             let protocol = StateBased::<_, state_based::ObservedRemoveSet<Bytes>>::new(three);
-            serve::<Sets, _>(arguments, protocol, |_, _| ()).await;
+            serve::<Sets, _>(arguments, protocol, |_, _| ()).await
         }
         Kind::MergedCounters => {
             let protocol = StateBased::<_, state_based::Counter>::new(three);
-            serve::<Counters, _>(arguments, protocol, |_, _| ()).await;
+            serve::<Counters, _>(arguments, protocol, |_, _| ()).await
         }
     }
 }
 
-async fn serve<O, P>(arguments: Arguments, protocol: P, clock_restarts: RewriteRecovered<P>)
+async fn serve<O, P>(
+    start: Start,
+    protocol: P,
+    clock_restarts: RewriteRecovered<P>,
+) -> Result<(), Exit>
 where
     O: Objects,
     P: Protocol<Request = Request<String, O::Write>, Output = Output<O::Value>>,
     P::Message: Send + 'static,
     P::State: Send + 'static,
 {
-    let Arguments { place, kind, bug } = arguments;
-    let store = place.store(kind.handshake(), true);
+    let Start {
+        site, bug, boot, ..
+    } = start;
     let mut protocol = Mutated::of(protocol);
     if bug == Bug::AcknowledgesBeforeTheSync {
         protocol.effects = Some(|_, _, effects| unforced(effects, |_| true));
@@ -304,21 +331,19 @@ where
     }
     let opened = match bug {
         Bug::TicketsRestart => 0,
-        _ => store.opened(),
+        _ => site.store.opened(),
     };
     let settings = ReplicationSettings {
         resend: Duration::from_millis(50),
     };
     let service = Service::<O, P::State>::new(settings, opened);
-    let site = place.site(kind.handshake(), store, None).await;
-    let node = site
-        .assemble(protocol, service)
-        .await
-        .expect("a disk that works");
-    let ended = node
-        .run(CancellationToken::new(), &Readiness::default())
-        .await;
-    ended.expect("a disk that works");
+    let node = site.assemble(protocol, service).await?;
+    match boot {
+        Some(boot) => boot.run(node).await,
+        None => Ok(node
+            .run(CancellationToken::new(), &Readiness::default())
+            .await?),
+    }
 }
 
 /// A fault of nodes or links.
@@ -405,17 +430,56 @@ impl Fault {
     }
 }
 
-async fn start(kind: Kind, bug: Bug) -> Processes {
-    let nodes = move |place| Program::Objects(Arguments { place, kind, bug });
-    Processes::start(kind.nodes(), Box::new(nodes)).await
+/// Real or simulated nodes, and their faults.
+pub trait Faulty {
+    const CLUSTER: &str;
+
+    fn addresses(&self) -> Vec<Address>;
+
+    /// Repeats `work` while the next faults begin and end. Returns their name, or `None` if no fault
+    /// is left.
+    async fn next_faults(&mut self, work: impl AsyncFnMut()) -> Option<String>;
+}
+
+struct RealNodes {
+    processes: Processes,
+    faults: std::array::IntoIter<Fault, 6>,
+}
+
+impl Faulty for RealNodes {
+    const CLUSTER: &str = CLUSTER;
+
+    fn addresses(&self) -> Vec<Address> {
+        self.processes
+            .addresses
+            .iter()
+            .map(|it| (*it).into())
+            .collect()
+    }
+
+    async fn next_faults(&mut self, mut work: impl AsyncFnMut()) -> Option<String> {
+        let fault = self.faults.next()?;
+        let befall = async {
+            sleep(BEFORE).await;
+            fault.befall(&mut self.processes).await;
+        };
+        tokio::join!(work(), befall);
+        Some(format!("{fault:?}"))
+    }
 }
 
 /// A client at each node.
-fn clients<O: Objects>(kind: Kind, processes: &Processes, patience: Duration) -> Vec<Client<O>> {
-    let nodes = processes.all().map(ProcessId);
-    let addresses = &processes.addresses;
-    let client = |node| Client::new(CLUSTER, kind.handshake(), addresses.clone(), node, patience);
-    nodes.map(client).collect()
+fn clients<O: Objects, N: Faulty>(kind: Kind, nodes: &N, patience: Duration) -> Vec<Client<O>> {
+    let client = |node| {
+        Client::new(
+            N::CLUSTER,
+            kind.handshake(),
+            nodes.addresses(),
+            node,
+            patience,
+        )
+    };
+    (0..kind.nodes()).map(ProcessId).map(client).collect()
 }
 
 /// The value of a register: `None` before the first write.
@@ -423,17 +487,17 @@ type Value = Option<u64>;
 type History = consistency::History<RegisterRequest<Value>, RegisterResponse<Value>>;
 
 /// A client of registers, and what all have seen.
-struct Worker {
-    client: Client<Registers>,
+struct Worker<'a> {
+    client: &'a Client<Registers>,
     session: u32,
     /// How many there are.
     sessions: u32,
     /// Names of registers begin with it.
-    fault: usize,
+    round: usize,
     history: Arc<Mutex<History>>,
 }
 
-impl Worker {
+impl Worker<'_> {
     fn note(&self, event: impl FnOnce(&mut History) -> Result<(), consistency::HistoryError>) {
         let mut history = self.history.lock().unwrap_or_else(PoisonError::into_inner);
         event(&mut history).expect("events in order");
@@ -447,7 +511,7 @@ impl Worker {
                 1 => SHARED + fastrand::u32(..self.sessions),
                 _ => own,
             };
-            let name = format!("{}-{register}", self.fault);
+            let name = format!("{}-{register}", self.round);
             let value = u64::from(session) * OPERATIONS + number;
             let may_write = register < SHARED || register == own;
             let request = match may_write && fastrand::bool() {
@@ -481,46 +545,44 @@ fn number_of(value: &Bytes) -> u64 {
 }
 
 /// Clients of registers work through all faults: what they have seen is judged for each.
-async fn registers_withstand(kind: Kind, bug: Bug) -> Result<(), Failure> {
-    let mut processes = start(kind, bug).await;
-    let (mut answered, mut unknown) = (0, 0);
-    for (number, fault) in bug.faults().into_iter().enumerate() {
-        let history = Arc::new(Mutex::new(History::new()));
-        let clients = clients(kind, &processes, TURN);
-        let workers = (0..).zip(clients).map(|(session, client)| {
-            let worker = Worker {
-                client,
-                session,
-                sessions: kind.nodes().into(),
-                fault: number,
-                history: Arc::clone(&history),
-            };
-            worker.work()
-        });
-        let befall = async {
-            sleep(BEFORE).await;
-            fault.befall(&mut processes).await;
+async fn registers_withstand(kind: Kind, mut nodes: impl Faulty) -> Result<String, Failure> {
+    let (mut answered, mut unknown, mut round) = (0, 0, 0);
+    loop {
+        let (clients, mut histories) = (clients(kind, &nodes, TURN), Vec::new());
+        let work = async || {
+            let history = Arc::new(Mutex::new(History::new()));
+            round += 1;
+            let workers = (0..).zip(&clients).map(|(session, client)| {
+                let worker = Worker {
+                    client,
+                    session,
+                    sessions: kind.nodes().into(),
+                    round,
+                    history: Arc::clone(&history),
+                };
+                worker.work()
+            });
+            join_all(workers).await;
+            histories.push(history.lock().unwrap().clone());
         };
-        tokio::join!(join_all(workers), befall);
-        let history = history
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone();
-        let operations = history.operations();
-        let ended = operations
-            .iter()
-            .filter(|operation| operation.returned.is_some());
-        let ended = ended.count();
-        answered += ended;
-        unknown += operations.len() - ended;
-        check(kind, &history).map_err(|failure| failure.during(fault))?;
-        settles(kind, &processes, number)
+        let Some(fault) = nodes.next_faults(work).await else {
+            break;
+        };
+        for history in histories {
+            let operations = history.operations();
+            let ended = operations.iter().filter(|it| it.returned.is_some()).count();
+            answered += ended;
+            unknown += operations.len() - ended;
+            check(kind, &history).map_err(|failure| failure.during(&fault))?;
+        }
+        settles(kind, &nodes, round)
             .await
-            .map_err(|failure| failure.during(fault))?;
+            .map_err(|failure| failure.during(&fault))?;
     }
-    println!("{kind:?}: {answered} operations answered, {unknown} whose outcome is unknown");
     match answered > unknown {
-        true => Ok(()),
+        true => Ok(format!(
+            "{answered} operations answered, {unknown} whose outcome is unknown"
+        )),
         false => Err("clients were hardly served".to_owned().into()),
     }
 }
@@ -550,8 +612,8 @@ fn check(kind: Kind, history: &History) -> Result<(), Failure> {
 }
 
 /// That what one node writes all see, each in its turn.
-async fn settles(kind: Kind, processes: &Processes, fault: usize) -> Result<(), Failure> {
-    let clients = clients::<Registers>(kind, processes, PATIENCE);
+async fn settles(kind: Kind, nodes: &impl Faulty, fault: usize) -> Result<(), Failure> {
+    let clients = clients::<Registers, _>(kind, nodes, PATIENCE);
     for (node, writer) in clients.iter().enumerate() {
         let value = Bytes::from(format!("{fault}-{node}"));
         let written = writer.write("settled".into(), value.clone()).await;
@@ -567,11 +629,11 @@ async fn settles(kind: Kind, processes: &Processes, fault: usize) -> Result<(), 
             });
         }
         for (reader, client) in clients.iter().enumerate() {
-            let deadline = Instant::now() + PATIENCE;
+            let deadline = now() + PATIENCE;
             loop {
                 match client.read("settled".into()).await {
                     Ok(Some(read)) if read == value => break,
-                    _ if Instant::now() <= deadline => {}
+                    _ if now() <= deadline => {}
                     Ok(read) => {
                         let evidence = format!("node {reader} reads {read:?}, not {value:?}");
                         return Err(Violation::Divergence.shown_by(evidence));
@@ -588,37 +650,37 @@ async fn settles(kind: Kind, processes: &Processes, fault: usize) -> Result<(), 
 /// Clients add to an object through all faults. In the end all nodes show the same, and all that was acknowledged.
 async fn additions_withstand<O: Objects>(
     kind: Kind,
-    bug: Bug,
+    mut nodes: impl Faulty,
     addition: fn(u64) -> O::Write,
     count: fn(O::Value) -> u64,
-) -> Result<(), Failure> {
-    let mut processes = start(kind, bug).await;
-    let (mut acknowledged, mut unknown) = (0, 0);
-    for (number, fault) in (0..).zip(bug.faults()) {
-        let clients = clients::<O>(kind, &processes, TURN);
-        let work = (0..).zip(&clients).map(async |(node, client)| {
-            let (mut acknowledged, mut unknown) = (0, 0);
-            for operation in 0..OPERATIONS {
-                let unique = (number * 100 + node) * OPERATIONS + operation;
-                match client.write("all".into(), addition(unique)).await {
-                    Ok(()) => acknowledged += 1,
-                    Err(CallError::Unknown { .. }) => unknown += 1,
-                    Err(CallError::NotDone { .. }) => {}
+) -> Result<String, Failure> {
+    let (mut acknowledged, mut unknown, mut round) = (0, 0, 0);
+    loop {
+        let clients = clients::<O, _>(kind, &nodes, TURN);
+        let work = async || {
+            round += 1;
+            let work = (0..).zip(&clients).map(async |(node, client)| {
+                let (mut acknowledged, mut unknown) = (0, 0);
+                for operation in 0..OPERATIONS {
+                    let unique = (round * 100 + node) * OPERATIONS + operation;
+                    match client.write("all".into(), addition(unique)).await {
+                        Ok(()) => acknowledged += 1,
+                        Err(CallError::Unknown { .. }) => unknown += 1,
+                        Err(CallError::NotDone { .. }) => {}
+                    }
+                    sleep(PAUSE.mul_f64(fastrand::f64())).await;
                 }
-                sleep(PAUSE.mul_f64(fastrand::f64())).await;
+                (acknowledged, unknown)
+            });
+            for (more, lost) in join_all(work).await {
+                acknowledged += more;
+                unknown += lost;
             }
-            (acknowledged, unknown)
-        });
-        let befall = async {
-            sleep(BEFORE).await;
-            fault.befall(&mut processes).await;
         };
-        let (counts, ()) = tokio::join!(join_all(work), befall);
-        for (more, lost) in counts {
-            acknowledged += more;
-            unknown += lost;
-        }
-        let deadline = Instant::now() + PATIENCE;
+        let Some(fault) = nodes.next_faults(work).await else {
+            break;
+        };
+        let deadline = now() + PATIENCE;
         loop {
             let mut seen = Vec::new();
             for client in &clients {
@@ -629,9 +691,9 @@ async fn additions_withstand<O: Objects>(
             if seen.len() == clients.len() && is_same && (least..=most).contains(&seen[0]) {
                 break;
             }
-            if Instant::now() > deadline {
+            if now() > deadline {
                 let message =
-                    format!("after {fault:?} nodes show {seen:?} additions, of {least} to {most}");
+                    format!("after {fault} nodes show {seen:?} additions, of {least} to {most}");
                 return Err(if seen.len() < clients.len() {
                     message.into()
                 } else if seen.iter().all(|count| *count < least) {
@@ -643,25 +705,36 @@ async fn additions_withstand<O: Objects>(
             sleep(PAUSE).await;
         }
     }
-    println!("{kind:?}: {acknowledged} additions, {unknown} whose outcome is unknown");
-    Ok(())
+    Ok(format!(
+        "{acknowledged} additions, {unknown} whose outcome is unknown"
+    ))
 }
 
-/// Nodes of this kind with this bug, and all faults.
-pub fn withstand(kind: Kind, bug: Bug) -> Result<(), Failure> {
+/// Runs the clients of this kind through all faults. Returns a summary of their operations.
+pub async fn exercise(kind: Kind, nodes: impl Faulty) -> Result<String, Failure> {
     match kind {
-        Kind::MergedSets => crate::faults::run(additions_withstand::<Sets>(
-            kind,
-            bug,
-            |unique| SetWrite::Add(unique.to_string().into()),
-            |elements| elements.len() as u64,
-        )),
-        Kind::MergedCounters => crate::faults::run(additions_withstand::<Counters>(
-            kind,
-            bug,
-            |_| 1,
-            |sum| u64::try_from(sum).expect("a sum of additions"),
-        )),
-        _ => crate::faults::run(registers_withstand(kind, bug)),
+        Kind::MergedSets => {
+            let add = |unique: u64| SetWrite::Add(unique.to_string().into());
+            additions_withstand::<Sets>(kind, nodes, add, |elements| elements.len() as u64).await
+        }
+        Kind::MergedCounters => {
+            let count = |sum| u64::try_from(sum).expect("a sum of additions");
+            additions_withstand::<Counters>(kind, nodes, |_| 1, count).await
+        }
+        _ => registers_withstand(kind, nodes).await,
     }
+}
+
+/// Real nodes of this kind with this bug, and all faults.
+pub fn withstand(kind: Kind, bug: Bug) -> Result<(), Failure> {
+    crate::faults::run(async move {
+        let program = move |place| Program::Objects(Arguments { place, kind, bug });
+        let processes = Processes::start(kind.nodes(), Box::new(program)).await;
+        let faults = bug.faults().into_iter();
+        println!(
+            "{kind:?}: {}",
+            exercise(kind, RealNodes { processes, faults }).await?
+        );
+        Ok(())
+    })
 }

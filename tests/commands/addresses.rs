@@ -163,6 +163,25 @@ fn a_node_that_was_moved_while_it_was_down_learns_its_address_from_its_peers() {
 }
 
 #[test]
+fn a_node_that_was_moved_while_it_was_down_starts_although_its_peers_have_no_leader() {
+    let cluster = Cluster::made(&[]);
+    let mut nodes = cluster.serve_all();
+    let address = free_address();
+    drop(nodes.pop());
+    cluster.set_address(2, &address);
+    // After these commits, node 0 has stored the new address.
+    cluster.rows("put key old");
+    cluster.rows("put key older");
+    stop_all(nodes);
+    let _busy = TcpListener::bind(cluster.addresses()[2]).unwrap();
+    let error = refusal(&cluster, &cluster.file_without_roster(), 2);
+    assert!(error.contains("If the node was moved, copy"), "{error}");
+    let _peer = cluster.start_without_roster(0, &cluster.addresses()[0].to_string());
+    let _moved = cluster.start_without_roster(2, &address);
+    cluster.rows("put key value");
+}
+
+#[test]
 fn a_client_refuses_addresses_that_were_edited_after_a_change() {
     let (cluster, _nodes) = with_added_member();
     cluster.edit_nodes(&free_addresses(3));

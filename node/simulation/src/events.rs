@@ -54,6 +54,7 @@ events! {
     Added: "addition accepted",
     Replaced: "replacement accepted",
     Moved: "move accepted",
+    Stranded: "moved node given a roster file",
     Cancelled: "cancellation accepted",
     Removed: "removed node stopped",
     Transferred: "leadership transferred",

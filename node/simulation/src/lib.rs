@@ -41,7 +41,6 @@ pub use world::scheduler::position;
 pub mod harness {
     pub use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
     pub use crate::injection::inject_faults;
-    pub use crate::outcome::violate;
     pub use crate::raft::{MemberBoot, scenario as raft, serve as serve_member};
     pub use crate::world::{Defects, simulate};
 }

@@ -86,7 +86,7 @@ thread_local! {
 }
 
 /// Records a violation. The run continues, so that clients can observe its consequences.
-pub fn violate(violation: Violation, evidence: String) {
+pub(crate) fn violate(violation: Violation, evidence: String) {
     if OUTCOME.with_borrow(|outcome| !outcome.violations.contains_key(&violation)) {
         tracing::error!("{violation}: {evidence}");
         OUTCOME.with_borrow_mut(|outcome| outcome.violations.insert(violation, evidence));

@@ -12,7 +12,7 @@ use crate::outcome::Outcome;
 use crate::settings::{Settings, pick};
 
 /// The faults of machines and links, which apply to every protocol.
-const COMMON: [Kind; 16] = [
+const COMMON: [Kind; 17] = [
     Kind::Stop,
     Kind::Kill,
     Kind::PowerCut,
@@ -28,8 +28,19 @@ const COMMON: [Kind; 16] = [
     Kind::SlowDisk,
     Kind::NearlyFullDisk,
     Kind::FullDisk,
-    Kind::FailingDisk,
-];
+    Kind::FailingDisk, Kind::Wipe];
+
+/// Kinds of faults that are dangerous together, and the event at which some of them strike.
+const THEMES: [(&[Kind], Event); 5] = {
+use Command::{AbandonReplacement, Add, Cancel, Move, MoveWrongly, Remove, Replace, ReplaceLost, Transfer};
+use Kind::{Blackout, Clog, CutLink, DamageDisk, FailingDisk, Isolate, Kill, Operator, Pause, PowerCut, SlowDisk, Wipe};
+[
+(&[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)], Event::Vote),
+(&[PowerCut, SlowDisk, FailingDisk, DamageDisk, Operator(ReplaceLost)], Event::SnapshotChunk),
+(&[Wipe, Isolate, Pause, Operator(Add)], Event::Vote),
+(&[Kill, Isolate, Operator(Move), Operator(MoveWrongly)], Event::Vote),
+(&[PowerCut, Isolate, Operator(Add), Operator(Remove), Operator(Replace), Operator(AbandonReplacement), Operator(Cancel)], Event::JointConfiguration),
+] };
 
 /// The protocol of the simulated nodes.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -100,7 +111,7 @@ impl Protocol {
         if self != Self::TwoPhaseCommit && loses_data {
             kinds.push(Kind::DamageDisk);
         }
-        kinds.push(Kind::Wipe);
+        
         if self == Self::Raft {
             kinds.extend(
                 [Add, Replace, AbandonReplacement, Move, Transfer, Backup].map(Kind::Operator),
@@ -137,8 +148,12 @@ impl Plan {
         let period = Duration::from_secs(pick(rng, &[8, 15, 30]));
         let mut kinds = protocol.kinds(rng.bool());
         rng.shuffle(&mut kinds);
-        kinds.truncate(pick(rng, &[3, 6, 12, 30]));
-        let longest = pick(rng, &[9, 11, 13]);
+        let mut triggers = protocol.triggers().to_vec();
+if protocol == Protocol::Raft && rng.bool() {
+let (theme, trigger) = pick(rng, &THEMES);
+kinds.retain(|kind| theme.contains(kind)); triggers = vec![trigger];
+} else { kinds.truncate(pick(rng, &[3, 6, 12, 30])); }
+let longest = pick(rng, &[1000, 3000, 8000]);
         let mut faults = Vec::new();
         let mut at = Duration::ZERO;
         for _ in 0..rng.u64(1..=2 * period.as_secs()) {
@@ -147,13 +162,10 @@ impl Plan {
                 0 if !faults.is_empty() => at + Duration::from_millis(pick(rng, &[0, 5, 50, 300])),
                 _ => period * rng.u32(..1000) / 1000,
             };
-            let (trigger, scale) = (
-                pick(rng, protocol.triggers()),
-                rng.u8(longest - 6..=longest),
-            );
-            faults.push(Fault {
+            let (trigger, limit) = (pick(rng, &triggers), pick(rng, &[30, 500, longest, longest]));
+faults.push(Fault {
                 at,
-                duration: Duration::from_millis(rng.u64(1 << (scale - 1)..1 << scale)),
+                duration: Duration::from_millis(rng.u64(1..limit)),
                 kind: pick(rng, &kinds),
                 target: pick(rng, &[Target::Any, Target::Leader, Target::After(trigger)]),
                 seed: rng.u64(..),

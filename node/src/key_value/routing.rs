@@ -20,11 +20,13 @@ pub(super) struct Router {
 
 #[derive(Debug)]
 struct Known {
-    /// The version of the latest roster.
-    version: u64,
+    /// The latest roster, once the members have changed.
+roster: Option<Roster>,
     /// Never empty.
     members: BTreeSet<ProcessId>,
 }
+
+impl Known { fn version(&self) -> u64 { self.roster.as_ref().map_or(0, |roster| roster.version) } }
 
 /// A call in the encoding that a node understands.
 struct Encoded<'a> {
@@ -47,7 +49,7 @@ impl Router {
         let calls = Calls::new(cluster, PROTOCOL, nodes);
         assert!(calls.count() > 0, "a cluster has nodes");
         let known = Known {
-            version: 0,
+            roster: None,
             members: calls.nodes().map(|(node, _)| node).collect(),
         };
         let known = Mutex::new(known);
@@ -61,18 +63,20 @@ impl Router {
     /// Adopts a roster if it is newer. Returns whether the client now has at least its version.
     pub(super) fn learn(&self, roster: &Roster) -> bool {
         let mut known = self.known();
-        if roster.version > known.version && roster.current().next().is_some() {
+        if roster.version > known.version() && roster.current().next().is_some() {
             for (node, member) in roster.current() {
                 self.calls.set_address(node, member.address.clone());
             }
             self.calls.expect_disks(roster.first_disks());
-            known.version = roster.version;
+            known.roster = Some(roster.clone());
             known.members = roster.current().map(|(node, _)| node).collect();
         }
-        known.version >= roster.version
+        known.version() >= roster.version
     }
 
-    pub(super) fn members(&self) -> Vec<(ProcessId, Address)> {
+    pub(super) fn roster(&self) -> Option<Roster> { self.known().roster.clone() }
+
+pub(super) fn members(&self) -> Vec<(ProcessId, Address)> {
         let member = |node: &ProcessId| Some((*node, self.calls.address(*node)?));
         self.known().members.iter().filter_map(member).collect()
     }
@@ -107,7 +111,7 @@ impl Router {
             return Err(NoAnswer::NotConnected(error.into()));
         }
         loop {
-            let version = connection.has_rosters.then(|| self.known().version);
+            let version = connection.has_rosters.then(|| self.known().version());
             match connection.ask(Encoded { call, version }, deadline).await? {
                 Response::Outdated(roster)
                     if Some(roster.version) > version && self.learn(&roster) => {}

@@ -166,7 +166,7 @@ impl<'a> Startup<'a> {
     }
 
     /// Listens on the member's address. If that fails, the node may have been moved while it was
-    /// down, and asks the leader.
+    /// down, and asks its peers. They may have no leader until this node runs.
     ///
     /// # Errors
     ///
@@ -175,11 +175,7 @@ impl<'a> Startup<'a> {
         let mut bound = listen(&member.address, self.allows_remote).await;
         if bound.is_err() && member.roster.current().count() > 1 {
             let client = self.client(MOVE_PATIENCE).with_roster(&member.roster);
-            if let Ok(overview) = client.overview().await
-                && overview.roster.version > member.newest.version
-                && let Some(address) = overview.roster.address(self.me)
-            {
-                (member.address, member.newest) = (address.clone(), overview.roster);
+            if let Some(roster) = client.find_roster().await && roster.version > member.newest.version && let Some(address) = roster.address(self.me) { (member.address, member.newest) = (address.clone(), roster);
                 bound = listen(&member.address, self.allows_remote).await;
             }
         }

@@ -2,11 +2,11 @@
 //! data must survive a power cut.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::Arc;
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Index, Membership, Stage};
-use quorate::roster::Change;
+use quorate::roster::{Address, Change};
 use quorate_node::environment::sleep;
 use quorate_node::transport::CallError;
 
@@ -16,8 +16,9 @@ use crate::cluster::POLL;
 use crate::injection::{disable, power_cycle};
 use crate::outcome::Violation::{LaggingFollower, Unavailable};
 use crate::workload::eventually;
-use crate::world::machine::Undo;
-use crate::world::pipe;
+use crate::world::{pipe, scheduler};
+use crate::events::Event;
+use crate::outcome::count;
 
 pub(super) async fn write(run: &Run) -> Result<(), CallError> {
     write_permanently(run, &mut run.client().session().await?)
@@ -68,6 +69,23 @@ fn electorates(run: &Run, healed: ProcessSet) -> Vec<ProcessSet> {
         .collect()
 }
 
+/// A member that has missed its own move learns its address from any peer. If it knows no peer that
+/// has the address, the operator must restart it with a current roster file.
+fn rescue_stranded(run: &Run, healed: ProcessSet) {
+let (roster, healed) = (run.roster(), healed.both(usable(run)));
+// A delayed request may have moved a member back.
+let is_left = |address: &Address| roster.current().all(|(_, it)| it.address != *address);
+run.shared.withdrawn.borrow_mut().retain(|address, _| is_left(address));
+let monitor = run.monitor();
+let knows = |node: ProcessId, other: ProcessId| monitor.rosters.get(&node).is_none_or(|it| it.address(other) == roster.address(other));
+for node in healed.iter() {
+let can_tell = |peer: ProcessId| knows(node, peer) && knows(peer, peer) && knows(peer, node);
+if !healed.iter().any(can_tell) {
+tracing::warn!("node {} is restarted with a current roster file", node.0);
+count(Event::Stranded);
+run.shared.roster_files.borrow_mut().insert(node.0, Arc::clone(&roster));
+scheduler::kill(node.0); } } }
+
 /// Disables as many nodes as the cluster can spare. If a change that was under way makes more nodes
 /// necessary, they are healed too.
 async fn keep_bare_majority(run: &Run) -> ! {
@@ -95,7 +113,7 @@ async fn keep_bare_majority(run: &Run) -> ! {
                 tracing::warn!("node {} is needed, and is healed", node.id);
             }
         }
-        sleep(5 * POLL).await;
+        rescue_stranded(run, healed); sleep(5 * POLL).await;
     }
 }
 
@@ -110,30 +128,25 @@ pub(super) async fn heal_majority(run: &Run) -> Option<()> {
 /// Corrects wrong addresses, and waits until changes are complete and all members have caught up.
 pub(super) async fn heal_all(run: &Run) -> Option<()> {
     tracing::warn!("all nodes are healed");
-    // A restart also discards the operator's requests that are still in flight.
-    power_cycle(&run.cluster);
     let correct = async || {
-        write(run).await?;
-        for (node, _) in run
-            .roster()
-            .current()
-            .filter(|(_, it)| !pipe::exists(&it.address))
-        {
-            let address = run.new_address(true);
-            run.change(Change::SetAddress { node, address }).await?;
-        }
-        Ok::<(), CallError>(())
-    };
-    eventually(Unavailable, "the correction of all addresses", correct).await?;
-    let is_complete = async || {
-        let index = run.monitor().committed.index;
-        has_caught_up(run, index)?;
-        match run.roster().membership {
-            it if it.stage != Stage::Joint && it.learners().both(usable(run)).is_empty() => Ok(()),
-            it => Err(format!("the membership is {it:?}")),
-        }
-    };
-    eventually(LaggingFollower, "all members to catch up", is_complete).await
+write(run).await?;
+for (node, _) in run.roster().current().filter(|(_, it)| !pipe::exists(&it.address)) { let address = run.new_address(true); run.change(Change::SetAddress { node, address }).await?; }
+Ok::<(), CallError>(()) };
+let is_complete = async || {
+let index = run.monitor().committed.index;
+has_caught_up(run, index)?;
+match run.roster().membership {
+it if it.stage != Stage::Joint && it.learners().both(usable(run)).is_empty() => Ok(()),
+it => Err(format!("the membership is {it:?}")), } };
+let rescue = async { loop { sleep(50 * POLL).await; rescue_stranded(run, usable(run)); } };
+let heal = async {
+eventually(Unavailable, "a write and the correction of all addresses", correct).await?;
+eventually(LaggingFollower, "all members to catch up", is_complete).await };
+    tokio::select! {
+        biased;
+        healed = heal => healed,
+        never = rescue => never,
+    }
 }
 
 pub(super) fn has_caught_up(run: &Run, index: Index) -> Result<(), String> {
@@ -148,21 +161,7 @@ pub(super) fn has_caught_up(run: &Run, index: Index) -> Result<(), String> {
     })
 }
 
-/// Restarts all nodes when the addresses that they have left no longer exist, and reads all keys.
+/// Cuts the power of all nodes, and reads all keys.
 pub(super) async fn restart_and_audit(run: &Run) -> Option<()> {
-    // The nodes store their rosters meanwhile.
-    sleep(Duration::from_millis(200)).await;
-    let (roster, first) = (run.roster(), run.cluster.addresses.iter().cloned());
-    let left = first.filter(|address| roster.current().all(|(_, it)| it.address != *address));
-    let _withdrawn = Undo::all(left.map(pipe::withdraw));
-    power_cycle(&run.cluster);
-    eventually(Unavailable, "a backup after a restart", async || {
-        check_backup(run).await
-    })
-    .await?;
-    let index = run.monitor().committed.index;
-    eventually(LaggingFollower, "all members to restart", async || {
-        has_caught_up(run, index)
-    })
-    .await
-}
+power_cycle(&run.cluster); heal_all(run).await?;
+eventually(Unavailable, "a backup after a restart", async || check_backup(run).await).await }

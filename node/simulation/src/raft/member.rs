@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use quorate::protocol::Protocol;
 use quorate::raft::{Message, Output, State};
-use quorate_node::key_value::{self, Map, MemberSettings, PROTOCOL, StartError, Startup};
+use quorate_node::key_value::{self, Located, Map, MemberSettings, PROTOCOL, StartError, Startup};
 use quorate_node::runtime::{Assembly, Service, Site};
 use quorate_node::transport::Peers;
 
@@ -77,7 +77,8 @@ impl MemberBoot {
         }
         let (store, roster) = startup.open(true).await?;
         let mut member = startup.locate(store, roster, None)?;
-        let listener = startup.listen(&mut member).await?;
+        let note = |member: &Located| { let roster = Arc::new(member.newest_roster().clone()); lock(&shared.monitor).rosters.insert(me, roster); };
+note(&member); let listener = startup.listen(&mut member).await?; note(&member);
         let store = member.into_store(&mut settings);
         Ok((boot.site_with(PROTOCOL, store, listener), settings))
     }

@@ -31,7 +31,9 @@ pub(super) struct View {
 #[derive(Default)]
 pub(super) struct Monitor {
     pub(super) roster: Option<Arc<Roster>>,
-    pub(super) views: BTreeMap<ProcessId, View>,
+    /// The newest roster that the latest process of each node has known.
+pub(super) rosters: BTreeMap<ProcessId, Arc<Roster>>,
+pub(super) views: BTreeMap<ProcessId, View>,
     /// The latest term that has had a leader, and that leader.
     pub(super) leader: (Term, u16),
     pub(super) committed: Position,
@@ -175,8 +177,8 @@ where
             .as_ref()
             .is_none_or(|it| it.version < roster.version)
         {
-            monitor.roster = Some(roster);
-        }
+            monitor.roster = Some(Arc::clone(&roster)); }
+if monitor.rosters.get(&self.me).is_none_or(|it| it.version < roster.version) { monitor.rosters.insert(self.me, roster); }
         let (view, last) = (
             monitor.views.entry(self.me).or_default(),
             state.log.last().index,

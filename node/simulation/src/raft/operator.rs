@@ -1,6 +1,5 @@
 //! The operator of the key-value store, who also makes mistakes.
 
-use std::future::pending;
 use std::rc::Rc;
 
 use fastrand::Rng;
@@ -105,8 +104,7 @@ impl Run {
                 let old = self.roster().address(node).cloned();
                 self.change(Change::SetAddress { node, address }).await?;
                 count(Event::Moved);
-                let _withdrawn = old.filter(|_| rng.bool()).map(pipe::withdraw);
-                pending::<()>().await;
+                if let Some(old) = old.filter(|_| rng.bool()) { self.shared.withdrawn.borrow_mut().insert(old.clone(), pipe::withdraw(old)); }
             }
             Command::Transfer => {
                 self.client()

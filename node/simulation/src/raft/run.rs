@@ -12,7 +12,7 @@ use quorate_node::key_value::Client;
 use super::monitor::Monitor;
 use crate::cluster::{CLUSTER, Cluster};
 use crate::workload::Workload;
-use crate::world::machine::Machine;
+use crate::world::machine::{Machine, Undo};
 use crate::world::pipe::{self, lock};
 
 /// The time after which the operator or a check gives up a request.
@@ -23,7 +23,9 @@ pub(super) struct Shared {
     pub(super) monitor: Arc<Mutex<Monitor>>,
     /// The contents of `cluster.members.json` on each machine.
     pub(super) roster_files: RefCell<BTreeMap<Machine, Arc<Roster>>>,
-    addresses: Cell<u16>,
+    /// The addresses that members have left, and that no machine has any longer.
+pub(super) withdrawn: RefCell<BTreeMap<Address, Undo>>,
+addresses: Cell<u16>,
 }
 
 #[derive(Clone)]

@@ -1,0 +1,85 @@
+//! Planted bugs in simulated nodes of the key-value store.
+
+use std::time::Duration;
+
+use libtest_mimic::{Failed, Trial};
+use quorate::roster::Rules;
+use quorate_simulation::Violation::{self, *};
+use quorate_simulation::harness::{self, Defects};
+use quorate_simulation::{Outcome, Plan, Protocol};
+
+use super::reverted::{BindsListedAddress, MovesRace, SkipsDisplacedVoter, WipedFounderServes};
+use super::search::first_seed;
+use crate::node::{Bug, creating_store, plant};
+
+const PLANTED: [(Bug, Violation); 11] = [
+    (Bug::TellsBeforeItIsDurable, LostWrite),
+    (Bug::LosesItsVote, DoubleVote),
+    (Bug::ReadsWithoutQuorum, InconsistentHistory),
+    (Bug::SnapshotsLackSessions, InconsistentHistory),
+    (Bug::ReplacedLogsEndAtTheSnapshot, LostWrite),
+    (Bug::NeverSyncs, LostWrite),
+    (Bug::AcceptsAnyDisk, InconsistentHistory),
+    (Bug::LacksExtensions, DeposedLeader),
+    (Bug::LacksExtensions, DeafLeaderStays),
+    (Bug::RestartsTransfers, LaggingFollower),
+    (Bug::PromotesEarly, EarlyPromotion),
+];
+
+const REVERTED: [(&str, &dyn Rules, Violation); 4] = [
+    ("WipedFounderServes", &WipedFounderServes, LostWrite),
+    ("SkipsDisplacedVoter", &SkipsDisplacedVoter, Unavailable),
+    ("MovesRace", &MovesRace, Unavailable),
+    ("BindsListedAddress", &BindsListedAddress, LaggingFollower),
+];
+
+fn run_with_bug(plan: Plan, bug: Bug) -> Outcome {
+    let mut defects = Defects::default();
+    defects.ignores_syncs_after = (bug == Bug::NeverSyncs).then_some(Duration::from_secs(1));
+    let scenario = harness::raft(plan.clone(), move |boot| {
+        Box::pin(async move {
+            let (site, settings) = creating_store(bug, boot.site()).await?;
+            boot.run(plant(bug, site, settings).await?).await
+        })
+    });
+    harness::simulate(plan.seed, defects, scenario)
+}
+
+fn run_with_rules(plan: Plan, rules: &'static dyn Rules) -> Outcome {
+    let mut defects = Defects::default();
+    defects.roster_rules = Some(rules);
+    harness::simulate(
+        plan.seed,
+        defects,
+        harness::raft(plan, harness::serve_member),
+    )
+}
+
+fn trial(
+    bug: &str,
+    expected: Violation,
+    run: impl Fn(Plan) -> Outcome + Send + Sync + 'static,
+) -> Trial {
+    let test = move || -> Result<(), Failed> {
+        let plan = |seed| Plan::new(seed, Protocol::Raft);
+        let seed = first_seed(|seed| run(plan(seed)).violations.remove(&expected))?;
+        assert_eq!(quorate_simulation::run(&plan(seed)).violations, [].into());
+        Ok(())
+    };
+    Trial::test(
+        format!("the simulation finds {bug} in Raft as {expected:?}"),
+        test,
+    )
+}
+
+pub fn trials() -> Vec<Trial> {
+    let planted = PLANTED.map(|(bug, expected)| {
+        trial(&format!("{bug:?}"), expected, move |plan| {
+            run_with_bug(plan, bug)
+        })
+    });
+    let reverted = REVERTED.map(|(name, rules, expected)| {
+        trial(name, expected, move |plan| run_with_rules(plan, rules))
+    });
+    planted.into_iter().chain(reverted).collect()
+}
