@@ -108,6 +108,20 @@ impl Peering {
         in_files.or(self.roster.address(self.me))
     }
 
+    /// Adopts a newer roster in which a starting node has found another address for itself. Peers
+    /// may have missed the move too, and dial that address only after a greeting has named it.
+    ///
+    /// During a relocation, a roster file may have addresses that are not committed.
+    pub fn on_start(&mut self, found: &Roster) {
+        if self.relocation.is_none()
+            && found.version > self.committed.version
+            && found.disk(self.me) == Some(&self.disk)
+            && found.address(self.me) != self.committed.address(self.me)
+        {
+            self.adopt(Arc::new(found.clone()));
+        }
+    }
+
     /// Adopts the roster of the applied state, if that is newer.
     pub fn on_applied(&mut self, changes: &Changes) {
         if changes.version() > self.committed.version {

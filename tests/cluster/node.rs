@@ -1,8 +1,10 @@
 //! A node of the key-value store, with a bug or without.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use quorate::protocol::{Effect, ProcessId};
 use quorate::raft::{
     self, Chunk, Durable, Extensions, Published, Raft, Role, Rules, Sessions, Snapshot, State,
@@ -205,12 +207,16 @@ pub async fn creating_store<T>(bug: Bug, start: impl Future<Output = T>) -> T {
     if bug != Bug::AcceptsAnyDisk {
         return start.await;
     }
+    let mut start = pin!(start);
+    // A new store draws its incarnation from this generator. A first node does so before it waits.
     let seed = fastrand::u64(..);
-    // A new store draws its incarnation from this generator.
     fastrand::seed(0);
-    let started = start.await;
+    let started = start.as_mut().now_or_never();
     fastrand::seed(seed);
-    started
+    match started {
+        Some(started) => started,
+        None => start.await,
+    }
 }
 
 /// Runs until it is killed.

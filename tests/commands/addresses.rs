@@ -7,6 +7,7 @@ use std::{fs, thread};
 use quorate::protocol::ProcessId;
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Change, Client};
+use quorate_node::storage::FILE_NAME;
 
 use crate::cluster::Cluster;
 use crate::data_loss::refusal;
@@ -179,6 +180,21 @@ fn a_node_that_was_moved_while_it_was_down_starts_although_its_peers_have_no_lea
     let _peer = cluster.start_without_roster(0, &cluster.addresses()[0].to_string());
     let _moved = cluster.start_without_roster(2, &address);
     cluster.rows("put key value");
+}
+
+#[test]
+fn a_node_whose_roster_file_has_moved_it_tells_peers_that_have_missed_the_move() {
+    let cluster = Cluster::made(&[]);
+    // This copy stands for a follower that has not learned of the commit.
+    let unaware = cluster.data().with_file_name("unaware");
+    fs::create_dir(&unaware).unwrap();
+    fs::copy(cluster.node(1).join(FILE_NAME), unaware.join(FILE_NAME)).unwrap();
+    let (nodes, address) = (vec![cluster.start(0), cluster.start(1)], free_address());
+    cluster.set_address(2, &address);
+    stop_all(nodes);
+    let mut peer = Running::start(serve(&cluster.file_without_roster(), 1, &unaware));
+    let _moved = cluster.start(2);
+    peer.says(&format!("connected to peer peer=2 address={address}"));
 }
 
 #[test]

@@ -23,6 +23,7 @@ mod promises;
 mod promotion;
 mod recover;
 mod registers;
+mod simulate;
 mod status;
 mod surroundings;
 mod tls;

@@ -76,7 +76,7 @@ impl Cluster {
     /// Copies the cluster file to a directory that has no roster file. Returns the copy's path.
     pub fn file_without_roster(&self) -> PathBuf {
         let directory = self.data().with_file_name("elsewhere");
-        fs::create_dir(&directory).unwrap();
+        fs::create_dir_all(&directory).unwrap();
         let copy = directory.join("cluster.toml");
         fs::copy(self.file(), &copy).unwrap();
         copy

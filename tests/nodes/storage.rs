@@ -605,3 +605,8 @@ fn a_log_that_is_replaced_has_the_fewest_records_of_the_same_fold() {
     read(&store)[0].iter().for_each(|record| left.apply(record));
     assert_eq!(size(&left, |_| false).expect("it can be encoded"), short);
 }
+
+const _: () = {
+    const fn is_unwind_safe<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
+    is_unwind_safe::<Store>();
+};

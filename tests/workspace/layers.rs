@@ -22,7 +22,10 @@ const SYSTEM: [&str; 7] = [
 ];
 
 const NODE: [&str; 15] = [
-    "locks", "environment", "backoff", "compatibility",
+    "locks",
+    "environment",
+    "backoff",
+    "compatibility",
     "network_error",
     "tls",
     "storage",

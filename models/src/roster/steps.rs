@@ -308,10 +308,11 @@ impl Cluster {
                 Store::new(world.new_disk(node), Arc::new(roster))
             }
         };
-        let peering = store.peering(node);
-        let address = peering.address_at_start(&self.rules, file.as_deref().unwrap_or(&self.first));
+        let (peering, in_files) = (store.peering(node), file.as_deref().unwrap_or(&self.first));
+        let address = peering.address_at_start(&self.rules, in_files);
         if let Some(address) = address.filter(|address| world.can_bind(node, address)) {
-            let process = Process::start(&self.server, node, &store, address.clone());
+            let mut process = Process::start(&self.server, node, &store, address.clone());
+            process.peering.on_start(in_files);
             self.set_host(world, node, Host::Running(process));
         }
     }

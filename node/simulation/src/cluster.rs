@@ -41,6 +41,10 @@ pub enum Exit {
     DataLoss(String),
     /// The store has failed in another way.
     Disk(String),
+    /// The node has found that its store is not the cluster's.
+    OtherDisk,
+    /// A worker has caught a panic.
+    Panicked,
     /// Any other error.
     Failed(String),
 }
@@ -48,8 +52,12 @@ pub enum Exit {
 impl From<runtime::Error> for Exit {
     fn from(error: runtime::Error) -> Self {
         match &error {
+            runtime::Error::Storage(it) if matches!(**it, storage::Error::Panicked) => {
+                Self::Panicked
+            }
             runtime::Error::Storage(it) if it.is_data_loss() => Self::DataLoss(it.to_string()),
             runtime::Error::Storage(it) => Self::Disk(it.to_string()),
+            runtime::Error::Contradicted { .. } => Self::OtherDisk,
             _ => Self::Failed(error.to_string()),
         }
     }
@@ -100,7 +108,8 @@ impl Node {
         match exit {
             Exit::Retry(_) => {}
             Exit::Disk(_) if has_disk_failed => count(Event::DiskError),
-            _ if self.is_wiped.get() => {
+            Exit::Panicked => violate(Violation::Panic, format!("a worker of node {}", self.id)),
+            Exit::OtherDisk | Exit::DataLoss(_) if self.is_wiped.get() => {
                 count(Event::WipedNodeRefused);
                 until(|| !self.is_wiped.get()).await;
             }
@@ -112,8 +121,11 @@ impl Node {
                 count(Event::DamageDetected);
                 self.is_retired.set(true);
             }
-            Exit::DataLoss(why) | Exit::Disk(why) | Exit::Failed(why) => {
-                violate(Violation::NodeFailure, format!("node {}: {why}", self.id));
+            _ => {
+                violate(
+                    Violation::NodeFailure,
+                    format!("node {}: {exit:?}", self.id),
+                );
                 self.is_retired.set(true);
             }
         }

@@ -27,10 +27,10 @@ macro_rules! events {
 }
 
 events! {
-    Operation: "operation completed",
+    Operation: "operation on a key completed",
     UnknownOutcome: "write with an unknown outcome",
     Crash: "crash",
-    PowerCutInWrite: "power cut during a write",
+    CrashInWrite: "crash during a write",
     CrashInStart: "crash during a start",
     CleanStop: "clean stop",
     DiskError: "node stopped by a disk error",
@@ -59,6 +59,10 @@ events! {
     Removed: "removed node stopped",
     Transferred: "leadership transferred",
     Backup: "backup checked",
+    Unhealed: "node left out of the majority",
+    DeafLeader: "deaf leader checked",
+    AbsentFollower: "absent follower checked",
+    SlowFollower: "slow follower checked",
     ContendedRegister: "register taken by another write",
     Prepared: "transaction prepared",
     CrashInDoubt: "crash of a shard in doubt",

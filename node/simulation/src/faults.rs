@@ -22,6 +22,7 @@ pub(crate) enum Kind {
     Kill,
     PowerCut,
     Blackout,
+    InterruptStart,
     Isolate,
     Split,
     Deafen,
@@ -58,7 +59,7 @@ pub(crate) enum Command {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Target {
     Any,
-    /// The latest leader of Raft, and otherwise the first node.
+    /// The latest leader of Raft.
     Leader,
     /// The node at which this event occurs next.
     After(Event),
@@ -96,6 +97,7 @@ impl Fault {
             Kind::FullDisk => format!("fill the disk of {node}"),
             Kind::FailingDisk => format!("fail writes and syncs of {node}"),
             Kind::Wipe => format!("start {node} on an empty disk"),
+            Kind::InterruptStart => return format!("crash {node} during a start"),
             Kind::DamageDisk => return format!("flip a bit on the disk of {node}"),
             Kind::Operator(command) => return command.describe(node),
         })
@@ -115,7 +117,7 @@ impl Command {
             Self::Cancel => "cancel the next addition or replacement".to_owned(),
             Self::Move => format!("move {node}"),
             Self::MoveWrongly => format!("move {node} to a wrong address"),
-            Self::Transfer => format!("transfer leadership to {node}"),
+            Self::Transfer => format!("transfer leadership, to {node} or without a target"),
             Self::Backup => "take a backup".to_owned(),
         }
     }

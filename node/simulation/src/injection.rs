@@ -9,7 +9,9 @@ use futures_util::future::join_all;
 use quorate_node::environment::{sleep, timeout};
 
 use crate::cluster::{Cluster, Node, until};
+use crate::events::Event;
 use crate::faults::{Command, Fault, Kind, Target};
+use crate::outcome::count;
 use crate::settings::pick;
 use crate::world::disk::Condition::{Fails, NearlyFull, Slow};
 use crate::world::machine::{FIRST_CLIENT, HARNESS, MACHINES, Machine, OPERATOR, Undo};
@@ -17,15 +19,15 @@ use crate::world::network::Condition::{Delayed, Partitioned};
 use crate::world::network::{Link, links_of};
 use crate::world::{clock, disk, network, scheduler, triggers};
 
-/// How long a power cut waits for a write that it can interrupt.
+/// How long a crash waits for a write that it can interrupt.
 const FUSE: Duration = Duration::from_millis(50);
 
 /// The parts of faults that depend on the protocol. The defaults suit fixed members.
 pub(crate) trait Subject: Clone + 'static {
     fn cluster(&self) -> &Rc<Cluster>;
 
-    fn leader(&self) -> Machine {
-        0
+    fn leader(&self) -> Option<Machine> {
+        None
     }
 
     /// Whether a majority remains if one more node loses its data.
@@ -86,10 +88,13 @@ pub(crate) async fn inject_all(subject: &impl Subject) {
 async fn choose(subject: &impl Subject, target: Target, rng: &mut Rng) -> Option<Rc<Node>> {
     let id = match target {
         Target::Any => rng.choice(subject.cluster().nodes())?.id,
-        Target::Leader => subject.leader(),
-        Target::After(event) => triggers::next(event).await,
+        Target::Leader => subject.leader()?,
+        Target::After(event) => {
+            let id = triggers::next(event).await;
+            sleep(subject.cluster().plan.settings.disk_latency * pick(rng, &[0, 0, 1, 3])).await;
+            id
+        }
     };
-    sleep(subject.cluster().plan.settings.disk_latency * pick(rng, &[0, 0, 1, 3])).await;
     subject.cluster().node(id)
 }
 
@@ -106,7 +111,8 @@ async fn inject(
             node.stop.borrow().iter().for_each(|stop| stop.cancel());
             node.hold()
         }
-        Kind::Kill => node.kill(),
+        Kind::Kill if rng.bool() => node.kill(),
+        Kind::Kill => crash_in_write(&node, rng.u32(..12), scheduler::kill).await,
         Kind::PowerCut => cut_power(&node, rng.u32(..12)).await,
         Kind::Blackout => Undo::all(
             join_all(
@@ -117,6 +123,11 @@ async fn inject(
             )
             .await,
         ),
+        Kind::InterruptStart => {
+            scheduler::kill(id);
+            interrupt_start(id, rng).await;
+            return Some(());
+        }
         Kind::Isolate => network::impose(Partitioned, peer_links(id)),
         Kind::Split => network::impose(Partitioned, split(cluster, rng)),
         Kind::Deafen => network::impose(Partitioned, peer_links(id).filter(|(_, to)| *to == id)),
@@ -147,19 +158,31 @@ async fn inject(
     };
     sleep(fault.duration).await;
     drop(undo);
-    if fault.kind == Kind::PowerCut && rng.u8(..4) == 0 {
-        let _during_recovery = disk::cut_power_after(id, rng.u32(..30));
-        sleep(FUSE).await;
+    if matches!(fault.kind, Kind::Kill | Kind::PowerCut) && rng.u8(..4) == 0 {
+        interrupt_start(id, rng).await;
     }
     Some(())
 }
 
-/// Cuts the power during a write, if there is one soon. The machine then responds to nothing.
-async fn cut_power(node: &Rc<Node>, changes: u32) -> Undo {
-    let (hold, _fuse) = (node.hold(), disk::cut_power_after(node.id, changes));
-    // An idle node loses its power after the timeout.
+/// Crashes a node that is about to create or recover its store.
+async fn interrupt_start(node: Machine, rng: &mut Rng) {
+    let crash = pick::<disk::Crash>(rng, &[scheduler::kill, disk::cut_power]);
+    let _fuse = disk::crash_after(node, rng.u32(..40), crash);
+    sleep(FUSE).await;
+}
+
+/// Crashes a node during a write if there is one soon, and keeps it down.
+async fn crash_in_write(node: &Rc<Node>, changes: u32, crash: disk::Crash) -> Undo {
+    let (hold, _fuse) = (node.hold(), disk::crash_after(node.id, changes, crash));
+    // An idle node crashes after the timeout.
     let _ = timeout(FUSE, until(|| node.stop.borrow().is_none())).await;
-    disk::cut_power(node.id);
+    crash(node.id);
+    hold
+}
+
+/// A machine without power does not even refuse connections.
+async fn cut_power(node: &Rc<Node>, changes: u32) -> Undo {
+    let hold = crash_in_write(node, changes, disk::cut_power).await;
     Undo::all([hold, network::impose(Partitioned, links_of(node.id))])
 }
 
@@ -211,6 +234,7 @@ fn wipe(subject: &impl Subject, node: Rc<Node>, rng: &mut Rng) -> Option<Undo> {
 
 /// Kills, pauses or partitions a node that is not among the healed majority.
 pub(crate) fn disable(node: &Rc<Node>) -> Undo {
+    count(Event::Unhealed);
     let (how, undo) = match fastrand::u8(..3) {
         0 => ("down", node.kill()),
         1 => ("paused", scheduler::pause(node.id)),

@@ -42,6 +42,8 @@ pub mod harness {
     pub use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
     pub use crate::injection::inject_faults;
     pub use crate::raft::{MemberBoot, scenario as raft, serve as serve_member};
+    pub use crate::world::disk::{crash_after, cut_power};
+    pub use crate::world::scheduler::kill;
     pub use crate::world::{Defects, simulate};
 }
 

@@ -12,11 +12,12 @@ use crate::outcome::Outcome;
 use crate::settings::{Settings, pick};
 
 /// The faults of machines and links, which apply to every protocol.
-const COMMON: [Kind; 17] = [
+const COMMON: [Kind; 18] = [
     Kind::Stop,
     Kind::Kill,
     Kind::PowerCut,
     Kind::Blackout,
+    Kind::InterruptStart,
     Kind::Isolate,
     Kind::Split,
     Kind::Deafen,
@@ -28,19 +29,53 @@ const COMMON: [Kind; 17] = [
     Kind::SlowDisk,
     Kind::NearlyFullDisk,
     Kind::FullDisk,
-    Kind::FailingDisk, Kind::Wipe];
+    Kind::FailingDisk,
+    Kind::Wipe,
+];
 
 /// Kinds of faults that are dangerous together, and the event at which some of them strike.
 const THEMES: [(&[Kind], Event); 5] = {
-use Command::{AbandonReplacement, Add, Cancel, Move, MoveWrongly, Remove, Replace, ReplaceLost, Transfer};
-use Kind::{Blackout, Clog, CutLink, DamageDisk, FailingDisk, Isolate, Kill, Operator, Pause, PowerCut, SlowDisk, Wipe};
-[
-(&[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)], Event::Vote),
-(&[PowerCut, SlowDisk, FailingDisk, DamageDisk, Operator(ReplaceLost)], Event::SnapshotChunk),
-(&[Wipe, Isolate, Pause, Operator(Add)], Event::Vote),
-(&[Kill, Isolate, Operator(Move), Operator(MoveWrongly)], Event::Vote),
-(&[PowerCut, Isolate, Operator(Add), Operator(Remove), Operator(Replace), Operator(AbandonReplacement), Operator(Cancel)], Event::JointConfiguration),
-] };
+    use Command::{
+        AbandonReplacement, Add, Cancel, Move, MoveWrongly, Remove, Replace, ReplaceLost, Transfer,
+    };
+    use Kind::{
+        Blackout, Clog, CutLink, DamageDisk, FailingDisk, Isolate, Kill, Operator, Pause, PowerCut,
+        SlowDisk, Wipe,
+    };
+    [
+        (
+            &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
+            Event::Vote,
+        ),
+        (
+            &[
+                PowerCut,
+                SlowDisk,
+                FailingDisk,
+                DamageDisk,
+                Operator(ReplaceLost),
+            ],
+            Event::SnapshotChunk,
+        ),
+        (&[Wipe, Isolate, Pause, Operator(Add)], Event::Vote),
+        (
+            &[Kill, Isolate, Operator(Move), Operator(MoveWrongly)],
+            Event::Vote,
+        ),
+        (
+            &[
+                PowerCut,
+                Isolate,
+                Operator(Add),
+                Operator(Remove),
+                Operator(Replace),
+                Operator(AbandonReplacement),
+                Operator(Cancel),
+            ],
+            Event::JointConfiguration,
+        ),
+    ]
+};
 
 /// The protocol of the simulated nodes.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -60,7 +95,8 @@ impl Protocol {
 
     /// The protocol of a seed, unless the user chooses one. Raft has three seeds in five.
     pub fn of_seed(seed: u64) -> Self {
-        match seed % 5 {
+        // Not a remainder, which would give some shards only one protocol.
+        match Rng::with_seed(seed).u8(..5) {
             3 => Self::Paxos,
             4 => Self::TwoPhaseCommit,
             _ => Self::Raft,
@@ -111,7 +147,7 @@ impl Protocol {
         if self != Self::TwoPhaseCommit && loses_data {
             kinds.push(Kind::DamageDisk);
         }
-        
+
         if self == Self::Raft {
             kinds.extend(
                 [Add, Replace, AbandonReplacement, Move, Transfer, Backup].map(Kind::Operator),
@@ -149,11 +185,19 @@ impl Plan {
         let mut kinds = protocol.kinds(rng.bool());
         rng.shuffle(&mut kinds);
         let mut triggers = protocol.triggers().to_vec();
-if protocol == Protocol::Raft && rng.bool() {
-let (theme, trigger) = pick(rng, &THEMES);
-kinds.retain(|kind| theme.contains(kind)); triggers = vec![trigger];
-} else { kinds.truncate(pick(rng, &[3, 6, 12, 30])); }
-let longest = pick(rng, &[1000, 3000, 8000]);
+        if protocol == Protocol::Raft && rng.bool() {
+            let (theme, trigger) = pick(rng, &THEMES);
+            kinds.retain(|kind| theme.contains(kind));
+            triggers = vec![trigger];
+        } else {
+            kinds.truncate(pick(rng, &[3, 6, 12, 30]));
+        }
+        let leader = if protocol == Protocol::Raft {
+            Target::Leader
+        } else {
+            Target::Any
+        };
+        let longest = pick(rng, &[1000, 3000, 8000]);
         let mut faults = Vec::new();
         let mut at = Duration::ZERO;
         for _ in 0..rng.u64(1..=2 * period.as_secs()) {
@@ -162,12 +206,25 @@ let longest = pick(rng, &[1000, 3000, 8000]);
                 0 if !faults.is_empty() => at + Duration::from_millis(pick(rng, &[0, 5, 50, 300])),
                 _ => period * rng.u32(..1000) / 1000,
             };
-            let (trigger, limit) = (pick(rng, &triggers), pick(rng, &[30, 500, longest, longest]));
-faults.push(Fault {
+            let (trigger, limit) = (
+                pick(rng, &triggers),
+                pick(rng, &[30, 500, longest, longest]),
+            );
+            faults.push(Fault {
                 at,
                 duration: Duration::from_millis(rng.u64(1..limit)),
                 kind: pick(rng, &kinds),
-                target: pick(rng, &[Target::Any, Target::Leader, Target::After(trigger)]),
+                target: pick(rng, &[Target::Any, leader, Target::After(trigger)]),
+                seed: rng.u64(..),
+            });
+        }
+        // A store is created only once, so random times would seldom hit its creation.
+        for _ in 0..pick(rng, &[0, 0, settings.nodes]) {
+            faults.push(Fault {
+                at: Duration::ZERO,
+                duration: Duration::ZERO,
+                kind: Kind::InterruptStart,
+                target: Target::Any,
                 seed: rng.u64(..),
             });
         }
@@ -184,6 +241,10 @@ faults.push(Fault {
     /// The faults and the violations of a run in words, and the command that repeats it.
     pub fn report(&self, outcome: &Outcome) -> String {
         let mut lines = vec![format!("{self}, trace {:016x}", outcome.digest)];
+        lines.push(format!(
+            "Planned faults, which end at {} s at the latest:",
+            self.period.as_secs()
+        ));
         lines.extend(
             self.faults
                 .iter()

@@ -55,11 +55,16 @@ impl FileSystem for OsFiles {
     }
 
     fn sync_directory(&self, directory: &Path) -> io::Result<()> {
-        File::open(directory)?.sync_all()?;
-        match directory.canonicalize()?.parent() {
-            Some(parent) => File::open(parent)?.sync_all(),
-            None => Ok(()),
+        let device = directory.metadata()?.dev();
+        // Any number of its ancestors may have been created with it.
+        for ancestor in directory.canonicalize()?.ancestors() {
+            match File::open(ancestor) {
+                Ok(file) if file.metadata()?.dev() == device => file.sync_all()?,
+                Err(error) if error.kind() != io::ErrorKind::PermissionDenied => return Err(error),
+                _ => break,
+            }
         }
+        Ok(())
     }
 
     fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn Disk>> {

@@ -4,6 +4,7 @@ use std::future::pending;
 use std::time::{Duration, Instant};
 
 use futures_util::future::Either;
+use tokio::task::coop::unconstrained;
 use tokio::time::{Instant as Deadline, Sleep};
 
 use super::simulator::{Pending, simulator};
@@ -16,7 +17,8 @@ pub struct Elapsed;
 
 /// The time on this machine's clock.
 pub fn now() -> Instant {
-    simulator().map_or_else(Instant::now, |simulator| simulator.now())
+    // Tokio's clock, because a user's test may have paused it.
+    simulator().map_or_else(|| Deadline::now().into(), |simulator| simulator.now())
 }
 
 /// The time since an instant. It is zero if the instant is in the future.
@@ -60,7 +62,8 @@ async fn before<F: Future>(timer: Timer, future: F) -> Result<F::Output, Elapsed
     tokio::select! {
         biased;
         output = future => Ok(output),
-        () = timer => Err(Elapsed),
+        // The future may have used up the task's budget.
+        () = unconstrained(timer) => Err(Elapsed),
     }
 }
 

@@ -32,6 +32,8 @@ pub struct MemberSettings {
     /// The address of the listener, and the version of the roster that has it. The listener follows
     /// later rosters. With `None`, it stays where it is.
     pub listens_at: Option<(Address, u64)>,
+    /// The newest roster that the node has found while it started.
+    pub(super) found: Option<Roster>,
 }
 
 impl Default for MemberSettings {
@@ -51,6 +53,7 @@ impl Default for MemberSettings {
             relocation: None,
             allows_remote: false,
             listens_at: None,
+            found: None,
         }
     }
 }
@@ -79,6 +82,9 @@ pub async fn assemble(
     };
     let (disks, disk) = (roster.first_disks(), site.store.incarnation()?);
     let peers = Peers::relocating(site.me, disk, roster, settings.relocation);
+    if let Some(found) = &settings.found {
+        peers.on_start(found);
+    }
     let mut peers = peers.with_remote(settings.allows_remote);
     if let Some((address, version)) = settings.listens_at {
         peers = peers.with_listener_since(address, version);

@@ -131,11 +131,12 @@ impl Client {
     }
 
     /// The newest roster that the client finds while it looks for a leader.
-pub(super) async fn find_roster(&self) -> Option<Roster> {
-let of_leader = self.overview().await.map(|overview| overview.roster);
-self.router.roster().or(of_leader.ok()) }
+    pub(super) async fn find_roster(&self) -> Option<Roster> {
+        let of_leader = self.overview().await.map(|overview| overview.roster);
+        self.router.roster().or(of_leader.ok())
+    }
 
-/// Runs a request, such as [`Client::status`], for each member at once. If the responses reveal
+    /// Runs a request, such as [`Client::status`], for each member at once. If the responses reveal
     /// other members, runs it again for those.
     pub async fn ask_members<T>(
         &self,

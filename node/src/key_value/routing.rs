@@ -21,12 +21,16 @@ pub(super) struct Router {
 #[derive(Debug)]
 struct Known {
     /// The latest roster, once the members have changed.
-roster: Option<Roster>,
+    roster: Option<Roster>,
     /// Never empty.
     members: BTreeSet<ProcessId>,
 }
 
-impl Known { fn version(&self) -> u64 { self.roster.as_ref().map_or(0, |roster| roster.version) } }
+impl Known {
+    fn version(&self) -> u64 {
+        self.roster.as_ref().map_or(0, |roster| roster.version)
+    }
+}
 
 /// A call in the encoding that a node understands.
 struct Encoded<'a> {
@@ -74,9 +78,11 @@ impl Router {
         known.version() >= roster.version
     }
 
-    pub(super) fn roster(&self) -> Option<Roster> { self.known().roster.clone() }
+    pub(super) fn roster(&self) -> Option<Roster> {
+        self.known().roster.clone()
+    }
 
-pub(super) fn members(&self) -> Vec<(ProcessId, Address)> {
+    pub(super) fn members(&self) -> Vec<(ProcessId, Address)> {
         let member = |node: &ProcessId| Some((*node, self.calls.address(*node)?));
         self.known().members.iter().filter_map(member).collect()
     }

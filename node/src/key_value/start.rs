@@ -175,7 +175,11 @@ impl<'a> Startup<'a> {
         let mut bound = listen(&member.address, self.allows_remote).await;
         if bound.is_err() && member.roster.current().count() > 1 {
             let client = self.client(MOVE_PATIENCE).with_roster(&member.roster);
-            if let Some(roster) = client.find_roster().await && roster.version > member.newest.version && let Some(address) = roster.address(self.me) { (member.address, member.newest) = (address.clone(), roster);
+            if let Some(roster) = client.find_roster().await
+                && roster.version > member.newest.version
+                && let Some(address) = roster.address(self.me)
+            {
+                (member.address, member.newest) = (address.clone(), roster);
                 bound = listen(&member.address, self.allows_remote).await;
             }
         }
@@ -291,6 +295,7 @@ impl Located {
     pub fn into_store(self, settings: &mut MemberSettings) -> Store {
         (settings.joined, settings.relocation) = (self.joined, self.relocation);
         settings.listens_at = Some((self.address, self.newest.version));
+        settings.found = Some(self.newest);
         self.store
     }
 }

@@ -43,10 +43,9 @@ pub(super) fn abandon(directory: &Path) -> Result<(), Error> {
     Ok(file_system().remove(&directory.join(UNFINISHED))?)
 }
 
-/// Gives the file of a store its name, durably.
+/// Gives the file of a store its name.
 pub(super) fn finish(directory: &Path) -> Result<(), Error> {
-    file_system().rename(&directory.join(UNFINISHED), &directory.join(FILE_NAME))?;
-    Ok(file_system().sync_directory(directory)?)
+    Ok(file_system().rename(&directory.join(UNFINISHED), &directory.join(FILE_NAME))?)
 }
 
 /// The file of a store that there is.

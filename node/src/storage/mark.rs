@@ -11,6 +11,7 @@
 //! which is seeded with the hash of the store's incarnation.
 
 use std::io;
+use std::panic::AssertUnwindSafe;
 use std::path::Path;
 
 use twox_hash::XxHash3_64;
@@ -33,7 +34,8 @@ pub(super) struct Progress {
 #[derive(Debug)]
 pub(super) struct Mark {
     /// `None` after a failure. The store then works without a mark, for example on a full disk.
-    file: Option<Box<dyn Disk>>,
+    /// The wrapper keeps [`Store`](super::Store) unwind-safe.
+    file: Option<AssertUnwindSafe<Box<dyn Disk>>>,
     seed: u64,
 }
 
@@ -41,7 +43,7 @@ impl Mark {
     pub(super) fn new(directory: &Path, incarnation: &Incarnation) -> Self {
         let file = file_system().open(&directory.join(MARK_FILE_NAME), Access::Create);
         Self {
-            file: file.inspect_err(warn).ok(),
+            file: file.inspect_err(warn).ok().map(AssertUnwindSafe),
             seed: seed(incarnation),
         }
     }

@@ -45,6 +45,7 @@ use redb::{Builder, Database, ReadableDatabase, ReadableTable, Table, TableDefin
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::environment::file_system;
 use batch::Write;
 use integrity::{Integrity, VerifiedDisk};
 use mark::{Mark, Progress};
@@ -272,7 +273,8 @@ impl Store {
         let mut mark = Mark::new(directory, &self.incarnation()?);
         mark.write(self.progress());
         self.mark = Some(mark);
-        Ok(())
+        // At every start, because the process that named the file may have ended before this sync.
+        Ok(file_system().sync_directory(directory)?)
     }
 
     fn progress(&self) -> Progress {

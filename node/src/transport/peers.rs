@@ -183,6 +183,10 @@ impl Peers {
         });
     }
 
+    pub(crate) fn on_start(&self, found: &Roster) {
+        self.update(|peering| peering.on_start(found));
+    }
+
     pub(crate) fn on_applied(&self, changes: &Changes) {
         self.update(|peering| peering.on_applied(changes));
     }

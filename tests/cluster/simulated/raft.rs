@@ -63,7 +63,7 @@ fn trial(
     let test = move || -> Result<(), Failed> {
         let plan = |seed| Plan::new(seed, Protocol::Raft);
         let seed = first_seed(|seed| run(plan(seed)).violations.remove(&expected))?;
-        assert_eq!(quorate_simulation::run(&plan(seed)).violations, [].into());
+        assert_eq!(run_with_bug(plan(seed), Bug::None).violations, [].into());
         Ok(())
     };
     Trial::test(

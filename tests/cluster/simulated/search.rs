@@ -16,16 +16,12 @@ pub fn first_seed(evidence: impl Fn(u64) -> Option<String> + Sync) -> Result<u64
         Some((seed, evidence))
     };
     let found = thread::scope(|scope| {
-        let spawn = |_| {
-            thread::Builder::new()
-                .stack_size(16 << 20)
-                .spawn_scoped(scope, search)
-        };
+        let spawn = |_| scope.spawn(search);
         let threads =
             Vec::from_iter((0..thread::available_parallelism().unwrap().get()).map(spawn));
         threads
             .into_iter()
-            .filter_map(|it| it.unwrap().join().unwrap())
+            .filter_map(|it| it.join().unwrap())
             .min()
     });
     let (seed, evidence) = found.ok_or(format!("not found in {SEEDS_MAX} seeds"))?;

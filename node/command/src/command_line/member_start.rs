@@ -62,8 +62,13 @@ impl<'a> Start<'a> {
 
     pub(crate) async fn bind_member(self, member: &mut Located) -> Result<(Listener, Address)> {
         match self.startup().listen(member).await {
-Ok(listener) => Ok((listener, member.address().clone())),
-Err(error) => Err(anyhow!("{}. If the node was moved, copy a current {} to this machine", self.explain(error), self.roster_file.path().display())), }
+            Ok(listener) => Ok((listener, member.address().clone())),
+            Err(error) => Err(anyhow!(
+                "{}. If the node was moved, copy a current {} to this machine",
+                self.explain(error),
+                self.roster_file.path().display()
+            )),
+        }
     }
 
     fn startup(self) -> Startup<'a> {

@@ -1,7 +1,8 @@
 //! The copy of the latest roster that is kept beside a cluster file.
 //!
 //! Clients and `quorate cluster` find the members there after the nodes in the cluster file have
-//! been replaced. A node takes its peers from its store and its log.
+//! been replaced. A node takes its peers from its store and its log, unless only this file
+//! knows that the node has moved.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};

@@ -13,12 +13,12 @@ use quorate_node::transport::CallError;
 use super::clients::{check_backup, write_permanently};
 use super::run::Run;
 use crate::cluster::POLL;
+use crate::events::Event;
 use crate::injection::{disable, power_cycle};
 use crate::outcome::Violation::{LaggingFollower, Unavailable};
+use crate::outcome::count;
 use crate::workload::eventually;
 use crate::world::{pipe, scheduler};
-use crate::events::Event;
-use crate::outcome::count;
 
 pub(super) async fn write(run: &Run) -> Result<(), CallError> {
     write_permanently(run, &mut run.client().session().await?)
@@ -72,19 +72,34 @@ fn electorates(run: &Run, healed: ProcessSet) -> Vec<ProcessSet> {
 /// A member that has missed its own move learns its address from any peer. If it knows no peer that
 /// has the address, the operator must restart it with a current roster file.
 fn rescue_stranded(run: &Run, healed: ProcessSet) {
-let (roster, healed) = (run.roster(), healed.both(usable(run)));
-// A delayed request may have moved a member back.
-let is_left = |address: &Address| roster.current().all(|(_, it)| it.address != *address);
-run.shared.withdrawn.borrow_mut().retain(|address, _| is_left(address));
-let monitor = run.monitor();
-let knows = |node: ProcessId, other: ProcessId| monitor.rosters.get(&node).is_none_or(|it| it.address(other) == roster.address(other));
-for node in healed.iter() {
-let can_tell = |peer: ProcessId| knows(node, peer) && knows(peer, peer) && knows(peer, node);
-if !healed.iter().any(can_tell) {
-tracing::warn!("node {} is restarted with a current roster file", node.0);
-count(Event::Stranded);
-run.shared.roster_files.borrow_mut().insert(node.0, Arc::clone(&roster));
-scheduler::kill(node.0); } } }
+    let (roster, healed) = (run.roster(), healed.both(usable(run)));
+    // A delayed request may have moved a member back.
+    let is_left = |address: &Address| roster.current().all(|(_, it)| it.address != *address);
+    run.shared
+        .withdrawn
+        .borrow_mut()
+        .retain(|address, _| is_left(address));
+    let monitor = run.monitor();
+    let knows = |node: ProcessId, other: ProcessId| {
+        monitor
+            .rosters
+            .get(&node)
+            .is_none_or(|it| it.address(other) == roster.address(other))
+    };
+    for node in healed.iter() {
+        let can_tell =
+            |peer: ProcessId| knows(node, peer) && knows(peer, peer) && knows(peer, node);
+        if !healed.iter().any(can_tell) {
+            tracing::warn!("node {} is restarted with a current roster file", node.0);
+            count(Event::Stranded);
+            run.shared
+                .roster_files
+                .borrow_mut()
+                .insert(node.0, Arc::clone(&roster));
+            scheduler::kill(node.0);
+        }
+    }
+}
 
 /// Disables as many nodes as the cluster can spare. If a change that was under way makes more nodes
 /// necessary, they are healed too.
@@ -113,7 +128,8 @@ async fn keep_bare_majority(run: &Run) -> ! {
                 tracing::warn!("node {} is needed, and is healed", node.id);
             }
         }
-        rescue_stranded(run, healed); sleep(5 * POLL).await;
+        rescue_stranded(run, healed);
+        sleep(5 * POLL).await;
     }
 }
 
@@ -129,19 +145,40 @@ pub(super) async fn heal_majority(run: &Run) -> Option<()> {
 pub(super) async fn heal_all(run: &Run) -> Option<()> {
     tracing::warn!("all nodes are healed");
     let correct = async || {
-write(run).await?;
-for (node, _) in run.roster().current().filter(|(_, it)| !pipe::exists(&it.address)) { let address = run.new_address(true); run.change(Change::SetAddress { node, address }).await?; }
-Ok::<(), CallError>(()) };
-let is_complete = async || {
-let index = run.monitor().committed.index;
-has_caught_up(run, index)?;
-match run.roster().membership {
-it if it.stage != Stage::Joint && it.learners().both(usable(run)).is_empty() => Ok(()),
-it => Err(format!("the membership is {it:?}")), } };
-let rescue = async { loop { sleep(50 * POLL).await; rescue_stranded(run, usable(run)); } };
-let heal = async {
-eventually(Unavailable, "a write and the correction of all addresses", correct).await?;
-eventually(LaggingFollower, "all members to catch up", is_complete).await };
+        write(run).await?;
+        for (node, _) in run
+            .roster()
+            .current()
+            .filter(|(_, it)| !pipe::exists(&it.address))
+        {
+            let address = run.new_address(true);
+            run.change(Change::SetAddress { node, address }).await?;
+        }
+        Ok::<(), CallError>(())
+    };
+    let is_complete = async || {
+        let index = run.monitor().committed.index;
+        has_caught_up(run, index)?;
+        match run.roster().membership {
+            it if it.stage != Stage::Joint && it.learners().both(usable(run)).is_empty() => Ok(()),
+            it => Err(format!("the membership is {it:?}")),
+        }
+    };
+    let rescue = async {
+        loop {
+            sleep(50 * POLL).await;
+            rescue_stranded(run, usable(run));
+        }
+    };
+    let heal = async {
+        eventually(
+            Unavailable,
+            "a write and the correction of all addresses",
+            correct,
+        )
+        .await?;
+        eventually(LaggingFollower, "all members to catch up", is_complete).await
+    };
     tokio::select! {
         biased;
         healed = heal => healed,
@@ -163,5 +200,10 @@ pub(super) fn has_caught_up(run: &Run, index: Index) -> Result<(), String> {
 
 /// Cuts the power of all nodes, and reads all keys.
 pub(super) async fn restart_and_audit(run: &Run) -> Option<()> {
-power_cycle(&run.cluster); heal_all(run).await?;
-eventually(Unavailable, "a backup after a restart", async || check_backup(run).await).await }
+    power_cycle(&run.cluster);
+    heal_all(run).await?;
+    eventually(Unavailable, "a backup after a restart", async || {
+        check_backup(run).await
+    })
+    .await
+}

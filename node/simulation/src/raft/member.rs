@@ -37,6 +37,7 @@ impl From<StartError> for Exit {
         match error {
             StartError::Store(error) | StartError::Create(error) => error.into(),
             StartError::Removed(..) => Self::Removed,
+            StartError::OtherDisk => Self::OtherDisk,
             // A deposed leader may not know a new member.
             StartError::NotMember(_)
             | StartError::Unreachable(_)
@@ -77,8 +78,13 @@ impl MemberBoot {
         }
         let (store, roster) = startup.open(true).await?;
         let mut member = startup.locate(store, roster, None)?;
-        let note = |member: &Located| { let roster = Arc::new(member.newest_roster().clone()); lock(&shared.monitor).rosters.insert(me, roster); };
-note(&member); let listener = startup.listen(&mut member).await?; note(&member);
+        let note = |member: &Located| {
+            let roster = Arc::new(member.newest_roster().clone());
+            lock(&shared.monitor).rosters.insert(me, roster);
+        };
+        note(&member);
+        let listener = startup.listen(&mut member).await?;
+        note(&member);
         let store = member.into_store(&mut settings);
         Ok((boot.site_with(PROTOCOL, store, listener), settings))
     }

@@ -40,5 +40,6 @@ pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'sta
     healing::heal_majority(&run).await?;
     drop(clients);
     healing::heal_all(&run).await?;
-    healing::restart_and_audit(&run).await?; steadiness::check(&run).await
+    healing::restart_and_audit(&run).await?;
+    steadiness::check(&run).await
 }

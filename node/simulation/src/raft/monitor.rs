@@ -32,8 +32,8 @@ pub(super) struct View {
 pub(super) struct Monitor {
     pub(super) roster: Option<Arc<Roster>>,
     /// The newest roster that the latest process of each node has known.
-pub(super) rosters: BTreeMap<ProcessId, Arc<Roster>>,
-pub(super) views: BTreeMap<ProcessId, View>,
+    pub(super) rosters: BTreeMap<ProcessId, Arc<Roster>>,
+    pub(super) views: BTreeMap<ProcessId, View>,
     /// The latest term that has had a leader, and that leader.
     pub(super) leader: (Term, u16),
     pub(super) committed: Position,
@@ -177,8 +177,15 @@ where
             .as_ref()
             .is_none_or(|it| it.version < roster.version)
         {
-            monitor.roster = Some(Arc::clone(&roster)); }
-if monitor.rosters.get(&self.me).is_none_or(|it| it.version < roster.version) { monitor.rosters.insert(self.me, roster); }
+            monitor.roster = Some(Arc::clone(&roster));
+        }
+        if monitor
+            .rosters
+            .get(&self.me)
+            .is_none_or(|it| it.version < roster.version)
+        {
+            monitor.rosters.insert(self.me, roster);
+        }
         let (view, last) = (
             monitor.views.entry(self.me).or_default(),
             state.log.last().index,

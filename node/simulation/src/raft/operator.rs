@@ -26,8 +26,8 @@ impl Subject for Run {
         &self.cluster
     }
 
-    fn leader(&self) -> Machine {
-        self.monitor().leader.1
+    fn leader(&self) -> Option<Machine> {
+        Some(self.monitor().leader.1)
     }
 
     fn can_lose_node(&self) -> bool {
@@ -104,7 +104,12 @@ impl Run {
                 let old = self.roster().address(node).cloned();
                 self.change(Change::SetAddress { node, address }).await?;
                 count(Event::Moved);
-                if let Some(old) = old.filter(|_| rng.bool()) { self.shared.withdrawn.borrow_mut().insert(old.clone(), pipe::withdraw(old)); }
+                if let Some(old) = old.filter(|_| rng.bool()) {
+                    self.shared
+                        .withdrawn
+                        .borrow_mut()
+                        .insert(old.clone(), pipe::withdraw(old));
+                }
             }
             Command::Transfer => {
                 self.client()

@@ -24,8 +24,8 @@ pub(super) struct Shared {
     /// The contents of `cluster.members.json` on each machine.
     pub(super) roster_files: RefCell<BTreeMap<Machine, Arc<Roster>>>,
     /// The addresses that members have left, and that no machine has any longer.
-pub(super) withdrawn: RefCell<BTreeMap<Address, Undo>>,
-addresses: Cell<u16>,
+    pub(super) withdrawn: RefCell<BTreeMap<Address, Undo>>,
+    addresses: Cell<u16>,
 }
 
 #[derive(Clone)]

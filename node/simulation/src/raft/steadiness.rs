@@ -11,9 +11,10 @@ use quorate_node::transport::CallError;
 use super::healing::{has_caught_up, usable, write};
 use super::run::Run;
 use crate::cluster::until;
+use crate::events::Event;
 use crate::injection::peer_links;
 use crate::outcome::Violation::{DeafLeaderStays, DeposedLeader, LaggingFollower, Unavailable};
-use crate::outcome::violate;
+use crate::outcome::{count, violate};
 use crate::workload::eventually;
 use crate::world::machine::Machine;
 use crate::world::network::Condition::{Delayed, Partitioned};
@@ -49,6 +50,7 @@ pub(super) async fn check(run: &Run) -> Option<()> {
 }
 
 async fn deaf_leader_is_replaced(run: &Run, leader: Machine) -> Option<()> {
+    count(Event::DeafLeader);
     tracing::warn!("node {leader} receives nothing from its peers");
     let _deaf = network::impose(
         Partitioned,
@@ -69,6 +71,7 @@ async fn deaf_leader_is_replaced(run: &Run, leader: Machine) -> Option<()> {
 }
 
 async fn absent_follower_deposes_nobody(run: &Run, follower: Machine) -> Option<()> {
+    count(Event::AbsentFollower);
     tracing::warn!("node {follower} is absent for three election timeouts");
     let (election, before) = (
         run.cluster.plan.settings.raft.election,
@@ -99,6 +102,7 @@ async fn absent_follower_deposes_nobody(run: &Run, follower: Machine) -> Option<
 
 /// The transfer of a snapshot takes longer than the leader needs to make the next one.
 async fn slow_follower_catches_up(run: &Run, follower: Machine) -> Option<()> {
+    count(Event::SlowFollower);
     tracing::warn!("node {follower} catches up on slow links");
     let down = run.cluster.node(follower)?.kill();
     let _slow = network::impose(Delayed(Duration::from_millis(200)), peer_links(follower));

@@ -32,6 +32,9 @@ struct Contents {
     writes: Vec<(usize, u64, u64)>,
 }
 
+/// [`cut_power`] or [`scheduler::kill`].
+pub(crate) type Crash = fn(Machine);
+
 /// A fault of a disk.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Condition {
@@ -47,8 +50,8 @@ struct Drive {
     contents: Contents,
     latency: Duration,
     conditions: Vec<Condition>,
-    /// The number of changes that precede a power cut.
-    fuse: Option<u32>,
+    /// A crash, and the number of changes that precede it.
+    fuse: Option<(u32, Crash)>,
     has_failed: bool,
 }
 
@@ -104,14 +107,14 @@ pub(crate) fn has_file(machine: Machine, name: &str) -> bool {
     drive(machine, |drive| drive.contents.inode(name.as_ref()).is_ok())
 }
 
-/// Cuts the power after this many further changes of the disk.
-pub(crate) fn cut_power_after(machine: Machine, changes: u32) -> Undo {
-    drive(machine, |drive| drive.fuse = Some(changes));
+/// Crashes the machine after this many further changes of the disk, unless the result is dropped.
+pub fn crash_after(machine: Machine, changes: u32, crash: Crash) -> impl Sized {
+    drive(machine, |drive| drive.fuse = Some((changes, crash)));
     Undo::new(move || drive(machine, |drive| drive.fuse = None))
 }
 
 /// Kills the process. Each write that was not synced is then kept, torn or lost.
-pub(crate) fn cut_power(machine: Machine) {
+pub fn cut_power(machine: Machine) {
     scheduler::kill(machine);
     let percent_kept = [0, 50, 90][fastrand::usize(..3)];
     let survives = |_| match fastrand::u8(..100) < percent_kept {
@@ -121,8 +124,7 @@ pub(crate) fn cut_power(machine: Machine) {
         true => Survives::Whole,
         false => Survives::Not,
     };
-    drive(machine, |Drive { contents, fuse, .. }| {
-        *fuse = None;
+    drive(machine, |Drive { contents, .. }| {
         for file in contents.files.iter_mut().filter(|file| file.unsynced() > 0) {
             *file = file.crash(survives);
         }
@@ -178,12 +180,12 @@ fn inspect<T>(access: impl FnOnce(&mut Contents) -> io::Result<T>) -> io::Result
 fn change<T>(edit: impl FnOnce(&mut Contents) -> io::Result<T>) -> io::Result<T> {
     inspect(|_| Ok(()))?;
     let machine = machine::current();
-    if drive(machine, |drive| drive.fuse) == Some(0) {
-        count(Event::PowerCutInWrite);
-        cut_power(machine);
+    if let Some((_, crash)) = drive(machine, |it| it.fuse.take_if(|(left, _)| *left == 0)) {
+        count(Event::CrashInWrite);
+        crash(machine);
     }
     drive(machine, |drive| {
-        drive.fuse = drive.fuse.map(|left| left - 1);
+        drive.fuse = drive.fuse.map(|(left, crash)| (left - 1, crash));
         for condition in &drive.conditions {
             if let Condition::Fails(kind) = condition
                 && fastrand::u8(..4) == 0

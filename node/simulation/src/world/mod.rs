@@ -57,7 +57,10 @@ pub fn simulate(seed: u64, defects: Defects, scenario: impl Future + 'static) ->
                 Violation::InconsistentHistory,
                 format!("{count} operations on key {key} are not linearizable"),
             ),
-            Objection::Undecided(key) => violate(Violation::Undecided, format!("key {key}")),
+            Objection::Undecided(key) => violate(
+                Violation::Undecided,
+                format!("the history checker has exceeded its budget on key {key}"),
+            ),
         }
     }
     Outcome {

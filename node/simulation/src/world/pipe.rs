@@ -38,6 +38,7 @@ thread_local! {
 
 pub(super) fn reset() {
     LISTENERS.take();
+    WITHDRAWN.take();
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

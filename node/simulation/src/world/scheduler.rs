@@ -74,7 +74,7 @@ pub(crate) fn spawn(machine: Machine, task: LocalBoxFuture<'static, ()>) {
 }
 
 /// Ends a machine's process. It sends and writes nothing more, even while its tasks are dropped.
-pub(crate) fn kill(machine: Machine) {
+pub fn kill(machine: Machine) {
     SCHEDULER.with_borrow_mut(|scheduler| scheduler.killed.insert(machine));
 }
 
@@ -94,6 +94,7 @@ pub(crate) fn pause(machine: Machine) -> Undo {
 
 /// Runs until the scenario ends or a task panics, and then drops all tasks.
 pub(super) fn run(scenario: LocalBoxFuture<'static, ()>) {
+    SCHEDULER.take();
     spawn(HARNESS, scenario);
     if let Err(panic) = catch_unwind(run_scenario) {
         on_panic(&*panic);
@@ -102,7 +103,6 @@ pub(super) fn run(scenario: LocalBoxFuture<'static, ()>) {
         kill(id.0);
         reap();
     }
-    SCHEDULER.take();
     CURRENT.set(HARNESS);
 }
 

@@ -10,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use quorate_simulation::{self as simulation, Plan, Protocol};
+use quorate_simulation::{self as simulation, Outcome, Plan, Protocol};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::format::Writer;
 
@@ -23,22 +23,23 @@ use report::Totals;
 
 /// The number of seeds if the user sets no limit.
 const SEEDS: u64 = 200;
-/// Unoptimised futures need more than the default stack of a thread.
-const STACK_BYTES: usize = 16 << 20;
+/// The flags that apply only to a range of seeds.
+const MANY: [&str; 5] = ["seeds", "first", "seconds", "shard", "require_coverage"];
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
     /// Repeat the run of this seed.
-    #[arg(long, value_name = "N", conflicts_with_all = ["seeds", "first", "seconds", "shard"])]
+    #[arg(long, value_name = "N", conflicts_with_all = MANY)]
     seed: Option<u64>,
     /// With --seed: inject only the faults with these numbers.
-    #[arg(long, value_name = "N,...", requires = "seed", value_delimiter = ',', num_args = 0..=1)]
+    #[arg(long, value_name = "N,...", requires = "seed", conflicts_with_all = MANY)]
+    #[arg(value_delimiter = ',', num_args = 0..=1)]
     faults: Option<Vec<usize>>,
     /// With --seed: print the logs of all nodes. RUST_LOG sets the level.
-    #[arg(long, requires = "seed")]
+    #[arg(long, requires = "seed", conflicts_with_all = MANY)]
     log: bool,
     /// With --seed: write the clients' history to this file.
-    #[arg(long, value_name = "FILE", requires = "seed")]
+    #[arg(long, value_name = "FILE", requires = "seed", conflicts_with_all = MANY)]
     history: Option<PathBuf>,
     /// The number of seeds [default: 200, or no limit with --seconds].
     #[arg(long, value_name = "N")]
@@ -110,34 +111,37 @@ impl Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     let mut totals = Totals::new(arguments.format);
-    let failed = match arguments.seed {
+    match arguments.seed {
         Some(seed) => run_one(arguments, seed, &mut totals)?,
         None => run_many(arguments, &mut totals)?,
-    };
-    for mut plan in failed {
-        let outcome = simulation::run(&plan);
-        let first = outcome.violations.keys().next();
-        let first =
-            *first.with_context(|| format!("{plan} failed, but not again: this is a bug"))?;
-        if !arguments.keep_going && arguments.faults.is_none() {
-            note(format_args!(
-                "{plan}: {first}; shrinking {} faults",
-                plan.faults.len()
-            ));
-            plan = simulation::shrink(plan, first, simulation::run);
-        }
-        report::failure(
-            &plan,
-            &simulation::run(&plan),
-            &arguments.failures,
-            arguments.format,
-        )?;
     }
     let has_passed = totals.finish(arguments.require_coverage)?;
     Ok(Exit::done_if(has_passed, Exit::NotMet))
 }
 
-fn run_one(arguments: &Arguments, seed: u64, totals: &mut Totals) -> Result<Vec<Plan>> {
+/// Reports a failure. Shrinks its faults, unless the user has asked about this very run.
+fn on_failure(arguments: &Arguments, plan: &Plan, outcome: &Outcome) -> Result<()> {
+    let report =
+        |plan, outcome| report::failure(plan, outcome, &arguments.failures, arguments.format);
+    let is_exact = arguments.faults.is_some() || arguments.history.is_some() || arguments.log;
+    let first = outcome.violations.keys().next();
+    let Some(first) = first.filter(|_| !is_exact && !arguments.keep_going) else {
+        return report(plan, outcome);
+    };
+    note(format_args!(
+        "{plan}: {first}; shrinking {} faults",
+        plan.faults.len()
+    ));
+    let shrunk = simulation::shrink(plan.clone(), *first, simulation::run);
+    let repeated = simulation::run(&shrunk);
+    if !repeated.violations.contains_key(first) {
+        note("quorate: the failure does not repeat, which is a bug of the simulator");
+        return report(plan, outcome);
+    }
+    report(&shrunk, &repeated)
+}
+
+fn run_one(arguments: &Arguments, seed: u64, totals: &mut Totals) -> Result<()> {
     let mut plan = arguments.plan(seed);
     if let Some(kept) = &arguments.faults {
         if let Some(wrong) = kept.iter().find(|it| !plan.faults.contains_key(it)) {
@@ -161,20 +165,19 @@ fn run_one(arguments: &Arguments, seed: u64, totals: &mut Totals) -> Result<Vec<
         true => tracing::subscriber::with_default(log.finish(), || simulation::run(&plan)),
         false => simulation::run(&plan),
     };
-    if let Some(file) = &arguments.history {
-        report::write_history(&outcome, file)?;
-    }
-    if arguments.format == Format::Text && outcome.violations.is_empty() {
+    totals.add(&plan, &outcome)?;
+    if !outcome.violations.is_empty() {
+        on_failure(arguments, &plan, &outcome)?;
+    } else if arguments.format == Format::Text {
         print_line(plan.report(&outcome))?;
     }
-    totals.add(&plan, &outcome)?;
-    Ok(Vec::from_iter(
-        (!outcome.violations.is_empty()).then_some(plan),
-    ))
+    arguments
+        .history
+        .iter()
+        .try_for_each(|file| report::write_history(&outcome, file))
 }
 
-/// Returns the plans that have failed.
-fn run_many(arguments: &Arguments, totals: &mut Totals) -> Result<Vec<Plan>> {
+fn run_many(arguments: &Arguments, totals: &mut Totals) -> Result<()> {
     let (seeds, start) = (Mutex::new(arguments.seeds()?), Instant::now());
     let next = || seeds.lock().ok()?.next();
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
@@ -189,22 +192,21 @@ fn run_many(arguments: &Arguments, totals: &mut Totals) -> Result<Vec<Plan>> {
                         .is_none_or(|limit| start.elapsed() < limit)
                 {}
             };
-            let thread = thread::Builder::new().stack_size(STACK_BYTES);
-            thread
+            thread::Builder::new()
                 .spawn_scoped(scope, work)
                 .context("cannot start a thread")?;
         }
-        let mut failed = Vec::new();
+
         for (outcome, plan) in results {
             totals.add(&plan, &outcome)?;
             totals.show_progress();
             if !outcome.violations.is_empty() {
-                failed.push(plan);
+                on_failure(arguments, &plan, &outcome)?;
                 if !arguments.keep_going {
                     break;
                 }
             }
         }
-        Ok(failed)
+        Ok(())
     })
 }

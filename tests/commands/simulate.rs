@@ -1,0 +1,190 @@
+//! `quorate simulate`. tests/cluster/simulated plants further bugs.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+use itertools::Itertools;
+use quorate::consistency::{Budget, Consistency};
+use quorate_histories::{Finding, Reading};
+use quorate_node::environment::sleep;
+use quorate_simulation::harness::{self, Defects};
+use quorate_simulation::{Outcome, Plan, Protocol, Violation, shrink};
+use serde_json::Value;
+
+use crate::programs::quorate;
+
+/// Checks the exit status, and returns standard output and standard error.
+fn simulate(status: i32, flags: &str) -> [String; 2] {
+    let mut command = quorate(["simulate"]);
+    command
+        .args(flags.split_whitespace())
+        .current_dir(env!("CARGO_TARGET_TMPDIR"));
+    let output = command.output().unwrap();
+    let [out, errors] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
+    assert_eq!(output.status.code(), Some(status), "{flags}\n{out}{errors}");
+    [out, errors]
+}
+
+fn runs(flags: &str) -> BTreeMap<u64, Value> {
+    let [lines, _] = simulate(0, &format!("{flags} --format json"));
+    let rows = lines
+        .lines()
+        .map(|line| serde_json::from_str::<Value>(line).unwrap());
+    rows.filter_map(|row| Some((row["seed"].as_u64()?, row)))
+        .collect()
+}
+
+/// The verdict of `cargo models history`.
+fn is_linearizable(file: &[u8]) -> bool {
+    let history = quorate_histories::read(file, &Reading::default()).unwrap();
+    assert!(history.operations() > 20);
+    let judged = history.judge(Consistency::Linearizable, Budget::new(10_000_000));
+    judged.unwrap().into_iter().all(|it| match it.finding {
+        Finding::Holds(_) => true,
+        Finding::Violated(_) => false,
+        Finding::Undecided => panic!("{:?} is undecided", it.object),
+    })
+}
+
+#[test]
+fn fixed_seeds_pass_and_have_the_same_traces_in_separate_processes() {
+    let whole = runs("--seeds 24");
+    let distinct = |key| BTreeSet::from_iter(whole.values().map(|it| it[key].to_string())).len();
+    assert_eq!((distinct("trace"), distinct("protocol")), (24, 3));
+    let shards = (1..=3).flat_map(|shard| runs(&format!("--seeds 24 --shard {shard}/3")));
+    let mut shards = Vec::from_iter(shards);
+    shards.sort_by_key(|(seed, _)| *seed);
+    assert_eq!(shards, Vec::from_iter(whole.clone()));
+    assert_eq!(runs("--seed 7 --log")[&7], whole[&7]);
+    assert_ne!(runs("--seed 7 --faults")[&7]["trace"], whole[&7]["trace"]);
+}
+
+#[test]
+fn the_history_checker_reads_the_history_of_each_protocol() {
+    for protocol in ["raft", "paxos", "2pc"] {
+        let name = format!("simulated-{protocol}.ndjson");
+        simulate(
+            0,
+            &format!("--seed 1 --protocol {protocol} --history {name}"),
+        );
+        let file = std::fs::read(format!("{}/{name}", env!("CARGO_TARGET_TMPDIR")));
+        assert!(is_linearizable(&file.unwrap()), "{protocol}");
+    }
+}
+
+#[test]
+fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
+    let mut defects = Defects::default();
+    defects.ignores_syncs_after = Some(Duration::from_secs(1));
+    let mut outcomes = (0..100).map(|seed| {
+        let mut plan = Plan::new(seed, Protocol::Raft);
+        plan.faults.clear();
+        harness::simulate(seed, defects, harness::raft(plan, harness::serve_member))
+    });
+    let outcome = outcomes.find(|it| it.violations.contains_key(&Violation::InconsistentHistory));
+    let (outcome, mut file) = (outcome.unwrap(), Vec::new());
+    assert!(outcome.violations.contains_key(&Violation::LostWrite));
+    outcome.history.write(&mut file).unwrap();
+    assert!(!is_linearizable(&file));
+}
+
+#[test]
+fn a_failure_shrinks_to_the_faults_that_it_needs_and_names_the_command_that_repeats_it() {
+    let mut plans = (0..).map(|seed| Plan::new(seed, Protocol::Paxos));
+    let plan = plans.find(|plan| plan.faults.len() > 10).unwrap();
+    let run = |plan: &Plan| {
+        let violation = match plan.faults.contains_key(&3) && plan.faults.contains_key(&8) {
+            true => Violation::LostWrite,
+            false => Violation::Unavailable,
+        };
+        let mut outcome = Outcome::default();
+        outcome.violations.insert(violation, String::new());
+        outcome
+    };
+    let plan = shrink(plan, Violation::LostWrite, run);
+    assert_eq!(Vec::from_iter(plan.faults.keys()), [&3, &8]);
+    let report = plan.report(&run(&plan));
+    let (_, flags) = report.split_once("Repeat: quorate simulate").unwrap();
+    let digest = quorate_simulation::run(&plan).digest;
+    assert_eq!(runs(flags)[&plan.seed]["trace"], format!("{digest:016x}"));
+}
+
+#[test]
+fn a_node_that_panics_spins_or_fails_is_reported() {
+    for expected in [
+        Violation::Panic,
+        Violation::Livelock,
+        Violation::NodeFailure,
+    ] {
+        let scenario = harness::raft(Plan::new(0, Protocol::Raft), move |_| {
+            Box::pin(async move {
+                sleep(Duration::from_millis(1)).await;
+                match expected {
+                    Violation::Panic => std::panic::resume_unwind(Box::new("planted")),
+                    Violation::Livelock => loop {
+                        tokio::task::yield_now().await;
+                    },
+                    _ => Err(harness::Exit::DataLoss("planted".to_owned())),
+                }
+            })
+        });
+        let outcome = harness::simulate(0, Defects::default(), scenario);
+        assert_eq!(outcome.violations.keys().next(), Some(&expected));
+    }
+}
+
+#[test]
+fn a_store_that_has_opened_survives_a_power_cut_wherever_its_creation_was_killed() {
+    for (changes, seed) in (0..40).cartesian_product(0..4) {
+        let incarnations = Rc::new(RefCell::new(Vec::new()));
+        let opened = Rc::clone(&incarnations);
+        let outcome = harness::simulate(seed, Defects::default(), async move {
+            let _fuse = harness::crash_after(0, changes, harness::kill);
+            harness::Cluster::start(Plan::new(seed, Protocol::Paxos), 1, move |boot| {
+                let opened = Rc::clone(&opened);
+                Box::pin(async move {
+                    let store = boot.site("test").await?.store;
+                    opened.borrow_mut().push(store.incarnation()?);
+                    if opened.borrow().len() == 1 {
+                        harness::cut_power(0);
+                    }
+                    std::future::pending().await
+                })
+            });
+            sleep(Duration::from_secs(1)).await;
+        });
+        assert_eq!(outcome.violations, [].into());
+        let incarnations = incarnations.borrow();
+        assert_eq!(
+            incarnations[0], incarnations[1],
+            "killed after {changes} changes"
+        );
+    }
+}
+
+#[test]
+fn a_counter_at_zero_fails_a_run_that_requires_coverage() {
+    let [report, _] = simulate(6, "--first 1 --seeds 1 --require-coverage");
+    assert!(report.contains("FAILED: 1 seed, 0 failed"), "{report}");
+    assert!(report.contains("Counters at zero"), "{report}");
+}
+
+#[test]
+fn flags_that_select_nothing_are_refused_with_the_cause() {
+    for (status, flags, cause) in [
+        (2, "--shard 0/4", "I from 1 to N"),
+        (2, "--shard 5/4", "I from 1 to N"),
+        (2, "--seeds 0", "--seeds"),
+        (2, "--faults 1", "--seed"),
+        (2, "--log --seeds 3", "--log"),
+        (2, "--protocol 3pc", "raft, paxos or 2pc"),
+        (1, "--seeds 2 --shard 3/4", "has no seeds"),
+        (1, "--first 18446744073709551615", "would exceed"),
+        (1, "--seed 1 --faults 999", "there is no fault 999"),
+    ] {
+        let [_, error] = simulate(status, flags);
+        assert!(error.contains(cause), "{flags}: {error}");
+    }
+}
