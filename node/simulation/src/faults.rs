@@ -116,7 +116,7 @@ impl Command {
             Self::AbandonReplacement => format!("begin to replace {node}, but restart it instead"),
             Self::Cancel => "cancel the next addition or replacement".to_owned(),
             Self::Move => format!("move {node}"),
-            Self::MoveWrongly => format!("move {node} to a wrong address"),
+            Self::MoveWrongly => format!("move {node} to a wrong address, and perhaps correct it"),
             Self::Transfer => format!("transfer leadership, to {node} or without a target"),
             Self::Backup => "take a backup".to_owned(),
         }

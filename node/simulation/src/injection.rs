@@ -98,7 +98,7 @@ async fn choose(subject: &impl Subject, target: Target, rng: &mut Rng) -> Option
     subject.cluster().node(id)
 }
 
-/// Returns `None` if the fault is skipped, because no cluster could survive it.
+/// Returns `None` if the fault is skipped, because the cluster does not promise to survive it.
 async fn inject(
     subject: &impl Subject,
     fault: &Fault,
@@ -206,13 +206,17 @@ fn split(cluster: &Cluster, rng: &mut Rng) -> Vec<Link> {
 
 fn damage(subject: &impl Subject, node: &Node, rng: &mut Rng) -> Option<()> {
     let is_spare = node.is_damaged.get() || subject.can_lose_node();
-    (is_spare && subject.cluster().is_founded() && !node.is_wiped.get()).then(|| {
-        node.is_damaged.set(true);
-        disk::damage(node.id, rng);
-        if rng.bool() {
-            scheduler::kill(node.id);
-        }
-    })
+    // Without a current mark, a damaged last commit looks like a torn one: see docs/operating.md.
+    let is_detectable = disk::is_mark_current(node.id);
+    (is_spare && is_detectable && subject.cluster().is_founded() && !node.is_wiped.get()).then(
+        || {
+            node.is_damaged.set(true);
+            disk::damage(node.id, rng);
+            if rng.bool() {
+                scheduler::kill(node.id);
+            }
+        },
+    )
 }
 
 fn wipe(subject: &impl Subject, node: Rc<Node>, rng: &mut Rng) -> Option<Undo> {

@@ -6,160 +6,11 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::events::Event;
-use crate::faults::{Command, Fault, Kind, Target};
+use crate::faults::{Fault, Kind, Target};
+use crate::mix::Mix;
 use crate::outcome::Outcome;
+use crate::protocol::Protocol;
 use crate::settings::{Settings, pick};
-
-/// The faults of machines and links, which apply to every protocol.
-const COMMON: [Kind; 18] = [
-    Kind::Stop,
-    Kind::Kill,
-    Kind::PowerCut,
-    Kind::Blackout,
-    Kind::InterruptStart,
-    Kind::Isolate,
-    Kind::Split,
-    Kind::Deafen,
-    Kind::Mute,
-    Kind::CutLink,
-    Kind::Clog,
-    Kind::Pause,
-    Kind::Drift,
-    Kind::SlowDisk,
-    Kind::NearlyFullDisk,
-    Kind::FullDisk,
-    Kind::FailingDisk,
-    Kind::Wipe,
-];
-
-/// Kinds of faults that are dangerous together, and the event at which some of them strike.
-const THEMES: [(&[Kind], Event); 5] = {
-    use Command::{
-        AbandonReplacement, Add, Cancel, Move, MoveWrongly, Remove, Replace, ReplaceLost, Transfer,
-    };
-    use Kind::{
-        Blackout, Clog, CutLink, DamageDisk, FailingDisk, Isolate, Kill, Operator, Pause, PowerCut,
-        SlowDisk, Wipe,
-    };
-    [
-        (
-            &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
-            Event::Vote,
-        ),
-        (
-            &[
-                PowerCut,
-                SlowDisk,
-                FailingDisk,
-                DamageDisk,
-                Operator(ReplaceLost),
-            ],
-            Event::SnapshotChunk,
-        ),
-        (&[Wipe, Isolate, Pause, Operator(Add)], Event::Vote),
-        (
-            &[Kill, Isolate, Operator(Move), Operator(MoveWrongly)],
-            Event::Vote,
-        ),
-        (
-            &[
-                PowerCut,
-                Isolate,
-                Operator(Add),
-                Operator(Remove),
-                Operator(Replace),
-                Operator(AbandonReplacement),
-                Operator(Cancel),
-            ],
-            Event::JointConfiguration,
-        ),
-    ]
-};
-
-/// The protocol of the simulated nodes.
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-#[non_exhaustive]
-pub enum Protocol {
-    /// The key-value store, with membership changes.
-    Raft,
-    /// Write-once registers.
-    Paxos,
-    /// The ledger.
-    TwoPhaseCommit,
-}
-
-impl Protocol {
-    /// All protocols.
-    pub const ALL: &[Self] = &[Self::Raft, Self::Paxos, Self::TwoPhaseCommit];
-
-    /// The protocol of a seed, unless the user chooses one. Raft has three seeds in five.
-    pub fn of_seed(seed: u64) -> Self {
-        // Not a remainder, which would give some shards only one protocol.
-        match Rng::with_seed(seed).u8(..5) {
-            3 => Self::Paxos,
-            4 => Self::TwoPhaseCommit,
-            _ => Self::Raft,
-        }
-    }
-
-    /// The name on the command line.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Raft => "raft",
-            Self::Paxos => "paxos",
-            Self::TwoPhaseCommit => "2pc",
-        }
-    }
-
-    fn sizes(self) -> &'static [u16] {
-        match self {
-            Self::Raft => &[1, 2, 3, 3, 3, 3, 4, 5],
-            Self::Paxos => &[3, 3, 4, 5],
-            Self::TwoPhaseCommit => &[3, 4, 4],
-        }
-    }
-
-    /// The events after which a fault is most likely to expose a bug.
-    fn triggers(self) -> &'static [Event] {
-        match self {
-            Self::Raft => &[
-                Event::Vote,
-                Event::SnapshotTaken,
-                Event::SnapshotChunk,
-                Event::JointConfiguration,
-                Event::CheckpointBegun,
-                Event::LogReplaced,
-            ],
-            Self::Paxos => &[Event::CheckpointBegun, Event::LogReplaced],
-            Self::TwoPhaseCommit => &[Event::CheckpointBegun, Event::LogReplaced, Event::Prepared],
-        }
-    }
-
-    /// A run either loses a node's data, or lets the operator reduce the number of usable members.
-    /// Both together could leave no majority. The ledger has only one copy of its data.
-    fn kinds(self, loses_data: bool) -> Vec<Kind> {
-        use Command::{
-            AbandonReplacement, Add, Backup, Cancel, Move, MoveWrongly, Remove, Replace,
-            ReplaceLost, Transfer,
-        };
-        let mut kinds = COMMON.to_vec();
-        if self != Self::TwoPhaseCommit && loses_data {
-            kinds.push(Kind::DamageDisk);
-        }
-
-        if self == Self::Raft {
-            kinds.extend(
-                [Add, Replace, AbandonReplacement, Move, Transfer, Backup].map(Kind::Operator),
-            );
-            match loses_data {
-                true => kinds.push(Kind::Operator(ReplaceLost)),
-                false => kinds.extend([Remove, Cancel, MoveWrongly].map(Kind::Operator)),
-            }
-        }
-        kinds
-    }
-}
 
 /// Everything that determines a run.
 #[derive(Clone, Debug)]
@@ -176,48 +27,13 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Draws a plan. It uses only some kinds of faults, because one kind can hide the effects of
-    /// another (Groce et al.: *Swarm Testing*, ISSTA 2012).
+    /// Draws a plan.
     pub fn new(seed: u64, protocol: Protocol) -> Self {
         let rng = &mut Rng::with_seed(seed).fork();
-        let settings = Settings::draw(rng, protocol.sizes());
+        let mix = Mix::draw(rng, protocol);
+        let settings = Settings::draw(rng, mix.nodes);
         let period = Duration::from_secs(pick(rng, &[8, 15, 30]));
-        let mut kinds = protocol.kinds(rng.bool());
-        rng.shuffle(&mut kinds);
-        let mut triggers = protocol.triggers().to_vec();
-        if protocol == Protocol::Raft && rng.bool() {
-            let (theme, trigger) = pick(rng, &THEMES);
-            kinds.retain(|kind| theme.contains(kind));
-            triggers = vec![trigger];
-        } else {
-            kinds.truncate(pick(rng, &[3, 6, 12, 30]));
-        }
-        let leader = if protocol == Protocol::Raft {
-            Target::Leader
-        } else {
-            Target::Any
-        };
-        let longest = pick(rng, &[1000, 3000, 8000]);
-        let mut faults = Vec::new();
-        let mut at = Duration::ZERO;
-        for _ in 0..rng.u64(1..=2 * period.as_secs()) {
-            // Some faults come in bursts.
-            at = match rng.u8(..3) {
-                0 if !faults.is_empty() => at + Duration::from_millis(pick(rng, &[0, 5, 50, 300])),
-                _ => period * rng.u32(..1000) / 1000,
-            };
-            let (trigger, limit) = (
-                pick(rng, &triggers),
-                pick(rng, &[30, 500, longest, longest]),
-            );
-            faults.push(Fault {
-                at,
-                duration: Duration::from_millis(rng.u64(1..limit)),
-                kind: pick(rng, &kinds),
-                target: pick(rng, &[Target::Any, leader, Target::After(trigger)]),
-                seed: rng.u64(..),
-            });
-        }
+        let mut faults = draw_faults(rng, protocol, &mix, period);
         // A store is created only once, so random times would seldom hit its creation.
         for _ in 0..pick(rng, &[0, 0, settings.nodes]) {
             faults.push(Fault {
@@ -266,6 +82,34 @@ impl Plan {
         }
         lines.join("\n")
     }
+}
+
+fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -> Vec<Fault> {
+    let leader = match protocol {
+        Protocol::Raft => Target::Leader,
+        _ => Target::Any,
+    };
+    let (longest, mut faults) = (pick(rng, &[1000, 3000, 8000]), Vec::<Fault>::new());
+    for _ in 0..rng.u64(1..=2 * period.as_secs()) {
+        let trigger = Target::After(pick(rng, &mix.triggers));
+        let limit = pick(rng, &[30, 500, longest, longest]);
+        let mut fault = Fault {
+            at: period * rng.u32(..1000) / 1000,
+            duration: Duration::from_millis(rng.u64(1..limit)),
+            kind: pick(rng, &mix.kinds),
+            target: pick(rng, &[Target::Any, leader, trigger]),
+            seed: rng.u64(..),
+        };
+        // Some faults come in bursts, and often repeat at another node.
+        if let Some(last) = faults.last().filter(|_| rng.u8(..3) == 0) {
+            fault.at = last.at + Duration::from_millis(pick(rng, &[0, 5, 50, 300]));
+            if rng.bool() {
+                (fault.kind, fault.target) = (last.kind, Target::Any);
+            }
+        }
+        faults.push(fault);
+    }
+    faults
 }
 
 impl Display for Plan {

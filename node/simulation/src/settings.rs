@@ -42,7 +42,7 @@ fn lower<T: Copy>(rng: &mut Rng, setting: &mut T, values: &[T]) {
 }
 
 impl Settings {
-    pub(crate) fn draw(rng: &mut Rng, sizes: &[u16]) -> Self {
+    pub(crate) fn draw(rng: &mut Rng, nodes: u16) -> Self {
         let long_value = pick(rng, &[16, 16, 16, 300, 300, 300, 3000, 40_000]);
         let threshold =
             |rng: &mut Rng| pick(rng, &[2000, 2000, 10_000, 1 << 20]).max(3 * long_value);
@@ -66,7 +66,7 @@ impl Settings {
         let (heartbeat, election) = pick(rng, &[(30, 150), (50, 300), (100, 500)]);
         let clients = rng.u16(2..=6);
         Self {
-            nodes: pick(rng, sizes),
+            nodes,
             clients,
             think_time: Duration::from_millis(pick(rng, &[6, 20, 20, 60])) * clients.into(),
             patience: Duration::from_millis(pick(rng, &[300, 2000, 8000])),

@@ -1,10 +1,11 @@
 //! The operator of the key-value store, who also makes mistakes.
 
 use std::rc::Rc;
+use std::time::Duration;
 
 use fastrand::Rng;
 use quorate::protocol::ProcessId;
-use quorate::roster::Change;
+use quorate::roster::{Address, Change};
 use quorate_node::environment::sleep;
 use quorate_node::transport::CallError;
 
@@ -100,15 +101,12 @@ impl Run {
                 .await?;
             }
             Command::Cancel => self.cancel().await?,
-            Command::Move | Command::MoveWrongly => {
-                let old = self.roster().address(node).cloned();
-                self.change(Change::SetAddress { node, address }).await?;
-                count(Event::Moved);
-                if let Some(old) = old.filter(|_| rng.bool()) {
-                    self.shared
-                        .withdrawn
-                        .borrow_mut()
-                        .insert(old.clone(), pipe::withdraw(old));
+            Command::Move => self.move_to(node, address, rng).await?,
+            Command::MoveWrongly => {
+                self.move_to(node, address, rng).await?;
+                if rng.u8(..4) > 0 {
+                    sleep(Duration::from_millis(rng.u64(..2000))).await;
+                    self.move_to(node, self.new_address(true), rng).await?;
                 }
             }
             Command::Transfer => {
@@ -119,6 +117,22 @@ impl Run {
             }
             Command::Backup => check_backup(self).await?,
         }
+        Ok(())
+    }
+
+    async fn move_to(
+        &self,
+        node: ProcessId,
+        address: Address,
+        rng: &mut Rng,
+    ) -> Result<(), CallError> {
+        let old = self.roster().address(node).cloned();
+        self.change(Change::SetAddress { node, address }).await?;
+        count(Event::Moved);
+        let withdrawn = old
+            .filter(|_| rng.bool())
+            .map(|it| (it.clone(), pipe::withdraw(it)));
+        self.shared.withdrawn.borrow_mut().extend(withdrawn);
         Ok(())
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use quorate_node::environment::{Access, FileSystem};
-use quorate_node::storage::{Disk, ForgetfulDisk, Survives};
+use quorate_node::storage::{Disk, ForgetfulDisk, MARK_FILE_NAME, Survives};
 
 use super::machine::{self, Machine, Undo};
 use super::{clock, scheduler};
@@ -30,6 +30,8 @@ struct Contents {
     synced_names: BTreeMap<OsString, usize>,
     /// The inode, offset and length of each write.
     writes: Vec<(usize, u64, u64)>,
+    /// Whether the latest write of the high-water mark has succeeded, and no power cut followed.
+    is_mark_current: bool,
 }
 
 /// [`cut_power`] or [`scheduler::kill`].
@@ -103,6 +105,10 @@ pub(crate) fn take_failure(machine: Machine) -> bool {
     drive(machine, |drive| std::mem::take(&mut drive.has_failed))
 }
 
+pub(crate) fn is_mark_current(machine: Machine) -> bool {
+    drive(machine, |drive| drive.contents.is_mark_current)
+}
+
 pub(crate) fn has_file(machine: Machine, name: &str) -> bool {
     drive(machine, |drive| drive.contents.inode(name.as_ref()).is_ok())
 }
@@ -125,6 +131,7 @@ pub fn cut_power(machine: Machine) {
         false => Survives::Not,
     };
     drive(machine, |Drive { contents, .. }| {
+        contents.is_mark_current = false;
         for file in contents.files.iter_mut().filter(|file| file.unsynced() > 0) {
             *file = file.crash(survives);
         }
@@ -297,8 +304,14 @@ impl Disk for File {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        let is_mark = inspect(|contents| {
+            let is_mark = contents.inode(MARK_FILE_NAME.as_ref()).ok() == Some(self.0);
+            contents.is_mark_current &= !is_mark;
+            Ok(is_mark)
+        })?;
         change(|contents| {
             trace(data);
+            contents.is_mark_current |= is_mark;
             contents.writes.push((self.0, offset, data.len() as u64));
             contents.files[self.0].write(offset, data)
         })

@@ -1,0 +1,132 @@
+//! The kinds of faults of one run. A run has only some kinds, because one kind can hide the effects
+//! of another (Groce et al.: *Swarm Testing*, ISSTA 2012).
+//!
+//! A run either loses a node's data, or lets the operator reduce the number of usable members. Both
+//! together could leave no majority.
+
+use fastrand::Rng;
+
+use crate::events::Event::{
+    self, CheckpointBegun, JointConfiguration, LogReplaced, Prepared, SnapshotChunk, SnapshotTaken,
+    Vote,
+};
+use crate::faults::Command::{
+    AbandonReplacement, Add, Backup, Cancel, Move, MoveWrongly, Remove, Replace, ReplaceLost,
+    Transfer,
+};
+use crate::faults::Kind::{self, *};
+use crate::protocol::Protocol;
+use crate::settings::pick;
+
+/// The faults of machines and links, which apply to every protocol.
+const COMMON: [Kind; 18] = [
+    Stop,
+    Kill,
+    PowerCut,
+    Blackout,
+    InterruptStart,
+    Isolate,
+    Split,
+    Deafen,
+    Mute,
+    CutLink,
+    Clog,
+    Pause,
+    Drift,
+    SlowDisk,
+    NearlyFullDisk,
+    FullDisk,
+    FailingDisk,
+    Wipe,
+];
+
+const RAFT_SIZES: &[u16] = &[1, 2, 3, 3, 3, 3, 4, 5];
+
+/// Faults of Raft that are dangerous together, with their trigger and the sizes of the cluster.
+const THEMES: [(&[Kind], Event, &[u16]); 5] = [
+    (
+        &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
+        Vote,
+        &[3, 3, 5],
+    ),
+    (
+        &[
+            PowerCut,
+            SlowDisk,
+            FailingDisk,
+            DamageDisk,
+            Operator(ReplaceLost),
+        ],
+        SnapshotChunk,
+        RAFT_SIZES,
+    ),
+    (&[Wipe, Isolate, Pause, Operator(Add)], Vote, &[1, 3]),
+    (
+        &[Kill, Isolate, Operator(Move), Operator(MoveWrongly)],
+        Vote,
+        &[3, 3, 4, 5],
+    ),
+    (
+        &[
+            PowerCut,
+            Isolate,
+            Operator(Add),
+            Operator(Remove),
+            Operator(Replace),
+            Operator(AbandonReplacement),
+            Operator(Cancel),
+        ],
+        JointConfiguration,
+        RAFT_SIZES,
+    ),
+];
+
+pub(crate) struct Mix {
+    pub(crate) kinds: Vec<Kind>,
+    /// The events after which a fault is most likely to expose a bug.
+    pub(crate) triggers: Vec<Event>,
+    pub(crate) nodes: u16,
+}
+
+impl Mix {
+    pub(crate) fn draw(rng: &mut Rng, protocol: Protocol) -> Self {
+        let (mut kinds, mut triggers) = (COMMON.to_vec(), vec![CheckpointBegun, LogReplaced]);
+        let sizes: &[u16] = match protocol {
+            Protocol::Raft if rng.bool() => {
+                let (kinds, trigger, sizes) = pick(rng, &THEMES);
+                return Self {
+                    kinds: kinds.to_vec(),
+                    triggers: vec![trigger],
+                    nodes: pick(rng, sizes),
+                };
+            }
+            Protocol::Raft => {
+                kinds.extend(
+                    [Add, Replace, AbandonReplacement, Move, Transfer, Backup].map(Operator),
+                );
+                match rng.bool() {
+                    true => kinds.extend([DamageDisk, Operator(ReplaceLost)]),
+                    false => kinds.extend([Remove, Cancel, MoveWrongly].map(Operator)),
+                }
+                triggers.extend([Vote, SnapshotTaken, SnapshotChunk, JointConfiguration]);
+                RAFT_SIZES
+            }
+            Protocol::Paxos => {
+                kinds.push(DamageDisk);
+                &[3, 3, 4, 5]
+            }
+            // The ledger has only one copy of its data, so its disks are not damaged.
+            Protocol::TwoPhaseCommit => {
+                triggers.push(Prepared);
+                &[3, 4, 4]
+            }
+        };
+        rng.shuffle(&mut kinds);
+        kinds.truncate(pick(rng, &[3, 6, 12, usize::MAX]));
+        Self {
+            kinds,
+            triggers,
+            nodes: pick(rng, sizes),
+        }
+    }
+}
