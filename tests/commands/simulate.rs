@@ -78,16 +78,31 @@ fn the_history_checker_reads_the_history_of_each_protocol() {
 fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
     let mut defects = Defects::default();
     defects.ignores_syncs_after = Some(Duration::from_secs(1));
-    let mut outcomes = (0..100).map(|seed| {
-        let mut plan = Plan::new(seed, Protocol::Raft);
-        plan.faults.clear();
-        harness::simulate(seed, defects, harness::raft(plan, harness::serve_member))
-    });
-    let outcome = outcomes.find(|it| it.violations.contains_key(&Violation::InconsistentHistory));
-    let (outcome, mut file) = (outcome.unwrap(), Vec::new());
-    assert!(outcome.violations.contains_key(&Violation::LostWrite));
-    outcome.history.write(&mut file).unwrap();
-    assert!(!is_linearizable(&file));
+    for (protocol, further) in [
+        (Protocol::Raft, Violation::Divergence),
+        (Protocol::Paxos, Violation::LostWrite),
+        (Protocol::TwoPhaseCommit, Violation::WrongBalance),
+    ] {
+        let mut outcomes = (0..200).map(|seed| {
+            let mut plan = Plan::new(seed, protocol);
+            plan.faults.clear();
+            harness::run_with(plan, defects)
+        });
+        let expected = [
+            Violation::InconsistentHistory,
+            Violation::LostWrite,
+            further,
+        ];
+        let outcome =
+            outcomes.find(|run| expected.iter().all(|it| run.violations.contains_key(it)));
+        let mut file = Vec::new();
+        outcome
+            .expect(protocol.name())
+            .history
+            .write(&mut file)
+            .unwrap();
+        assert!(!is_linearizable(&file), "{protocol:?}");
+    }
 }
 
 #[test]

@@ -25,6 +25,7 @@ mod paxos;
 mod plan;
 mod protocol;
 mod raft;
+mod scenarios;
 mod settings;
 mod shrink;
 mod workload;
@@ -36,6 +37,7 @@ pub use history::History;
 pub use outcome::{Outcome, Violation};
 pub use plan::Plan;
 pub use protocol::Protocol;
+pub use scenarios::run;
 pub use shrink::shrink;
 pub use world::scheduler::position;
 
@@ -44,20 +46,9 @@ pub use world::scheduler::position;
 pub mod harness {
     pub use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
     pub use crate::injection::inject_faults;
-    pub use crate::raft::{MemberBoot, scenario as raft, serve as serve_member};
+    pub use crate::raft::{MemberBoot, scenario as raft};
+    pub use crate::scenarios::run_with;
     pub use crate::world::disk::{crash_after, cut_power};
     pub use crate::world::scheduler::kill;
     pub use crate::world::{Defects, simulate};
-}
-
-/// Runs a plan on the calling thread, which must not be within a tokio runtime.
-pub fn run(plan: &Plan) -> Outcome {
-    let (seed, plan) = (plan.seed, plan.clone());
-    world::simulate(seed, world::Defects::default(), async move {
-        match plan.protocol {
-            Protocol::Raft => raft::scenario(plan, raft::serve).await,
-            Protocol::Paxos => paxos::scenario(plan).await,
-            Protocol::TwoPhaseCommit => ledger::scenario(plan).await,
-        }
-    })
 }

@@ -12,12 +12,13 @@ use super::reverted::{BindsListedAddress, MovesRace, SkipsDisplacedVoter, WipedF
 use super::search::first_seed;
 use crate::node::{Bug, creating_store, plant};
 
-const PLANTED: [(Bug, Violation); 11] = [
+const PLANTED: [(Bug, Violation); 12] = [
     (Bug::TellsBeforeItIsDurable, LostWrite),
     (Bug::LosesItsVote, DoubleVote),
     (Bug::ReadsWithoutQuorum, InconsistentHistory),
     (Bug::SnapshotsLackSessions, InconsistentHistory),
     (Bug::ReplacedLogsEndAtTheSnapshot, LostWrite),
+    (Bug::SnapshotsLackSessions, Divergence),
     (Bug::NeverSyncs, LostWrite),
     (Bug::AcceptsAnyDisk, InconsistentHistory),
     (Bug::LacksExtensions, DeposedLeader),
@@ -48,11 +49,7 @@ fn run_with_bug(plan: Plan, bug: Bug) -> Outcome {
 fn run_with_rules(plan: Plan, rules: &'static dyn Rules) -> Outcome {
     let mut defects = Defects::default();
     defects.roster_rules = Some(rules);
-    harness::simulate(
-        plan.seed,
-        defects,
-        harness::raft(plan, harness::serve_member),
-    )
+    harness::run_with(plan, defects)
 }
 
 fn trial(

@@ -25,7 +25,7 @@ pub struct MemberBoot {
 }
 
 /// The program of a member.
-pub fn serve(boot: MemberBoot) -> Running {
+pub(crate) fn serve(boot: MemberBoot) -> Running {
     Box::pin(async move {
         let (site, settings) = boot.site().await?;
         boot.run(key_value::assemble(site, settings).await?).await

@@ -15,7 +15,8 @@ mod operator;
 mod run;
 mod steadiness;
 
-pub use member::{MemberBoot, serve};
+pub use member::MemberBoot;
+pub(crate) use member::serve;
 
 /// Runs a plan on nodes with this program. Returns `None` if a check has timed out.
 pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> Option<()> {

@@ -122,9 +122,13 @@ pub fn crash_after(machine: Machine, changes: u32, crash: Crash) -> impl Sized {
 /// Kills the process. Each write that was not synced is then kept, torn or lost.
 pub fn cut_power(machine: Machine) {
     scheduler::kill(machine);
-    let percent_kept = [0, 50, 90][fastrand::usize(..3)];
+    let percent_kept = match IGNORES_SYNCS_AFTER.get() {
+        // With parts of many commits, the store would be refused before a client could miss a write.
+        Some(_) => [0, 0, 100][fastrand::usize(..3)],
+        None => [0, 50, 90][fastrand::usize(..3)],
+    };
     let survives = |_| match fastrand::u8(..100) < percent_kept {
-        true if fastrand::u8(..4) == 0 => {
+        true if percent_kept < 100 && fastrand::u8(..4) == 0 => {
             Survives::Prefix(fastrand::usize(..1 << fastrand::u8(4..14)))
         }
         true => Survives::Whole,

@@ -29,7 +29,7 @@ use disk::System;
 pub struct Defects {
     /// Wrong decisions about members.
     pub roster_rules: Option<&'static dyn Rules>,
-    /// The time after which syncs have no effect.
+    /// The time after which syncs have no effect. A power cut keeps all later writes or none.
     pub ignores_syncs_after: Option<Duration>,
 }
 
