@@ -371,7 +371,7 @@ async fn two_phase_commit_is_atomic_when_the_network_parts_and_blocks_until_it_h
 
 /// Payments at random, while nodes are killed, one after the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 async fn no_money_is_made_or_lost_whichever_nodes_are_killed() {
     const ACCOUNTS: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
     let mut nodes = Nodes::start("two-phase-commit").await;

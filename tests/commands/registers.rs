@@ -171,6 +171,7 @@ fn what_is_too_long_or_asked_of_others_is_refused() {
 
 /// Clients at random, each of which writes or reads one register once, while nodes are killed, one after the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: .ci/nightly runs it"]
 async fn each_register_is_linearizable_whichever_nodes_are_killed() {
     const CLIENTS: u16 = 6;
     const KILLS: usize = 6;

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::process::Stdio;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -11,9 +12,10 @@ use quorate_histories::{Finding, Reading};
 use quorate_node::environment::sleep;
 use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol, Violation, shrink};
+use rustix::process::Signal;
 use serde_json::Value;
 
-use crate::programs::quorate;
+use crate::programs::{Running, quorate};
 
 /// Checks the exit status, and returns standard output and standard error.
 fn simulate(status: i32, flags: &str) -> [String; 2] {
@@ -76,8 +78,6 @@ fn the_history_checker_reads_the_history_of_each_protocol() {
 
 #[test]
 fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
-    let mut defects = Defects::default();
-    defects.ignores_syncs_after = Some(Duration::from_secs(1));
     for (protocol, further) in [
         (Protocol::Raft, Violation::Divergence),
         (Protocol::Paxos, Violation::LostWrite),
@@ -86,7 +86,8 @@ fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
         let mut outcomes = (0..200).map(|seed| {
             let mut plan = Plan::new(seed, protocol);
             plan.faults.clear();
-            harness::run_with(plan, defects)
+            plan.ignores_syncs = true;
+            quorate_simulation::run(&plan)
         });
         let expected = [
             Violation::InconsistentHistory,
@@ -124,6 +125,37 @@ fn a_failure_shrinks_to_the_faults_that_it_needs_and_names_the_command_that_repe
     let (_, flags) = report.split_once("Repeat: quorate simulate").unwrap();
     let digest = quorate_simulation::run(&plan).digest;
     assert_eq!(runs(flags)[&plan.seed]["trace"], format!("{digest:016x}"));
+}
+
+#[test]
+fn the_command_reports_a_failure_with_its_history_and_a_command_that_fails_in_the_same_way() {
+    let flags = "--ignore-syncs --protocol paxos --threads 1 --failures ignored-syncs";
+    let [report, notes] = simulate(6, flags);
+    assert!(notes.contains("shrinking"), "{notes}");
+    let after = |text| report.split_once(text).unwrap().1.lines().next().unwrap();
+    let file = after("`cargo models history` is ");
+    let file = std::fs::read(format!("{}/{file}", env!("CARGO_TARGET_TMPDIR")));
+    assert!(!is_linearizable(&file.unwrap()));
+    let flags = format!(
+        "{} --failures ignored-syncs",
+        after("Repeat: quorate simulate")
+    );
+    let [repeated, log] = simulate(6, &flags);
+    assert!(log.contains("ERROR lost write"), "{log}");
+    let without_totals = |it: &str| it.split_once("FAILED").unwrap().0.to_owned();
+    assert_eq!(without_totals(&repeated), without_totals(&report));
+}
+
+#[test]
+fn an_interrupted_search_reports_its_seeds_and_does_not_pass() {
+    let mut command = quorate(["simulate", "--seconds", "1000", "--threads", "1"]);
+    command.stdout(Stdio::piped());
+    let mut search = Running::start(command);
+    search.says("0 failed");
+    search.signal(Signal::INT);
+    assert_eq!(search.ends().0.code(), Some(1));
+    let report = std::io::read_to_string(search.child.stdout.take().unwrap()).unwrap();
+    assert!(report.contains("Interrupted: "), "{report}");
 }
 
 #[test]

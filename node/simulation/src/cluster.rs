@@ -97,13 +97,17 @@ impl Node {
         Undo::new(move || node.holds.update(|holds| holds - 1))
     }
 
+    pub(crate) fn request_stop(&self) {
+        self.stop.borrow().iter().for_each(|stop| stop.cancel());
+    }
+
     /// Kills the node, and keeps it down.
     pub(crate) fn kill(self: &Rc<Self>) -> Undo {
         scheduler::kill(self.id);
         self.hold()
     }
 
-    async fn on_exit(&self, exit: Exit) {
+    async fn on_exit(&self, exit: Exit, was_starting: bool) {
         let has_disk_failed = disk::take_failure(self.id);
         match exit {
             Exit::Retry(_) => {}
@@ -118,7 +122,10 @@ impl Node {
                 self.is_retired.set(true);
             }
             Exit::DataLoss(_) if self.is_damaged.get() => {
-                count(Event::DamageDetected);
+                count(match was_starting {
+                    true => Event::DamageAtStart,
+                    false => Event::DamageInRead,
+                });
                 self.is_retired.set(true);
             }
             _ => {
@@ -171,7 +178,8 @@ impl Cluster {
                 id,
                 ..Node::default()
             });
-            disk::set_latency(id, self.plan.settings.disk_latency);
+            let settings = &self.plan.settings;
+            disk::configure(id, settings.disk_latency, settings.cache_bytes);
             scheduler::spawn(
                 HARNESS,
                 Box::pin(Rc::clone(self).supervise(Rc::clone(&node))),
@@ -215,7 +223,10 @@ impl Cluster {
             let interrupted = triggers::take_crash_events(node.id);
             match result {
                 Some(Ok(())) => count(Event::CleanStop),
-                Some(Err(exit)) => node.on_exit(exit).await,
+                Some(Err(exit)) => {
+                    node.on_exit(exit, interrupted.contains(&Event::CrashInStart))
+                        .await
+                }
                 None => {
                     tracing::info!("node {} has crashed", node.id);
                     interrupted

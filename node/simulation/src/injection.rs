@@ -108,7 +108,7 @@ async fn inject(
     let (cluster, id) = (subject.cluster(), node.id);
     let undo = match fault.kind {
         Kind::Stop => {
-            node.stop.borrow().iter().for_each(|stop| stop.cancel());
+            node.request_stop();
             node.hold()
         }
         Kind::Kill if rng.bool() => node.kill(),
@@ -212,8 +212,10 @@ fn damage(subject: &impl Subject, node: &Node, rng: &mut Rng) -> Option<()> {
         || {
             node.is_damaged.set(true);
             disk::damage(node.id, rng);
-            if rng.bool() {
-                scheduler::kill(node.id);
+            match rng.u8(..3) {
+                0 => scheduler::kill(node.id),
+                1 => node.request_stop(),
+                _ => {}
             }
         },
     )

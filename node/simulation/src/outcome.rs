@@ -24,6 +24,8 @@ pub enum Violation {
     Divergence,
     /// A server has voted for two candidates in one term.
     DoubleVote,
+    /// A server lacks a term or an entry that it has acknowledged to a peer.
+    ForgottenAcknowledgement,
     /// A learner became a voter without the entries that preceded its addition.
     EarlyPromotion,
     /// A task has panicked.
@@ -52,6 +54,7 @@ impl fmt::Display for Violation {
             Self::WrongBalance => "wrong balance",
             Self::Divergence => "divergence",
             Self::DoubleVote => "double vote",
+            Self::ForgottenAcknowledgement => "forgotten acknowledgement",
             Self::EarlyPromotion => "early promotion",
             Self::Panic => "panic",
             Self::Livelock => "livelock",

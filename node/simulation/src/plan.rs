@@ -21,6 +21,9 @@ pub struct Plan {
     pub protocol: Protocol,
     /// The faults, numbered in the order in which they begin. Any of them may be removed.
     pub faults: BTreeMap<usize, Fault>,
+    /// Whether syncs stop taking effect after the first second. No protocol tolerates this, so no
+    /// seed draws it.
+    pub ignores_syncs: bool,
     /// The time after which all faults end.
     pub(crate) period: Duration,
     pub(crate) settings: Settings,
@@ -49,6 +52,7 @@ impl Plan {
             seed,
             protocol,
             faults: (1..).zip(faults).collect(),
+            ignores_syncs: false,
             period,
             settings,
         }
@@ -57,10 +61,13 @@ impl Plan {
     /// The faults and the violations of a run in words, and the command that repeats it.
     pub fn report(&self, outcome: &Outcome) -> String {
         let mut lines = vec![format!("{self}, trace {:016x}", outcome.digest)];
-        lines.push(format!(
-            "Planned faults, which end at {} s at the latest:",
-            self.period.as_secs()
-        ));
+        lines.push(match self.faults.len() {
+            0 => "No planned faults. Every run ends with a power cut of all nodes.".to_owned(),
+            _ => format!(
+                "Planned faults, which end at {} s at the latest:",
+                self.period.as_secs()
+            ),
+        });
         lines.extend(
             self.faults
                 .iter()
@@ -74,11 +81,17 @@ impl Plan {
         );
         if !outcome.violations.is_empty() {
             let faults = Vec::from_iter(self.faults.keys().map(usize::to_string)).join(",");
-            lines.push(format!(
-                "Repeat: quorate simulate --protocol {} --seed {} --log --faults {faults}",
+            let syncs = if self.ignores_syncs {
+                " --ignore-syncs"
+            } else {
+                ""
+            };
+            let command = format!(
+                "quorate simulate --protocol {} --seed {}{syncs} --log --faults {faults}",
                 self.protocol.name(),
                 self.seed
-            ));
+            );
+            lines.push(format!("Repeat: {}", command.trim_end()));
         }
         lines.join("\n")
     }

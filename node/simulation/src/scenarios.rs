@@ -12,7 +12,8 @@ pub fn run(plan: &Plan) -> Outcome {
 }
 
 /// Like [`run`], with planted bugs.
-pub fn run_with(plan: Plan, defects: Defects) -> Outcome {
+pub fn run_with(plan: Plan, mut defects: Defects) -> Outcome {
+    defects.ignores_syncs |= plan.ignores_syncs;
     simulate(plan.seed, defects, async move {
         match plan.protocol {
             Protocol::Raft => raft::scenario(plan, raft::serve).await,

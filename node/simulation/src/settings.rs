@@ -19,6 +19,8 @@ pub(crate) struct Settings {
     pub(crate) long_value: usize,
     pub(crate) network_latency: Duration,
     pub(crate) disk_latency: Duration,
+    /// With the default cache, a running node would never read its small store.
+    pub(crate) cache_bytes: Option<usize>,
     /// The bytes that a new store preallocates.
     pub(crate) room: u64,
     pub(crate) node: NodeSettings,
@@ -73,6 +75,7 @@ impl Settings {
             long_value,
             network_latency: Duration::from_micros(pick(rng, &[100, 1000, 5000])),
             disk_latency: Duration::from_micros(pick(rng, &[100, 2000, 8000])),
+            cache_bytes: pick(rng, &[None, None, Some(0), Some(64 << 10)]),
             room: pick(rng, &[0, 0, 0, 1 << 20]),
             node,
             raft: KeyValueSettings {

@@ -20,7 +20,7 @@ pub use files::{Access, FileSystem, create_directory, is_lost_and_found};
 pub use network::{Accept, Halves, Listener, Reader, Stream, Writer};
 pub(crate) use network::{bind_tcp, connect_tcp, look_up};
 pub use simulator::{Milestone, Pending, Simulator, install};
-pub(crate) use simulator::{file_system, reach, roster_rules, secret, simulator};
+pub(crate) use simulator::{cache_bytes, file_system, reach, roster_rules, secret, simulator};
 pub(crate) use tasks::spawn;
 pub use time::{Elapsed, elapsed, now, sleep, timeout};
 pub(crate) use time::{block_for, deadline_in, sleep_until, timeout_at};

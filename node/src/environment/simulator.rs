@@ -44,6 +44,8 @@ pub trait Simulator: FileSystem {
     fn bind(&self, address: &Address) -> io::Result<Listener>;
     /// Opens a connection, which breaks once a partition has lasted for `stall_timeout`.
     fn connect(&self, address: &Address, stall_timeout: Duration) -> Pending<io::Result<Halves>>;
+    /// The size of a store's cache in bytes, or `None` for the default.
+    fn cache_bytes(&self) -> Option<usize>;
     /// Records an event.
     fn reach(&self, milestone: Milestone);
     /// The decisions about members. Tests of the simulator plant wrong ones.
@@ -65,6 +67,10 @@ pub(crate) fn simulator() -> Option<&'static dyn Simulator> {
 
 pub(crate) fn file_system() -> &'static dyn FileSystem {
     simulator().map_or(&OsFiles, |simulator| simulator)
+}
+
+pub(crate) fn cache_bytes() -> Option<usize> {
+    simulator()?.cache_bytes()
 }
 
 pub(crate) fn reach(milestone: Milestone) {

@@ -61,7 +61,6 @@ impl Client {
         patience: Duration,
     ) -> Self {
         let router = Router::new(cluster, nodes);
-
         // Anybody: a cluster's first node may be down.
         let next = AtomicU16::new(fastrand::u16(..router.calls.count()));
         Self {

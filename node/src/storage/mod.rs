@@ -45,7 +45,7 @@ use redb::{Builder, Database, ReadableDatabase, ReadableTable, Table, TableDefin
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::environment::file_system;
+use crate::environment::{cache_bytes, file_system};
 use batch::Write;
 use integrity::{Integrity, VerifiedDisk};
 use mark::{Mark, Progress};
@@ -635,7 +635,7 @@ fn shared(database: &RwLock<Database>) -> RwLockReadGuard<'_, Database> {
 
 fn builder() -> Builder {
     let mut builder = Builder::new();
-    builder.set_cache_size(CACHE_BYTES);
+    builder.set_cache_size(cache_bytes().unwrap_or(CACHE_BYTES));
     builder
 }
 

@@ -1,7 +1,5 @@
 //! Planted bugs in simulated nodes of the key-value store.
 
-use std::time::Duration;
-
 use libtest_mimic::{Failed, Trial};
 use quorate::roster::Rules;
 use quorate_simulation::Violation::{self, *};
@@ -12,8 +10,9 @@ use super::reverted::{BindsListedAddress, MovesRace, SkipsDisplacedVoter, WipedF
 use super::search::first_seed;
 use crate::node::{Bug, creating_store, plant};
 
-const PLANTED: [(Bug, Violation); 12] = [
+const PLANTED: [(Bug, Violation); 13] = [
     (Bug::TellsBeforeItIsDurable, LostWrite),
+    (Bug::TellsBeforeItIsDurable, ForgottenAcknowledgement),
     (Bug::LosesItsVote, DoubleVote),
     (Bug::ReadsWithoutQuorum, InconsistentHistory),
     (Bug::SnapshotsLackSessions, InconsistentHistory),
@@ -36,7 +35,7 @@ const REVERTED: [(&str, &dyn Rules, Violation); 4] = [
 
 fn run_with_bug(plan: Plan, bug: Bug) -> Outcome {
     let mut defects = Defects::default();
-    defects.ignores_syncs_after = (bug == Bug::NeverSyncs).then_some(Duration::from_secs(1));
+    defects.ignores_syncs = bug == Bug::NeverSyncs;
     let scenario = harness::raft(plan.clone(), move |boot| {
         Box::pin(async move {
             let (site, settings) = creating_store(bug, boot.site()).await?;

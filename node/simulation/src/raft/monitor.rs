@@ -42,6 +42,8 @@ pub(super) struct Monitor {
     /// The term, the hash of the map and the number of sessions at each applied index.
     applied: BTreeMap<Index, (Term, u64, usize)>,
     votes: BTreeMap<(Term, ProcessId), ProcessId>,
+    /// The latest term in which each node has voted or acknowledged entries, and the last of them.
+    acknowledged: BTreeMap<ProcessId, (Term, Index)>,
     /// The commit index when each learner first appeared in a log.
     added_after: BTreeMap<ProcessId, Index>,
 }
@@ -87,6 +89,25 @@ impl Monitor {
         }
     }
 
+    fn on_acknowledgement(&mut self, node: ProcessId, term: Term, index: Index) {
+        let latest = self.acknowledged.entry(node).or_default();
+        *latest = (term, index).max(*latest);
+    }
+
+    /// Clients seldom notice a loss at one node, because the others still have the data.
+    fn check_acknowledged(&self, node: ProcessId, state: &State<Map>) {
+        let own = (state.term, state.log.last().index);
+        if let Some(earlier) = self.acknowledged.get(&node).filter(|it| **it > own) {
+            violate(
+                Violation::ForgottenAcknowledgement,
+                format!(
+                    "node {} has acknowledged (term, index) {earlier:?}, but has only {own:?}",
+                    node.0
+                ),
+            );
+        }
+    }
+
     fn check_promotion(&mut self, members: &Members) {
         let Membership {
             stage,
@@ -114,6 +135,7 @@ impl Monitor {
 
     fn check_vote(&mut self, term: Term, voter: ProcessId, candidate: ProcessId) {
         announce(voter.0, Event::Vote);
+        self.on_acknowledgement(voter, term, 0);
         let first = *self.votes.entry((term, voter)).or_insert(candidate);
         if first != candidate {
             violate(
@@ -196,6 +218,7 @@ where
             proposed: (!members.is_committed).then_some(members.latest),
             reached: view.reached.max(last),
         };
+        monitor.check_acknowledged(self.me, state);
         monitor.check_promotion(&members);
         monitor.check_applied(self.me.0, state);
         if let Role::Leader(_) = state.role {
@@ -212,6 +235,9 @@ where
             } => lock(&self.monitor).check_vote(term, from, self.me),
             Message::RequestVote { term, .. } | Message::RequestVoteInTransfer { term, .. } => {
                 lock(&self.monitor).check_vote(term, from, from)
+            }
+            Message::Appended { term, matched, .. } => {
+                lock(&self.monitor).on_acknowledgement(from, term, matched)
             }
             Message::InstallSnapshot { .. } => announce(self.me.0, Event::SnapshotChunk),
             _ => {}

@@ -51,6 +51,7 @@ pub(crate) enum Condition {
 struct Drive {
     contents: Contents,
     latency: Duration,
+    cache_bytes: Option<usize>,
     conditions: Vec<Condition>,
     /// A crash, and the number of changes that precede it.
     fuse: Option<(u32, Crash)>,
@@ -59,20 +60,26 @@ struct Drive {
 
 thread_local! {
     static DRIVES: RefCell<BTreeMap<Machine, Drive>> = RefCell::default();
-    static IGNORES_SYNCS_AFTER: Cell<Option<Duration>> = const { Cell::new(None) };
+    static IGNORES_SYNCS: Cell<bool> = const { Cell::new(false) };
 }
 
-pub(super) fn reset(ignores_syncs_after: Option<Duration>) {
+pub(super) fn reset(ignores_syncs: bool) {
     DRIVES.take();
-    IGNORES_SYNCS_AFTER.set(ignores_syncs_after);
+    IGNORES_SYNCS.set(ignores_syncs);
 }
 
 fn drive<T>(machine: Machine, access: impl FnOnce(&mut Drive) -> T) -> T {
     DRIVES.with_borrow_mut(|drives| access(drives.entry(machine).or_default()))
 }
 
-pub(crate) fn set_latency(machine: Machine, latency: Duration) {
-    drive(machine, |drive| drive.latency = latency);
+pub(crate) fn configure(machine: Machine, latency: Duration, cache_bytes: Option<usize>) {
+    drive(machine, |drive| {
+        (drive.latency, drive.cache_bytes) = (latency, cache_bytes);
+    });
+}
+
+pub(super) fn cache_bytes(machine: Machine) -> Option<usize> {
+    drive(machine, |drive| drive.cache_bytes)
 }
 
 pub(super) fn draw_latency(machine: Machine) -> Duration {
@@ -122,10 +129,10 @@ pub fn crash_after(machine: Machine, changes: u32, crash: Crash) -> impl Sized {
 /// Kills the process. Each write that was not synced is then kept, torn or lost.
 pub fn cut_power(machine: Machine) {
     scheduler::kill(machine);
-    let percent_kept = match IGNORES_SYNCS_AFTER.get() {
+    let percent_kept = match IGNORES_SYNCS.get() {
         // With parts of many commits, the store would be refused before a client could miss a write.
-        Some(_) => [0, 0, 100][fastrand::usize(..3)],
-        None => [0, 50, 90][fastrand::usize(..3)],
+        true => [0, 0, 100][fastrand::usize(..3)],
+        false => [0, 50, 90][fastrand::usize(..3)],
     };
     let survives = |_| match fastrand::u8(..100) < percent_kept {
         true if percent_kept < 100 && fastrand::u8(..4) == 0 => {
@@ -301,9 +308,10 @@ impl Disk for File {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        match IGNORES_SYNCS_AFTER.get() {
-            Some(time) if time < clock::time() => Ok(()),
-            _ => change(|contents| contents.files[self.0].sync_data()),
+        // The first second lets the nodes create their stores.
+        match IGNORES_SYNCS.get() && clock::time() > Duration::from_secs(1) {
+            true => Ok(()),
+            false => change(|contents| contents.files[self.0].sync_data()),
         }
     }
 

@@ -29,8 +29,8 @@ use disk::System;
 pub struct Defects {
     /// Wrong decisions about members.
     pub roster_rules: Option<&'static dyn Rules>,
-    /// The time after which syncs have no effect. A power cut keeps all later writes or none.
-    pub ignores_syncs_after: Option<Duration>,
+    /// Syncs have no effect after the first second. A power cut keeps all later writes or none.
+    pub ignores_syncs: bool,
 }
 
 thread_local! {
@@ -43,7 +43,7 @@ pub fn simulate(seed: u64, defects: Defects, scenario: impl Future + 'static) ->
     fastrand::seed(seed);
     RULES.set(defects.roster_rules.unwrap_or(&Standard));
     clock::reset();
-    disk::reset(defects.ignores_syncs_after);
+    disk::reset(defects.ignores_syncs);
     network::reset();
     pipe::reset();
     triggers::reset();
@@ -92,6 +92,10 @@ impl Simulator for System {
 
     fn connect(&self, address: &Address, stall_timeout: Duration) -> Pending<io::Result<Halves>> {
         Box::pin(pipe::connect(address.clone(), stall_timeout))
+    }
+
+    fn cache_bytes(&self) -> Option<usize> {
+        disk::cache_bytes(machine::current())
     }
 
     fn reach(&self, milestone: Milestone) {

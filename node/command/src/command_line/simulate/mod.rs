@@ -4,8 +4,8 @@ use std::fmt;
 use std::io;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
-use std::sync::Mutex;
 use std::sync::mpsc::sync_channel;
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -17,9 +17,10 @@ use tracing_subscriber::fmt::format::Writer;
 use super::output::{Exit, Format, note, print_line};
 use super::seconds;
 
+mod progress;
 mod report;
 
-use report::Totals;
+use progress::Progress;
 
 /// The number of seeds if the user sets no limit.
 const SEEDS: u64 = 200;
@@ -56,6 +57,9 @@ pub(crate) struct Arguments {
     /// Simulate only raft, paxos or 2pc [default: the seed decides].
     #[arg(long, value_parser = protocol)]
     protocol: Option<Protocol>,
+    /// Let disks ignore syncs, to see the checks fail.
+    #[arg(long)]
+    ignore_syncs: bool,
     /// The number of threads [default: all cores].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     threads: Option<u16>,
@@ -92,7 +96,9 @@ fn protocol(text: &str) -> Result<Protocol, &'static str> {
 
 impl Arguments {
     fn plan(&self, seed: u64) -> Plan {
-        Plan::new(seed, self.protocol.unwrap_or(Protocol::of_seed(seed)))
+        let mut plan = Plan::new(seed, self.protocol.unwrap_or(Protocol::of_seed(seed)));
+        plan.ignores_syncs = self.ignore_syncs;
+        plan
     }
 
     fn seeds(&self) -> Result<impl Iterator<Item = u64> + use<>> {
@@ -110,13 +116,13 @@ impl Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
-    let mut totals = Totals::new(arguments.format);
+    let progress = Arc::new(Progress::new(arguments.format));
+    progress::watch(Arc::clone(&progress)).context("cannot handle SIGINT and SIGTERM")?;
     match arguments.seed {
-        Some(seed) => run_one(arguments, seed, &mut totals)?,
-        None => run_many(arguments, &mut totals)?,
+        Some(seed) => run_one(arguments, seed, &progress)?,
+        None => run_many(arguments, &progress)?,
     }
-    let has_passed = totals.finish(arguments.require_coverage)?;
-    Ok(Exit::done_if(has_passed, Exit::NotMet))
+    progress.finish(arguments.require_coverage)
 }
 
 /// Reports a failure. Shrinks its faults, unless the user has asked about this very run.
@@ -141,7 +147,7 @@ fn on_failure(arguments: &Arguments, plan: &Plan, outcome: &Outcome) -> Result<(
     report(&shrunk, &repeated)
 }
 
-fn run_one(arguments: &Arguments, seed: u64, totals: &mut Totals) -> Result<()> {
+fn run_one(arguments: &Arguments, seed: u64, progress: &Progress) -> Result<()> {
     let mut plan = arguments.plan(seed);
     if let Some(kept) = &arguments.faults {
         if let Some(wrong) = kept.iter().find(|it| !plan.faults.contains_key(it)) {
@@ -162,10 +168,10 @@ fn run_one(arguments: &Arguments, seed: u64, totals: &mut Totals) -> Result<()> 
         .with_writer(io::stderr)
         .log_internal_errors(false);
     let outcome = match arguments.log {
-        true => tracing::subscriber::with_default(log.finish(), || simulation::run(&plan)),
-        false => simulation::run(&plan),
+        true => tracing::subscriber::with_default(log.finish(), || progress.run(&plan)),
+        false => progress.run(&plan),
     };
-    totals.add(&plan, &outcome)?;
+    progress.add(&plan, &outcome)?;
     if !outcome.violations.is_empty() {
         on_failure(arguments, &plan, &outcome)?;
     } else if arguments.format == Format::Text {
@@ -177,7 +183,7 @@ fn run_one(arguments: &Arguments, seed: u64, totals: &mut Totals) -> Result<()> 
         .try_for_each(|file| report::write_history(&outcome, file))
 }
 
-fn run_many(arguments: &Arguments, totals: &mut Totals) -> Result<()> {
+fn run_many(arguments: &Arguments, progress: &Progress) -> Result<()> {
     let (seeds, start) = (Mutex::new(arguments.seeds()?), Instant::now());
     let next = || seeds.lock().ok()?.next();
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
@@ -186,7 +192,7 @@ fn run_many(arguments: &Arguments, totals: &mut Totals) -> Result<()> {
         for sender in vec![sender; arguments.threads.map_or(cores, usize::from)] {
             let work = move || {
                 while let Some(plan) = next().map(|seed| arguments.plan(seed))
-                    && sender.send((simulation::run(&plan), plan)).is_ok()
+                    && sender.send((progress.run(&plan), plan)).is_ok()
                     && arguments
                         .seconds
                         .is_none_or(|limit| start.elapsed() < limit)
@@ -198,8 +204,7 @@ fn run_many(arguments: &Arguments, totals: &mut Totals) -> Result<()> {
         }
 
         for (outcome, plan) in results {
-            totals.add(&plan, &outcome)?;
-            totals.show_progress();
+            progress.add(&plan, &outcome)?;
             if !outcome.violations.is_empty() {
                 on_failure(arguments, &plan, &outcome)?;
                 if !arguments.keep_going {
