@@ -1,6 +1,7 @@
 //! Replicated objects on nodes that are killed, paused and cut off: what their clients see is as consistent as the atlas says, and
 //! what was acknowledged is everywhere in the end. Nodes with a bug are found by the same means.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::num::NonZeroU16;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -433,6 +434,8 @@ impl Fault {
 /// Real or simulated nodes, and their faults.
 pub trait Faulty {
     const CLUSTER: &str;
+    /// The rounds after which clients add to a new set or counter. Each write sends the whole set.
+    const ROUNDS_PER_OBJECT: u64 = u64::MAX;
 
     fn addresses(&self) -> Vec<Address>;
 
@@ -648,22 +651,24 @@ async fn settles(kind: Kind, nodes: &impl Faulty, fault: usize) -> Result<(), Fa
 }
 
 /// Clients add to an object through all faults. In the end all nodes show the same, and all that was acknowledged.
-async fn additions_withstand<O: Objects>(
+async fn additions_withstand<O: Objects, F: Faulty>(
     kind: Kind,
-    mut nodes: impl Faulty,
+    mut nodes: F,
     addition: fn(u64) -> O::Write,
     count: fn(O::Value) -> u64,
 ) -> Result<String, Failure> {
-    let (mut acknowledged, mut unknown, mut round) = (0, 0, 0);
+    // The acknowledged additions to each object, and those with an unknown outcome.
+    let (mut objects, mut round) = (BTreeMap::<String, (u64, u64)>::new(), 0);
     loop {
         let clients = clients::<O, _>(kind, &nodes, TURN);
         let work = async || {
             round += 1;
+            let name = (round / F::ROUNDS_PER_OBJECT).to_string();
             let work = (0..).zip(&clients).map(async |(node, client)| {
                 let (mut acknowledged, mut unknown) = (0, 0);
                 for operation in 0..OPERATIONS {
                     let unique = (round * 100 + node) * OPERATIONS + operation;
-                    match client.write("all".into(), addition(unique)).await {
+                    match client.write(name.clone(), addition(unique)).await {
                         Ok(()) => acknowledged += 1,
                         Err(CallError::Unknown { .. }) => unknown += 1,
                         Err(CallError::NotDone { .. }) => {}
@@ -673,41 +678,43 @@ async fn additions_withstand<O: Objects>(
                 (acknowledged, unknown)
             });
             for (more, lost) in join_all(work).await {
-                acknowledged += more;
-                unknown += lost;
+                let (acknowledged, unknown) = objects.entry(name.clone()).or_default();
+                *acknowledged += more;
+                *unknown += lost;
             }
         };
         let Some(fault) = nodes.next_faults(work).await else {
             break;
         };
-        let deadline = now() + PATIENCE;
-        loop {
-            let mut seen = Vec::new();
-            for client in &clients {
-                seen.extend(client.read("all".into()).await.ok().map(count));
+        for (name, &(acknowledged, unknown)) in &objects {
+            let deadline = now() + PATIENCE;
+            loop {
+                let mut seen = Vec::new();
+                for client in &clients {
+                    seen.extend(client.read(name.clone()).await.ok().map(count));
+                }
+                let (least, most) = (acknowledged, acknowledged + unknown);
+                let is_same = seen.iter().all(|count| *count == seen[0]);
+                if seen.len() == clients.len() && is_same && (least..=most).contains(&seen[0]) {
+                    break;
+                }
+                if now() > deadline {
+                    let message = format!(
+                        "after {fault} nodes show {seen:?} additions, of {least} to {most}"
+                    );
+                    return Err(if seen.len() < clients.len() {
+                        message.into()
+                    } else if seen.iter().all(|count| *count < least) {
+                        Violation::LostWrite.shown_by(message)
+                    } else {
+                        Violation::Divergence.shown_by(message)
+                    });
+                }
+                sleep(PAUSE).await;
             }
-            let (least, most) = (acknowledged, acknowledged + unknown);
-            let is_same = seen.iter().all(|count| *count == seen[0]);
-            if seen.len() == clients.len() && is_same && (least..=most).contains(&seen[0]) {
-                break;
-            }
-            if now() > deadline {
-                let message =
-                    format!("after {fault} nodes show {seen:?} additions, of {least} to {most}");
-                return Err(if seen.len() < clients.len() {
-                    message.into()
-                } else if seen.iter().all(|count| *count < least) {
-                    Violation::LostWrite.shown_by(message)
-                } else {
-                    Violation::Divergence.shown_by(message)
-                });
-            }
-            sleep(PAUSE).await;
         }
     }
-    Ok(format!(
-        "{acknowledged} additions, {unknown} whose outcome is unknown"
-    ))
+    Ok(format!("acknowledged and unknown additions: {objects:?}"))
 }
 
 /// Runs the clients of this kind through all faults. Returns a summary of their operations.
@@ -715,11 +722,11 @@ pub async fn exercise(kind: Kind, nodes: impl Faulty) -> Result<String, Failure>
     match kind {
         Kind::MergedSets => {
             let add = |unique: u64| SetWrite::Add(unique.to_string().into());
-            additions_withstand::<Sets>(kind, nodes, add, |elements| elements.len() as u64).await
+            additions_withstand::<Sets, _>(kind, nodes, add, |elements| elements.len() as u64).await
         }
         Kind::MergedCounters => {
             let count = |sum| u64::try_from(sum).expect("a sum of additions");
-            additions_withstand::<Counters>(kind, nodes, |_| 1, count).await
+            additions_withstand::<Counters, _>(kind, nodes, |_| 1, count).await
         }
         _ => registers_withstand(kind, nodes).await,
     }

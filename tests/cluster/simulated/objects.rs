@@ -22,6 +22,7 @@ struct SimulatedNodes {
 
 impl Faulty for SimulatedNodes {
     const CLUSTER: &str = harness::CLUSTER;
+    const ROUNDS_PER_OBJECT: u64 = 1;
 
     fn addresses(&self) -> Vec<Address> {
         self.cluster.addresses.clone()
