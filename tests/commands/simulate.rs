@@ -98,7 +98,7 @@ fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
             outcomes.find(|run| expected.iter().all(|it| run.violations.contains_key(it)));
         let mut file = Vec::new();
         outcome
-            .expect(protocol.name())
+            .unwrap_or_else(|| panic!("no seed of {protocol:?} fails"))
             .history
             .write(&mut file)
             .unwrap();
