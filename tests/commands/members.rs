@@ -75,9 +75,9 @@ impl Cluster {
 
     /// Copies the cluster file to a directory that has no roster file. Returns the copy's path.
     pub fn file_without_roster(&self) -> PathBuf {
-        let directory = self.data().with_file_name("elsewhere");
-        fs::create_dir_all(&directory).unwrap();
-        let copy = directory.join("cluster.toml");
+        // A new directory each time, because a node writes its roster file beside the copy.
+        let directory = tempfile::tempdir_in(self.data().parent().unwrap());
+        let copy = directory.unwrap().keep().join("cluster.toml");
         fs::copy(self.file(), &copy).unwrap();
         copy
     }

@@ -85,7 +85,6 @@ fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
     ] {
         let mut outcomes = (0..200).map(|seed| {
             let mut plan = Plan::new(seed, protocol);
-            plan.faults.clear();
             plan.ignores_syncs = true;
             quorate_simulation::run(&plan)
         });

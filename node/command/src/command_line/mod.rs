@@ -261,7 +261,7 @@ enum Command {
     Bench(bench::Arguments),
     /// Test whole nodes under simulated faults, reproducibly.
     ///
-    /// Exits with 6 if a run violates a check, and with 1 if it is interrupted before that.
+    /// Exits with 6 if a run violates a check, or else with 1 if interrupted.
     Simulate(simulate::Arguments),
     /// Transfer Raft leadership and print the new leader.
     ///
