@@ -250,6 +250,24 @@ fn unsafe_changes_are_refused_with_the_reason_and_a_stuck_one_can_be_cancelled()
 }
 
 #[test]
+fn an_unsafe_change_is_refused_although_another_client_keeps_repeating_its_request() {
+    let cluster = Cluster::made(&[]);
+    let mut nodes = cluster.serve_all();
+    drop(nodes.pop());
+    let client = Client::new(&cluster.name(), cluster.addresses(), PATIENCE);
+    let (node, address) = (ProcessId(1), cluster.addresses()[1].into());
+    let unchanged = Change::SetAddress { node, address };
+    std::thread::scope(|scope| {
+        let operator = scope.spawn(|| cluster.refuses("member remove 0", "no live quorum"));
+        block_on(async {
+            while !operator.is_finished() {
+                client.change(unchanged.clone()).await.unwrap();
+            }
+        });
+    });
+}
+
+#[test]
 fn cluster_runs_the_current_members_also_after_a_restart_and_a_backup_forgets_them() {
     let cluster = Cluster::made(&["--nodes", "1"]);
     let mut running = Running::start(cluster.command());

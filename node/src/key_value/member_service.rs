@@ -25,6 +25,8 @@ use crate::transport::{self, Address, Caller, Outbox, Peers, Roster};
 const LAG_MAX: u64 = 1 << 10;
 /// How long a leader waits for members to come up or go down before it refuses a change.
 const SETTLING: Duration = Duration::from_secs(1);
+/// The time after which a leader assumes that the client of such a change has given up.
+const ABANDONED: Duration = Duration::from_secs(10);
 
 /// [`KeyValue`] with membership changes. [`assemble`](super::assemble) builds a node with it.
 #[derive(Debug)]
@@ -37,7 +39,7 @@ pub struct MemberService {
     /// The members that are still at those addresses. Clients without a roster know no others.
     listed: ProcessSet,
     forwarder: Forwarder,
-    coordinator: Coordinator<Caller>,
+    coordinator: Coordinator<(Change, Caller)>,
     /// Whether the coordinator has decided in this iteration of the event loop. It would repeat a
     /// proposal that Raft has refused forever.
     has_decided: bool,
@@ -45,8 +47,8 @@ pub struct MemberService {
     is_marked: bool,
     /// The time of each peer's latest message.
     heard: BTreeMap<ProcessId, Instant>,
-    /// Since when a change has been waiting for members to come up or go down.
-    settling_since: Option<Instant>,
+    /// The changes that wait for members to come up or go down, and since when.
+    settling: Vec<(Change, Instant)>,
 }
 
 impl MemberService {
@@ -71,7 +73,7 @@ impl MemberService {
             has_decided: false,
             is_marked: false,
             heard: BTreeMap::new(),
-            settling_since: None,
+            settling: Vec::new(),
         }
     }
 
@@ -178,7 +180,8 @@ impl MemberService {
         if !matches!(state.role, Role::Leader(_)) {
             return caller.answer(self.redirect(state));
         }
-        if let Some(waiting) = self.coordinator.on_request(&roster_rules(), change, caller) {
+        let caller = (change.clone(), caller);
+        if let Some((_, waiting)) = self.coordinator.on_request(&roster_rules(), change, caller) {
             waiting.answer(Response::Pending);
         }
     }
@@ -195,12 +198,14 @@ impl MemberService {
         self.coordinator = coordinator;
         match decision? {
             Decision::Propose(update) => {
-                self.settling_since = None;
+                self.settling.clear();
                 self.mark_store();
                 return Some(Map::command(update));
             }
-            Decision::Respond(caller, result) => caller.answer(self.response(result)),
-            Decision::Redirect(caller) => {
+            Decision::Respond((change, caller), result) => {
+                caller.answer(self.response(change, result))
+            }
+            Decision::Redirect((_, caller)) => {
                 let leader = state.leader(self.peers.me);
                 caller.answer(Response::Refusal(Refusal::Deposed { leader }));
             }
@@ -218,12 +223,15 @@ impl MemberService {
         conditions
     }
 
-    fn response(&mut self, result: Result<ProcessId, Objection>) -> Response {
-        let since = self.settling_since.take().unwrap_or_else(now);
+    fn response(&mut self, change: Change, result: Result<ProcessId, Objection>) -> Response {
+        self.settling
+            .retain(|(_, since)| elapsed(*since) < ABANDONED);
+        let earlier = self.settling.extract_if(.., |(it, _)| *it == change).next();
+        let since = earlier.map_or_else(now, |(_, since)| since);
         match result {
             Ok(node) => Response::Accepted(node),
             Err(objection) if objection.is_transient() && elapsed(since) < SETTLING => {
-                self.settling_since = Some(since);
+                self.settling.push((change, since));
                 Response::Pending
             }
             Err(objection) => Response::Rejected(objection.to_string()),

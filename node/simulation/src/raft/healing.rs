@@ -152,7 +152,14 @@ pub(super) async fn heal_all(run: &Run) -> Option<()> {
             .filter(|(_, it)| !pipe::exists(&it.address))
         {
             let address = run.new_address(true);
-            run.change(Change::SetAddress { node, address }).await?;
+            let is_learner = run.roster().membership.learners().contains(node);
+            match run.change(Change::SetAddress { node, address }).await {
+                // A learner that the new voters need cannot move. The error says to cancel it.
+                Err(CallError::NotDone { why }) if is_learner && why.contains("cannot move") => {
+                    run.change(Change::Remove { node }).await?
+                }
+                moved => moved?,
+            };
         }
         Ok::<(), CallError>(())
     };
