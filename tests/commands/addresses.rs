@@ -7,7 +7,7 @@ use std::{fs, thread};
 use quorate::protocol::ProcessId;
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Change, Client};
-use quorate_node::storage::FILE_NAME;
+use quorate_node::storage::{FILE_NAME, LOG_FILE_NAME};
 
 use crate::cluster::Cluster;
 use crate::data_loss::refusal;
@@ -188,7 +188,9 @@ fn a_node_whose_roster_file_has_moved_it_tells_peers_that_have_missed_the_move()
     // This copy stands for a follower that has not learned of the commit.
     let unaware = cluster.data().with_file_name("unaware");
     fs::create_dir(&unaware).unwrap();
-    fs::copy(cluster.node(1).join(FILE_NAME), unaware.join(FILE_NAME)).unwrap();
+    for name in [FILE_NAME, LOG_FILE_NAME] {
+        fs::copy(cluster.node(1).join(name), unaware.join(name)).unwrap();
+    }
     let (nodes, address) = (vec![cluster.start(0), cluster.start(1)], free_address());
     cluster.set_address(2, &address);
     stop_all(nodes);

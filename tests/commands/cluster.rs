@@ -463,6 +463,7 @@ fn only_their_owner_can_read_the_data_of_nodes() {
         (cluster.file(), 0o600),
         (node.clone(), 0o700),
         (node.join("quorate.redb"), 0o600),
+        (node.join("quorate.wal"), 0o600),
     ] {
         let mode = fs::metadata(&path).unwrap().permissions().mode() & 0o777;
         assert_eq!(mode, expected, "{}: {mode:o}", path.display());
@@ -762,7 +763,7 @@ fn a_cluster_does_not_start_a_node_whose_data_is_gone_as_a_new_one() {
     let cluster = Cluster::new();
     cluster.run_with(&["--room-bytes", "0"]).stop();
     let gone = cluster.data().join("node-1");
-    let bytes = fs::metadata(gone.join("quorate.redb")).unwrap().len();
+    let bytes = fs::metadata(gone.join("quorate.wal")).unwrap().len();
     assert!(bytes < 1 << 20, "{bytes} without room");
     fs::remove_dir_all(&gone).unwrap();
     let mut running = Running::start(cluster.command());

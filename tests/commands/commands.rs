@@ -3,6 +3,7 @@
 mod addresses;
 mod backup;
 mod cluster;
+mod conversion;
 mod data;
 mod data_loss;
 mod disk;

@@ -10,7 +10,7 @@ use crate::programs::{Running, serve};
 
 /// Flips one bit in every copy of this text in a node's store.
 fn flip(directory: &Path, text: &str) {
-    let path = directory.join("quorate.redb");
+    let path = directory.join("quorate.wal");
     let bytes = fs::read(&path).unwrap();
     let file = File::options().write(true).open(path).unwrap();
     let places: Vec<_> = bstr::ByteSlice::find_iter(&bytes[..], text).collect();
@@ -148,12 +148,9 @@ fn a_node_refuses_to_start_after_damage_to_its_last_commit() {
         // The first attempt must not destroy the evidence.
         let errors = [0, 1].map(|_| refusal(&cluster, &cluster.file(), 0));
         for error in &errors {
-            assert!(
-                error.contains("quorate.redb: the data is damaged"),
-                "{error}"
-            );
+            assert!(error.contains("node-0: the data is damaged"), "{error}");
         }
-        // A lazy record may have followed the write. redb then finds the damage itself.
+        // A lazy record may have followed the write. The damage is then found without the mark.
         if protocol == "abd" {
             assert!(errors[0].contains("To accept the loss"), "{}", errors[0]);
             fs::remove_file(cluster.node(0).join("quorate.mark")).unwrap();
@@ -175,13 +172,17 @@ fn a_checkpoint_that_reads_a_damaged_record_stops_the_node() {
         let output = cluster.ask(["write", &name, "--from", from, "--timeout", "5"]);
         output.status.success()
     };
-    // Each write has three records. 16 MiB of them fill the cache, and 64 MiB start a checkpoint.
+    // Each write has three records. 64 MiB of them start a checkpoint.
     assert!((0..15).all(write));
     flip(&cluster.node(0), "the chosen value");
     assert!(!(15..60).all(write), "the node has not stopped");
     let (status, error) = node.ends();
     assert_eq!(status.code(), Some(1), "{error}");
-    for expected in ["quorate.redb: the data is damaged", "no way to repair"] {
+    for expected in [
+        "node-0: the data is damaged",
+        "of quorate.wal",
+        "no way to repair",
+    ] {
         assert!(error.contains(expected), "{error}");
     }
 }
@@ -198,7 +199,7 @@ fn a_node_whose_directory_is_removed_acknowledges_no_further_write() {
     let (status, error) = node.ends();
     assert_eq!(status.code(), Some(1), "{error}");
     assert!(
-        error.contains("quorate.redb: the file was removed"),
+        error.contains("node-0: a file of the store was removed"),
         "{error}"
     );
 }

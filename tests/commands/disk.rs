@@ -92,13 +92,16 @@ fn more_than_the_machine_has_is_refused_at_once() {
     running.stop();
 }
 
+fn occupied(cluster: &Cluster, node: usize) -> u64 {
+    let files = ["quorate.redb", "quorate.wal"].map(|name| cluster.node(node).join(name));
+    let blocks = files.map(|file| fs::metadata(file).unwrap().blocks());
+    blocks.iter().sum::<u64>() * 512
+}
+
 /// Writes twelve values of 1 MiB, applies `before_deleting`, deletes all values but one, and waits
 /// until each node's file has shrunk.
 fn deletes_give_space_back(cluster: &Cluster, before_deleting: impl Fn()) {
-    let occupied = |node| {
-        let file = cluster.node(node).join("quorate.redb");
-        fs::metadata(file).unwrap().blocks() * 512
-    };
+    let occupied = |node| occupied(cluster, node);
     let value = cluster.data().join("value");
     fs::write(&value, vec![b'x'; 1 << 20]).unwrap();
     let keys = Vec::from_iter((0..12).map(|key: u8| key.to_string()));
@@ -140,8 +143,7 @@ fn deleting_most_keys_returns_their_space_without_a_nearly_full_disk() {
 fn a_nearly_full_disk_gets_back_space_that_no_recent_delete_has_freed() {
     let cluster = Cluster::new();
     cluster.run_with(&["--room-bytes", "20000000"]).stop();
-    let file = cluster.node(0).join("quorate.redb");
-    let occupied = || fs::metadata(&file).unwrap().blocks() * 512;
+    let occupied = || occupied(&cluster, 0);
     assert!(occupied() > 16 << 20);
     fill_disks(&cluster);
     let _running = cluster.run();

@@ -12,13 +12,13 @@ use quorate::raft::StateMachine;
 use quorate_command::links::{Condition, Link};
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{self, Map, PROTOCOL, Survivor};
-use quorate_node::storage::{self, Identity, Store};
+use quorate_node::storage::{self, Identity, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
 use toml::{Table, Value};
 
 use crate::members::free_address;
 use crate::programs::{CURRENT, Running, command_of, eventually, serve_with};
-use crate::upgrade::old_program;
+use crate::upgrade::{convert, old_program};
 
 /// Each released commit, with the version of its records and its latest store format.
 const RELEASES: [(&str, u8, u8); 3] = [("a58f207", 1, 2), ("9b648b5", 3, 2), ("20210d0", 3, 3)];
@@ -301,7 +301,12 @@ fn open_samples(directory: &Path, version: u8) {
         let site = Site { program, directory };
         site.move_ports();
         let file = fs::read(site.file()).unwrap();
-        for _ in 0..2 {
+        // Node 1 keeps its format. Node 2 is converted before its records are migrated.
+        for converted in [site.node(2), site.node(0)] {
+            assert!(!converted.join(LOG_FILE_NAME).exists());
+            if converted.exists() {
+                assert!(convert(&converted, "--room-bytes=0").ends_with(" to 4\n"));
+            }
             let mut running = site.run("");
             site.reads(sample);
             if sample.name == "raft" {
@@ -376,18 +381,41 @@ fn write_changed_cluster(site: &Site<'_>) {
 }
 
 #[test]
-fn a_store_with_membership_changes_opens_whole() {
-    let root = tempfile::tempdir().unwrap();
-    let (program, directory) = (Path::new(CURRENT), root.path().to_owned());
-    let (site, archive) = (Site { program, directory }, archive("format-3"));
+fn a_store_of_format_3_with_membership_changes_opens_whole() {
+    open_changed_cluster("format-3", |_| {});
+}
+
+#[test]
+fn a_store_of_format_4_with_recycled_segments_opens_whole() {
+    let archive = archive("format-4");
     if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive.exists() {
+        let program = Path::new(CURRENT);
         let source = tempfile::tempdir().unwrap();
         let directory = source.path().to_owned();
         write_changed_cluster(&Site { program, directory });
         let files = ["cluster.toml", "node-0"];
+        // The tests change the addresses, which the node would compare with this copy.
+        fs::remove_file(source.path().join("node-0/last-cluster.toml")).unwrap();
         tar("--owner=0 --group=0 -czf", &archive, source.path(), &files);
     }
-    tar("-xzf", &archive, root.path(), &[]);
+    open_changed_cluster("format-4", |_| {});
+}
+
+#[test]
+fn a_downgraded_store_with_a_roster_has_format_3_and_opens_whole() {
+    open_changed_cluster("format-4", |node| {
+        assert!(convert(node, "--downgrade").ends_with("from format 4 to 3\n"));
+        assert!(convert(node, "--downgrade").ends_with("already has format 3\n"));
+    });
+}
+
+/// Extracts a cluster of [`write_changed_cluster`], prepares its node's directory, and runs it.
+fn open_changed_cluster(name: &str, prepare: impl Fn(&Path)) {
+    let root = tempfile::tempdir().unwrap();
+    let (program, directory) = (Path::new(CURRENT), root.path().to_owned());
+    let site = Site { program, directory };
+    tar("-xzf", &archive(name), root.path(), &[]);
+    prepare(&site.node(0));
     // The address in the log may be taken, so the node listens elsewhere and is then moved there.
     // This client has a copy of the file, beside which the node writes no roster.
     site.move_ports();

@@ -183,7 +183,7 @@ fn a_node_that_panics_spins_or_fails_is_reported() {
 
 #[test]
 fn a_store_that_has_opened_survives_a_power_cut_wherever_its_creation_was_killed() {
-    for (changes, seed) in (0..40).cartesian_product(0..4) {
+    for (changes, seed) in (0..60).cartesian_product(0..4) {
         let incarnations = Rc::new(RefCell::new(Vec::new()));
         let opened = Rc::clone(&incarnations);
         let outcome = harness::simulate(seed, Defects::default(), async move {

@@ -1,4 +1,4 @@
-//! A cluster of each release is upgraded, and downgraded again, while clients write.
+//! A cluster of each release is upgraded, converted and downgraded again, while clients write.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use crate::cluster::Cluster;
 use crate::load::Writers;
 use crate::members::free_address;
-use crate::programs::{CURRENT, Running, command_of, serve_with};
+use crate::programs::{CURRENT, Running, command_of, fails, quorate, serve_with};
 
 /// Builds the program of a commit, unless it is built already.
 pub fn old_program(commit: &str) -> PathBuf {
@@ -23,6 +23,26 @@ pub fn old_program(commit: &str) -> PathBuf {
     let output = output.unwrap();
     assert!(output.status.success(), "{commit} cannot be built");
     String::from_utf8(output.stdout).unwrap().trim_end().into()
+}
+
+/// Converts a stopped node's store. Returns the command's output.
+pub fn convert(node: &Path, flag: &str) -> String {
+    let mut command = quorate(["convert", flag, "--directory"]);
+    let output = command.arg(node).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn a_running_node_and_a_directory_without_a_store_are_not_converted() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let _node = cluster.start(0);
+    for (directory, cause) in [(cluster.node(0), "in use"), (cluster.data(), "no store")] {
+        let mut command = quorate(["convert", "--downgrade", "--directory"]);
+        command.arg(directory);
+        fails(command, cause);
+    }
+    cluster.prints(0, ["put", "key", "value"]);
 }
 
 #[test]
@@ -69,10 +89,25 @@ fn upgrade_and_downgrade(release: &str, replaces_a_node: bool) {
     };
     let mut nodes = members.map(|node| start(&old, node));
     let writers = Writers::start(&cluster);
-    // Upgrade, downgrade, and upgrade again with the stale high-water marks.
-    for program in [new, &old, new] {
+    // Upgrade, downgrade, and upgrade again with the stale high-water marks. Then convert
+    // the stores, and convert them back for a second downgrade.
+    let steps = [
+        (new, None),
+        (&old, None),
+        (new, None),
+        (new, Some("--room-bytes=0")),
+        (&old, Some("--downgrade")),
+    ];
+    for (program, conversion) in steps {
         for (node, running) in members.into_iter().zip(&mut nodes) {
             running.stop();
+            if conversion == Some("--downgrade") {
+                let refused = serve_with(&old, &cluster.file(), node, &cluster.node(node));
+                fails(refused, "format 4");
+            }
+            if let Some(flag) = conversion {
+                assert!(convert(&cluster.node(node), flag).starts_with("converted"));
+            }
             *running = start(program, node);
             running.says("a snapshot has replaced the log");
             for client in [&old, new] {

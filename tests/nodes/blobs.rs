@@ -13,6 +13,7 @@ use redb::{Builder, Database, ReadableDatabase, ReadableTable, TableDefinition};
 use serde::ser::SerializeTuple;
 use serde::{Deserialize, Serialize, Serializer};
 
+use crate::drive::{Drive, in_both_formats};
 use crate::storage_format::RECORDS;
 
 const ME: ProcessId = ProcessId(0);
@@ -77,38 +78,46 @@ impl Serialize for Waits {
 
 #[test]
 fn records_become_durable_while_a_blob_is_being_written() {
-    let disk = ForgetfulDisk::new();
-    let mut store = Store::create_on(disk.clone(), &identity(), 0).expect("an empty disk");
-    let (mut blobs, done) = blobs(&store);
-    let half = "x".repeat(LARGE);
-    let large = Waits(half.clone(), half);
-    let closed = GATE.lock().expect("nobody panics");
-    let blob = blobs.write(&accepted(large.clone()), true);
-    assert_eq!(
-        blobs.write(&accepted(large.clone()), true),
-        blob,
-        "it is written once"
-    );
+    in_both_formats(|empty| {
+        let disk = empty();
+        let mut store = disk.create(&identity(), 0).expect("an empty disk");
+        let (mut blobs, done) = blobs(&store);
+        let half = "x".repeat(LARGE);
+        let large = Waits(half.clone(), half);
+        let closed = GATE.lock().expect("nobody panics");
+        let blob = blobs.write(&accepted(large.clone()), true);
+        assert_eq!(
+            blobs.write(&accepted(large.clone()), true),
+            blob,
+            "it is written once"
+        );
 
-    let small = accepted(1_u8);
-    let mut batch = Batch::new();
-    batch
-        .append::<Paxos<u8>>(ME, &small)
-        .expect("it can be encoded");
-    store.write(batch).expect("there is room");
-    assert!(matches!(done.try_recv(), Err(TryRecvError::Empty)));
-    assert!(!blobs.are_durable(&[blob]));
-    let (left, _) = Store::open_on(disk.crash(|_| Survives::Not), &identity()).expect("its own");
-    assert_eq!(left.read::<Paxos<u8>>(ME).expect("it is whole"), [small]);
+        let small = accepted(1_u8);
+        let mut batch = Batch::new();
+        batch
+            .append::<Paxos<u8>>(ME, &small)
+            .expect("it can be encoded");
+        store.write(batch).expect("there is room");
+        assert!(matches!(done.try_recv(), Err(TryRecvError::Empty)));
+        assert!(!blobs.are_durable(&[blob]));
+        let (left, _) = disk
+            .crash(|_| Survives::Not)
+            .open(&identity())
+            .expect("its own");
+        assert_eq!(left.read::<Paxos<u8>>(ME).expect("it is whole"), [small]);
 
-    drop(closed);
-    let (id, written) = done.recv().expect("it is written");
-    written.expect("there is room");
-    assert!(id == blob && blobs.on_durable(blob) && blobs.are_durable(&[blob]));
-    refer(&mut store, large.clone(), blob).expect("there is room");
-    let (left, _) = Store::open_on(disk.crash(|_| Survives::Not), &identity()).expect("its own");
-    let log = left.read_log::<Paxos<Waits>>(ME).expect("it is whole");
-    assert_eq!(log, [(accepted(large), Some(blob))]);
+        drop(closed);
+        let (id, written) = done.recv().expect("it is written");
+        written.expect("there is room");
+        assert!(id == blob && blobs.on_durable(blob) && blobs.are_durable(&[blob]));
+        refer(&mut store, large.clone(), blob).expect("there is room");
+        let (left, _) = disk
+            .crash(|_| Survives::Not)
+            .open(&identity())
+            .expect("its own");
+        let log = left.read_log::<Paxos<Waits>>(ME).expect("it is whole");
+        assert_eq!(log, [(accepted(large), Some(blob))]);
+    });
 }
 
 /// The value of the blob with this number.
@@ -141,8 +150,8 @@ fn history() -> Vec<Vec<Record<String>>> {
 
 /// Appends small records, and replaces those before a reserved place by a blob, again and again. Returns how many of these writes were reported
 /// durable.
-fn write_history(disk: &ForgetfulDisk) -> usize {
-    let Ok(mut store) = Store::create_on(disk.clone(), &identity(), 0) else {
+fn write_history(disk: &Drive) -> usize {
+    let Ok(mut store) = disk.create(&identity(), 0) else {
         return 0;
     };
     let (mut blobs, done) = blobs(&store);
@@ -181,34 +190,36 @@ fn write_history(disk: &ForgetfulDisk) -> usize {
 
 #[test]
 fn a_crash_at_any_moment_leaves_the_log_with_the_old_blob_or_with_the_new_one() {
-    let whole = ForgetfulDisk::new();
-    assert_eq!(write_history(&whole), 6);
-    let operations = whole.operations();
-    assert!(operations > 100, "{operations} are too few to be cut");
-    let (history, mut found) = (history(), BTreeSet::new());
-    for cut in 0..=operations {
-        let disk = ForgetfulDisk::new();
-        disk.fail_after(cut);
-        let reported = write_history(&disk);
-        for survives in [
-            |_| Survives::Not,
-            |_| Survives::Whole,
-            |number| match number % 2 {
-                0 => Survives::Whole,
-                _ => Survives::Not,
-            },
-        ] {
-            let Ok((store, _)) = Store::open_on(disk.crash(survives), &identity()) else {
-                assert_eq!(reported, 0, "cut after {cut}");
-                continue;
-            };
-            let log = store.read::<Paxos<String>>(ME).expect("it is whole");
-            let state = history[reported..].iter().position(|state| *state == log);
-            let state = state.unwrap_or_else(|| panic!("cut after {cut}: other records"));
-            found.insert(reported + state);
+    in_both_formats(|empty| {
+        let whole = empty();
+        assert_eq!(write_history(&whole), 6);
+        let operations = whole.operations();
+        assert!(operations > 100, "{operations} are too few to be cut");
+        let (history, mut found) = (history(), BTreeSet::new());
+        for cut in 0..=operations {
+            let disk = empty();
+            disk.fail_after(cut);
+            let reported = write_history(&disk);
+            for survives in [
+                |_| Survives::Not,
+                |_| Survives::Whole,
+                |number| match number % 2 {
+                    0 => Survives::Whole,
+                    _ => Survives::Not,
+                },
+            ] {
+                let Ok((store, _)) = disk.crash(survives).open(&identity()) else {
+                    assert_eq!(reported, 0, "cut after {cut}");
+                    continue;
+                };
+                let log = store.read::<Paxos<String>>(ME).expect("it is whole");
+                let state = history[reported..].iter().position(|state| *state == log);
+                let state = state.unwrap_or_else(|| panic!("cut after {cut}: other records"));
+                found.insert(reported + state);
+            }
         }
-    }
-    assert_eq!(found, (0..=6).collect());
+        assert_eq!(found, (0..=6).collect());
+    });
 }
 
 fn database(disk: &ForgetfulDisk) -> Database {
@@ -228,85 +239,95 @@ fn pieces(disk: &ForgetfulDisk) -> Vec<(u64, u32)> {
 
 #[test]
 fn blobs_to_which_no_log_refers_are_deleted() {
-    let disk = ForgetfulDisk::new();
-    assert_eq!(write_history(&disk), 6);
-    let left = pieces(&disk);
-    assert!(
-        left.len() > 10 && left.iter().all(|(blob, _)| *blob == 2),
-        "{left:?}"
-    );
+    in_both_formats(|empty| {
+        let disk = empty();
+        assert_eq!(write_history(&disk), 6);
+        let left = pieces(&disk.tables);
+        assert!(
+            left.len() > 10 && left.iter().all(|(blob, _)| *blob == 2),
+            "{left:?}"
+        );
 
-    let (store, _) = Store::open_on(disk.clone(), &identity()).expect("its own");
-    let (mut blobs, done) = blobs(&store);
-    blobs.write(&accepted(large(4)), true);
-    done.recv()
-        .expect("the thread runs")
-        .1
-        .expect("there is room");
-    drop((blobs, store));
-    assert!(pieces(&disk).len() > left.len());
-    let (store, _) = Store::open_on(disk.clone(), &identity()).expect("its own");
-    drop((self::blobs::<Record<String>>(&store), store));
-    assert_eq!(pieces(&disk), left);
+        let (store, _) = disk.open(&identity()).expect("its own");
+        let (mut blobs, done) = blobs(&store);
+        blobs.write(&accepted(large(4)), true);
+        done.recv()
+            .expect("the thread runs")
+            .1
+            .expect("there is room");
+        drop((blobs, store));
+        assert!(pieces(&disk.tables).len() > left.len());
+        let (store, _) = disk.open(&identity()).expect("its own");
+        drop((self::blobs::<Record<String>>(&store), store));
+        assert_eq!(pieces(&disk.tables), left);
+    });
 }
 
 #[test]
 fn a_blob_of_which_a_piece_is_gone_is_refused_with_its_place() {
-    let disk = ForgetfulDisk::new();
-    assert_eq!(write_history(&disk), 6);
-    for piece in pieces(&disk) {
-        let damaged = disk.crash(|_| Survives::Whole);
-        let database = database(&damaged);
-        let transaction = database.begin_write().expect("it can be written");
-        let mut table = transaction.open_table(BLOBS).expect("there is one");
-        table.remove(piece).expect("it was there");
-        drop(table);
-        transaction.commit().expect("there is room");
-        drop(database);
-        let (store, _) = Store::open_on(damaged, &identity()).expect("its own");
-        let error = store
-            .read::<Paxos<String>>(ME)
-            .expect_err("a piece is gone");
-        let is_refused = matches!(
-            error,
-            Error::Missing {
-                process: ME,
-                number: 7
-            } | Error::Unreadable {
-                process: ME,
-                number: 7
-            }
-        );
-        assert!(is_refused, "{piece:?}: {error:?}");
-    }
+    in_both_formats(|empty| {
+        let disk = empty();
+        assert_eq!(write_history(&disk), 6);
+        for piece in pieces(&disk.tables) {
+            let damaged = disk.crash(|_| Survives::Whole);
+            let database = database(&damaged.tables);
+            let transaction = database.begin_write().expect("it can be written");
+            let mut table = transaction.open_table(BLOBS).expect("there is one");
+            table.remove(piece).expect("it was there");
+            drop(table);
+            transaction.commit().expect("there is room");
+            drop(database);
+            let (store, _) = damaged.open(&identity()).expect("its own");
+            let error = store
+                .read::<Paxos<String>>(ME)
+                .expect_err("a piece is gone");
+            let is_refused = matches!(
+                error,
+                Error::Missing {
+                    process: ME,
+                    number: 7
+                } | Error::Unreadable {
+                    process: ME,
+                    number: 7
+                }
+            );
+            assert!(is_refused, "{piece:?}: {error:?}");
+        }
+    });
 }
 
 #[test]
 fn a_checkpoint_of_an_earlier_run_counts_as_log_and_is_deleted_once_it_is_replaced() {
-    let disk = ForgetfulDisk::new();
-    drop(Store::create_on(disk.clone(), &identity(), 0).unwrap());
-    for run in 0..3 {
-        let (mut store, _) = Store::open_on(disk.clone(), &identity()).unwrap();
-        let (mut blobs, done) = blobs(&store);
-        let mut batch = Batch::new();
-        // The place of a checkpoint that was never finished.
-        batch.reserve(ME, 1);
-        let record = accepted(large(run));
-        batch.append::<Paxos<String>>(ME, &record).unwrap();
-        batch.reserve(ME, 1);
-        store.write(batch).unwrap();
-        let blob = blobs.checkpoint::<Durable<String>>(ME);
-        let bytes = done.recv().unwrap().1.unwrap();
-        let mut batch = Batch::new();
-        batch.fill_with_checkpoint(ME, blob);
-        store.write(batch).unwrap();
-        assert_eq!(store.bytes(ME).unwrap(), bytes);
-        assert!(store.read::<Paxos<String>>(ME).unwrap()[0] == record);
-        let obsolete = blobs.keep(&[blob]);
-        blobs.delete(obsolete);
-        drop((blobs, store));
-        assert!(pieces(&disk).iter().all(|(blob, _)| *blob == run as u64));
-    }
+    in_both_formats(|empty| {
+        let disk = empty();
+        drop(disk.create(&identity(), 0).unwrap());
+        for run in 0..3 {
+            let (mut store, _) = disk.open(&identity()).unwrap();
+            let (mut blobs, done) = blobs(&store);
+            let mut batch = Batch::new();
+            // The place of a checkpoint that was never finished.
+            batch.reserve(ME, 1);
+            let record = accepted(large(run));
+            batch.append::<Paxos<String>>(ME, &record).unwrap();
+            batch.reserve(ME, 1);
+            store.write(batch).unwrap();
+            let blob = blobs.checkpoint::<Durable<String>>(ME);
+            let bytes = done.recv().unwrap().1.unwrap();
+            let mut batch = Batch::new();
+            batch.fill_with_checkpoint(ME, blob);
+            store.write(batch).unwrap();
+            assert_eq!(store.bytes(ME).unwrap(), bytes);
+            assert!(store.read::<Paxos<String>>(ME).unwrap()[0] == record);
+            let obsolete = blobs.keep(&[blob]);
+            blobs.delete(obsolete);
+            drop((blobs, store));
+            assert!(
+                pieces(&disk.tables)
+                    .iter()
+                    .all(|(blob, _)| *blob == run as u64)
+            );
+        }
+    });
 }
 
 #[test]

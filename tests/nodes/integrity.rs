@@ -3,29 +3,40 @@
 use std::fs;
 use std::path::Path;
 
+use quorate::paxos::{self, Ballot, Paxos};
 use quorate::two_phase_commit::{Durable, Record, TwoPhaseCommit};
 use quorate_node::storage::{
-    Batch, Blobs, Disk, Error, FILE_NAME, ForgetfulDisk, MARK_FILE_NAME, Store, Survives,
+    Batch, Blobs, Disk, Error, FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME, Store, Survives,
 };
 
+use crate::drive::in_both_formats;
 use crate::storage::{ONE, batch, identity};
 
-/// The two files of a store, as a kill would leave them now.
-fn files(directory: &Path) -> [Vec<u8>; 2] {
-    [FILE_NAME, MARK_FILE_NAME].map(|name| fs::read(directory.join(name)).unwrap())
+/// The tables, and the log file if there is one.
+type Files = (Vec<u8>, Option<Vec<u8>>);
+
+/// The files of a store and its mark, as a kill would leave them now.
+fn files(directory: &Path) -> (Files, Vec<u8>) {
+    let read = |name| fs::read(directory.join(name)).ok();
+    let store = (read(FILE_NAME).unwrap(), read(LOG_FILE_NAME));
+    (store, read(MARK_FILE_NAME).unwrap())
 }
 
-fn open(store: &[u8], mark: Option<&[u8]>) -> Result<(), Error> {
+fn open((tables, log): &Files, mark: Option<&[u8]>) -> Result<(), Error> {
     let directory = tempfile::tempdir().unwrap();
-    fs::write(directory.path().join(FILE_NAME), store).unwrap();
+    fs::write(directory.path().join(FILE_NAME), tables).unwrap();
+    if let Some(log) = log {
+        fs::write(directory.path().join(LOG_FILE_NAME), log).unwrap();
+    }
     if let Some(mark) = mark {
         fs::write(directory.path().join(MARK_FILE_NAME), mark).unwrap();
     }
     Store::open(directory.path(), &identity()).map(drop)
 }
 
-/// The files after the creation of a store, after each of several writes, and after a restart.
-fn history() -> Vec<[Vec<u8>; 2]> {
+/// The files after the creation of a store, after each of several writes, after a restart, and
+/// after the same in format 2.
+fn history() -> Vec<(Files, Vec<u8>)> {
     let directory = tempfile::tempdir().unwrap();
     let mut store = Store::create(directory.path(), &identity(), 0).unwrap();
     let mut history = vec![files(directory.path())];
@@ -34,7 +45,13 @@ fn history() -> Vec<[Vec<u8>; 2]> {
         history.push(files(directory.path()));
     }
     drop(store);
-    let _store = Store::open(directory.path(), &identity()).unwrap();
+    let store = Store::open(directory.path(), &identity()).unwrap();
+    history.push(files(directory.path()));
+    drop(store);
+    Store::remove_log_file(directory.path()).unwrap();
+    let (mut store, _) = Store::open(directory.path(), &identity()).unwrap();
+    history.push(files(directory.path()));
+    store.write(batch(ONE, [2])).unwrap();
     history.push(files(directory.path()));
     history
 }
@@ -42,8 +59,8 @@ fn history() -> Vec<[Vec<u8>; 2]> {
 #[test]
 fn a_store_is_refused_if_and_only_if_it_is_behind_its_mark() {
     let history = history();
-    for (written, [store, _]) in history.iter().enumerate() {
-        for (marked, [_, mark]) in history.iter().enumerate() {
+    for (written, (store, _)) in history.iter().enumerate() {
+        for (marked, (_, mark)) in history.iter().enumerate() {
             match open(store, Some(mark)) {
                 Ok(()) => assert!(marked <= written),
                 Err(Error::LostCommit) => assert!(marked > written),
@@ -56,9 +73,9 @@ fn a_store_is_refused_if_and_only_if_it_is_behind_its_mark() {
 #[test]
 fn a_missing_torn_or_foreign_mark_refuses_nothing() {
     let (history, foreign) = (history(), history());
-    let ([store, _], [_, mark]) = (&history[0], &history[3]);
+    let ((store, _), (_, mark)) = (&history[0], &history[3]);
     open(store, None).unwrap();
-    open(store, Some(&foreign[3][1])).unwrap();
+    open(store, Some(&foreign[3].1)).unwrap();
     for byte in 0..mark.len() {
         open(store, Some(&mark[..byte])).unwrap();
         let mut damaged = mark.clone();
@@ -84,71 +101,73 @@ fn a_log_that_is_replaced_by_no_records_is_not_behind_its_mark() {
 
 #[test]
 fn a_blob_that_is_damaged_while_the_store_is_open_is_not_read_and_stops_writes() {
-    use quorate::paxos::{self, Ballot, Paxos};
-
-    let disk = ForgetfulDisk::new();
-    let mut store = Store::create_on(disk.clone(), &identity(), 0).unwrap();
-    // Larger than the cache.
-    let record = paxos::Record::Accepted {
-        ballot: Ballot {
-            round: 1,
-            proposer: ONE,
-        },
-        value: "x".repeat(20 << 20),
-    };
-    let (done, is_done) = std::sync::mpsc::channel();
-    let mut blobs = Blobs::new(&store, Vec::new(), move |_, written| {
-        done.send(written).unwrap()
+    in_both_formats(|empty| {
+        let disk = empty();
+        let mut store = disk.create(&identity(), 0).unwrap();
+        // Larger than the cache.
+        let record = paxos::Record::Accepted {
+            ballot: Ballot {
+                round: 1,
+                proposer: ONE,
+            },
+            value: "x".repeat(20 << 20),
+        };
+        let (done, is_done) = std::sync::mpsc::channel();
+        let mut blobs = Blobs::new(&store, Vec::new(), move |_, written| {
+            done.send(written).unwrap()
+        });
+        let blob = blobs.write(&record, false);
+        is_done.recv().unwrap().unwrap();
+        let mut reference = Batch::new();
+        reference.reserve(ONE, 1);
+        reference
+            .fill::<Paxos<String>>(ONE, std::slice::from_ref(&record), |_| Some(blob))
+            .unwrap();
+        store.write(reference).unwrap();
+        assert!(store.read::<Paxos<String>>(ONE).unwrap() == [record]);
+        let bytes = disk.tables.bytes();
+        for place in (2000..bytes.len())
+            .step_by(1 << 16)
+            .filter(|place| bytes[*place] == b'x')
+        {
+            disk.tables.write(place as u64, b"y").unwrap();
+        }
+        let read = store.read::<Paxos<String>>(ONE).map(drop);
+        assert!(matches!(read, Err(Error::Damaged(_))), "{read:?}");
+        let written = store.write(batch(ONE, [1]));
+        assert!(matches!(written, Err(Error::Damaged(_))), "{written:?}");
     });
-    let blob = blobs.write(&record, false);
-    is_done.recv().unwrap().unwrap();
-    let mut reference = Batch::new();
-    reference.reserve(ONE, 1);
-    reference
-        .fill::<Paxos<String>>(ONE, std::slice::from_ref(&record), |_| Some(blob))
-        .unwrap();
-    store.write(reference).unwrap();
-    assert!(store.read::<Paxos<String>>(ONE).unwrap() == [record]);
-    let bytes = disk.bytes();
-    for place in (2000..bytes.len())
-        .step_by(1 << 16)
-        .filter(|place| bytes[*place] == b'x')
-    {
-        disk.write(place as u64, b"y").unwrap();
-    }
-    let read = store.read::<Paxos<String>>(ONE).map(drop);
-    assert!(matches!(read, Err(Error::Damaged(_))), "{read:?}");
-    let written = store.write(batch(ONE, [1]));
-    assert!(matches!(written, Err(Error::Damaged(_))), "{written:?}");
 }
 
 #[test]
 fn a_power_cut_at_any_point_of_shrinking_loses_no_record() {
-    let before = ForgetfulDisk::new();
-    let mut store = Store::create_on(before.clone(), &identity(), 1 << 20).unwrap();
-    store.write(batch(ONE, 0..300)).unwrap();
-    let records = store.read::<TwoPhaseCommit>(ONE).unwrap();
-    let before = before.crash(|_| Survives::Not);
-    for operations in 0.. {
-        let disk = before.crash(|_| Survives::Not);
-        let (store, _) = Store::open_on(disk.clone(), &identity()).unwrap();
-        let (begin, length) = (disk.operations(), disk.len().unwrap());
-        disk.fail_after(operations);
-        Blobs::<Record>::new(&store, Vec::new(), |_, _| {}).shrink();
-        for kept in [0, 1] {
-            let survives = |write| {
-                if write % 2 == kept {
-                    Survives::Whole
-                } else {
-                    Survives::Not
-                }
-            };
-            let (store, _) = Store::open_on(disk.crash(survives), &identity()).unwrap();
-            assert_eq!(store.read::<TwoPhaseCommit>(ONE).unwrap(), records);
+    in_both_formats(|empty| {
+        let before = empty();
+        let mut store = before.create(&identity(), 1 << 20).unwrap();
+        store.write(batch(ONE, 0..300)).unwrap();
+        let records = store.read::<TwoPhaseCommit>(ONE).unwrap();
+        let before = before.crash(|_| Survives::Not);
+        for operations in 0.. {
+            let disk = before.crash(|_| Survives::Not);
+            let (store, _) = disk.open(&identity()).unwrap();
+            let (begin, length) = (disk.operations(), disk.length());
+            disk.fail_after(operations);
+            Blobs::<Record>::new(&store, Vec::new(), |_, _| {}).shrink();
+            for kept in [0, 1] {
+                let survives = |write| {
+                    if write % 2 == kept {
+                        Survives::Whole
+                    } else {
+                        Survives::Not
+                    }
+                };
+                let (store, _) = disk.crash(survives).open(&identity()).unwrap();
+                assert_eq!(store.read::<TwoPhaseCommit>(ONE).unwrap(), records);
+            }
+            if disk.operations() - begin < operations {
+                assert!(disk.length() < length / 4);
+                break;
+            }
         }
-        if disk.operations() - begin <= operations {
-            assert!(disk.len().unwrap() < length / 4);
-            break;
-        }
-    }
+    });
 }

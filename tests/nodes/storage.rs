@@ -14,8 +14,10 @@ use quorate_node::storage::{
     Batch, Disk, Error, ForgetfulDisk, Identity, Refused, Store, Survives, Writer, size,
 };
 
+use crate::drive::{Drive, in_both_formats};
+
 pub const ONE: ProcessId = ProcessId(0);
-const TWO: ProcessId = ProcessId(7);
+pub const TWO: ProcessId = ProcessId(7);
 
 pub fn identity() -> Identity {
     Identity {
@@ -26,7 +28,7 @@ pub fn identity() -> Identity {
 }
 
 /// A record that is told from others by its number.
-fn record(number: u64) -> Record {
+pub fn record(number: u64) -> Record {
     Record::Committed {
         transaction: TransactionId { epoch: 1, number },
     }
@@ -42,7 +44,7 @@ pub fn batch(process: ProcessId, numbers: impl IntoIterator<Item = u64>) -> Batc
 }
 
 /// The fold of the records of these numbers.
-fn durable(numbers: impl IntoIterator<Item = u64>) -> Durable {
+pub fn durable(numbers: impl IntoIterator<Item = u64>) -> Durable {
     let mut durable = Durable::default();
     for number in numbers {
         durable.apply(&record(number));
@@ -50,7 +52,7 @@ fn durable(numbers: impl IntoIterator<Item = u64>) -> Durable {
     durable
 }
 
-fn read(store: &Store) -> [Vec<Record>; 2] {
+pub fn read(store: &Store) -> [Vec<Record>; 2] {
     [ONE, TWO].map(|process| {
         let records = store.read::<TwoPhaseCommit>(process);
         records.expect("it can be read")
@@ -70,12 +72,12 @@ fn history() -> (Vec<Batch>, Vec<[Vec<Record>; 2]>) {
         batch(ONE, [2, 3]),
         both,
         // More than a page.
-        batch(TWO, 100..400),
+        batch(TWO, 100..600),
         replaced,
         batch(ONE, [7]),
     ];
     let records = |numbers: &[u64]| numbers.iter().copied().map(record).collect::<Vec<_>>();
-    let many: Vec<u64> = [11, 12].into_iter().chain(100..400).collect();
+    let many: Vec<u64> = [11, 12].into_iter().chain(100..600).collect();
     let more: Vec<u64> = many.iter().copied().chain([13]).collect();
     let states = vec![
         [vec![], vec![]],
@@ -90,8 +92,8 @@ fn history() -> (Vec<Batch>, Vec<[Vec<Record>; 2]>) {
 }
 
 /// Writes all on this disk. Returns how many batches were reported durable, if the store came to be at all.
-fn write_history(disk: &ForgetfulDisk) -> Option<usize> {
-    let mut store = Store::create_on(disk.clone(), &identity(), 0).ok()?;
+fn write_history(disk: &Drive) -> Option<usize> {
+    let mut store = disk.create(&identity(), 0).ok()?;
     let (batches, _) = history();
     let mut written = batches.into_iter().map(|batch| store.write(batch));
     let failed = written.position(|result| result.is_err());
@@ -99,9 +101,9 @@ fn write_history(disk: &ForgetfulDisk) -> Option<usize> {
 }
 
 /// Opens what a crash has left, and asserts that it is what was written up to some moment after the last report.
-fn assert_is_a_prefix(left: ForgetfulDisk, reported: Option<usize>, how: &str) {
+fn assert_is_a_prefix(left: Drive, reported: Option<usize>, how: &str) {
     let (_, states) = history();
-    match Store::open_on(left, &identity()) {
+    match left.open(&identity()) {
         Ok((store, recovery)) => {
             let found = read(&store);
             let counted = found.iter().map(Vec::len).sum::<usize>();
@@ -122,43 +124,45 @@ fn assert_is_a_prefix(left: ForgetfulDisk, reported: Option<usize>, how: &str) {
 
 #[test]
 fn whatever_a_crash_at_any_moment_leaves_a_prefix_is_read_back_with_all_that_was_reported() {
-    let whole = ForgetfulDisk::new();
-    assert_eq!(write_history(&whole), Some(6));
-    let operations = whole.operations();
-    assert!(operations > 30, "{operations} are too few to be cut");
-    let mut unsynced_max = 0;
-    for cut in 0..=operations {
-        let disk = ForgetfulDisk::new();
-        disk.fail_after(cut);
-        let reported = write_history(&disk);
-        let unsynced = disk.unsynced();
-        unsynced_max = unsynced_max.max(unsynced);
-        let assert = |survives: &dyn Fn(usize) -> Survives, how: &str| {
-            let how = format!("cut after {cut} operations, {how} of {unsynced}");
-            assert_is_a_prefix(disk.crash(survives), reported, &how);
-        };
-        let keep = |kept: bool| if kept { Survives::Whole } else { Survives::Not };
-        assert(&|_| Survives::Not, "none");
-        assert(&|_| Survives::Whole, "all");
-        for this in 0..unsynced {
-            assert(&|number| keep(number == this), "one");
-            assert(&|number| keep(number != this), "all but one");
-            assert(&|number| keep(number <= this), "the first");
-            for bytes in [1, 100, 512, 2048] {
-                let torn = |number| match number == this {
-                    true => Survives::Prefix(bytes),
-                    false => Survives::Whole,
-                };
-                assert(&torn, "all, one torn,");
+    in_both_formats(|empty| {
+        let whole = empty();
+        assert_eq!(write_history(&whole), Some(6));
+        let operations = whole.operations();
+        assert!(operations > 30, "{operations} are too few to be cut");
+        let mut unsynced_max = 0;
+        for cut in 0..=operations {
+            let disk = empty();
+            disk.fail_after(cut);
+            let reported = write_history(&disk);
+            let unsynced = disk.unsynced();
+            unsynced_max = unsynced_max.max(unsynced);
+            let assert = |survives: &dyn Fn(usize) -> Survives, how: &str| {
+                let how = format!("cut after {cut} operations, {how} of {unsynced}");
+                assert_is_a_prefix(disk.crash(survives), reported, &how);
+            };
+            let keep = |kept: bool| if kept { Survives::Whole } else { Survives::Not };
+            assert(&|_| Survives::Not, "none");
+            assert(&|_| Survives::Whole, "all");
+            for this in 0..unsynced {
+                assert(&|number| keep(number == this), "one");
+                assert(&|number| keep(number != this), "all but one");
+                assert(&|number| keep(number <= this), "the first");
+                for bytes in [1, 100, 512, 2048] {
+                    let torn = |number| match number == this {
+                        true => Survives::Prefix(bytes),
+                        false => Survives::Whole,
+                    };
+                    assert(&torn, "all, one torn,");
+                }
+            }
+            for subset in 0..20_u64 {
+                // Any pattern will do.
+                let bits = (subset + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+                assert(&|number| keep(bits >> (number % 64) & 1 == 1), "some");
             }
         }
-        for subset in 0..20_u64 {
-            // Any pattern will do.
-            let bits = (subset + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-            assert(&|number| keep(bits >> (number % 64) & 1 == 1), "some");
-        }
-    }
-    assert!(unsynced_max > 3, "nothing could be lost");
+        assert!(unsynced_max > 3, "nothing could be lost");
+    });
 }
 
 #[test]
@@ -197,30 +201,32 @@ fn a_disk_that_lies_about_its_syncs_is_found_out_by_that_test() {
 
 #[test]
 fn that_a_write_was_interrupted_is_reported() {
-    let disk = ForgetfulDisk::new();
-    let mut store = Store::create_on(disk.clone(), &identity(), 0).expect("an empty disk");
-    store.write(batch(ONE, [1, 2])).expect("there is room");
-    disk.fail_after(1);
-    store.write(batch(ONE, [3])).expect_err("the power is off");
-    let left = disk.crash(|_| Survives::Whole);
-    let (store, recovery) = Store::open_on(left.clone(), &identity()).expect("it is whole");
-    assert!(recovery.was_interrupted);
-    assert_eq!(recovery.records, 2);
-    store.close().expect("there is room");
-    let (_, recovery) = Store::open_on(left, &identity()).expect("it was closed");
-    assert!(!recovery.was_interrupted);
+    in_both_formats(|empty| {
+        let disk = empty();
+        let mut store = disk.create(&identity(), 0).expect("an empty disk");
+        store.write(batch(ONE, [1, 2])).expect("there is room");
+        disk.fail_after(usize::from(disk.log.is_none()));
+        store.write(batch(ONE, [3])).expect_err("the power is off");
+        let left = disk.crash(|_| Survives::Whole);
+        let (store, recovery) = left.open(&identity()).expect("it is whole");
+        assert!(recovery.was_interrupted);
+        assert_eq!(recovery.records, 2);
+        store.close().expect("there is room");
+        let (_, recovery) = left.open(&identity()).expect("it was closed");
+        assert!(!recovery.was_interrupted);
+    });
 }
 
-/// A store that was closed, as bytes.
-fn closed() -> (Vec<u8>, [Vec<Record>; 2]) {
-    let disk = ForgetfulDisk::new();
+/// A store that was closed, and its records.
+fn closed(disk: Drive) -> (Drive, [Vec<Record>; 2]) {
     write_history(&disk);
-    (disk.bytes(), history().1.pop().expect("there are states"))
+    disk.open(&identity()).unwrap().0.close().unwrap();
+    (disk, history().1.pop().expect("there are states"))
 }
 
-/// Opens bytes that are not what was written: they must be refused, or say the same.
-fn assert_is_refused_or_the_same(bytes: Vec<u8>, written: &[Vec<Record>; 2], how: &str) -> bool {
-    match Store::open_on(ForgetfulDisk::of(bytes), &identity()) {
+/// Opens files that are not what was written: they must be refused, or say the same.
+fn assert_is_refused_or_the_same(disk: Drive, written: &[Vec<Record>; 2], how: &str) -> bool {
+    match disk.open(&identity()) {
         Ok((store, _)) => {
             let found = [ONE, TWO].map(|process| store.read::<TwoPhaseCommit>(process));
             match found {
@@ -244,29 +250,52 @@ fn assert_is_refused_or_the_same(bytes: Vec<u8>, written: &[Vec<Record>; 2], how
 
 #[test]
 fn damage_is_refused_wherever_it_matters_and_nothing_else_is_ever_read() {
-    let (bytes, written) = closed();
-    let mut refused = 0;
-    let in_use: Vec<usize> = (0..bytes.len())
-        .filter(|place| bytes[*place] != 0)
-        .collect();
-    let places = in_use.iter().step_by(in_use.len() / 1500 + 1);
-    for place in places {
-        let mut damaged = bytes.clone();
-        damaged[*place] ^= 0x41;
-        let how = format!("byte {place}");
-        refused += usize::from(assert_is_refused_or_the_same(damaged, &written, &how));
-    }
-    assert!(refused > 100, "{refused} of {} refused", in_use.len());
+    in_both_formats(|empty| {
+        let (disk, written) = closed(empty());
+        for (file, bytes) in disk.files().map(ForgetfulDisk::bytes).enumerate() {
+            let mut refused = 0;
+            let in_use: Vec<usize> = (0..bytes.len())
+                .filter(|place| bytes[*place] != 0)
+                .collect();
+            let places = in_use
+                .iter()
+                .step_by(in_use.len() / (1500 / disk.files().count()) + 1);
+            for place in places {
+                let mut damaged = bytes.clone();
+                damaged[*place] ^= 0x41;
+                let how = format!("byte {place}");
+                refused += usize::from(assert_is_refused_or_the_same(
+                    disk.with_file(file, damaged),
+                    &written,
+                    &how,
+                ));
+            }
+            // Beside a log file, the tables consist mostly of unused pages.
+            let least = if file == 0 && disk.log.is_some() {
+                0
+            } else {
+                100
+            };
+            assert!(refused > least, "{refused} of {} refused", in_use.len());
+        }
+    });
 }
 
 #[test]
 fn a_file_that_was_cut_short_is_refused() {
-    let (bytes, written) = closed();
-    for length in (1..bytes.len()).step_by(4096 * 3 + 17) {
-        let cut = bytes[..length].to_vec();
-        let how = format!("cut to {length} bytes");
-        assert!(assert_is_refused_or_the_same(cut, &written, &how), "{how}");
-    }
+    in_both_formats(|empty| {
+        let (disk, written) = closed(empty());
+        for (file, bytes) in disk.files().map(ForgetfulDisk::bytes).enumerate() {
+            for length in (1..bytes.len()).step_by(4096 * 3 + 17) {
+                let cut = bytes[..length].to_vec();
+                let how = format!("cut to {length} bytes");
+                assert!(
+                    assert_is_refused_or_the_same(disk.with_file(file, cut), &written, &how),
+                    "{how}"
+                );
+            }
+        }
+    });
 }
 
 #[test]
@@ -289,40 +318,45 @@ fn bytes_of_anything_are_refused() {
 
 #[test]
 fn after_a_sync_that_failed_nothing_more_is_written_and_a_restart_reads_what_was_reported() {
-    let disk = ForgetfulDisk::new();
-    let mut store = Store::create_on(disk.clone(), &identity(), 0).expect("an empty disk");
-    store.write(batch(ONE, [1])).expect("there is room");
-    disk.fail_syncs_after(0);
-    let failed = store.write(batch(ONE, [2])).expect_err("the sync fails");
-    assert!(matches!(failed, Error::Disk(_)), "{failed:?}");
-    let operations = disk.operations();
-    let stopped = store.write(batch(ONE, [3])).expect_err("it has stopped");
-    assert!(matches!(stopped, Error::Stopped), "{stopped:?}");
-    assert_eq!(disk.operations(), operations, "nothing is tried");
-    let left = disk.crash(|_| Survives::Not);
-    let (store, _) = Store::open_on(left, &identity()).expect("it is whole");
-    assert_eq!(read(&store), [vec![record(1)], vec![]]);
+    in_both_formats(|empty| {
+        let disk = empty();
+        let mut store = disk.create(&identity(), 0).expect("an empty disk");
+        store.write(batch(ONE, [1])).expect("there is room");
+        disk.records().fail_syncs_after(0);
+        let failed = store.write(batch(ONE, [2])).expect_err("the sync fails");
+        assert!(matches!(failed, Error::Disk(_)), "{failed:?}");
+        let operations = disk.operations();
+        let stopped = store.write(batch(ONE, [3])).expect_err("it has stopped");
+        assert!(matches!(stopped, Error::Stopped), "{stopped:?}");
+        assert_eq!(disk.operations(), operations, "nothing is tried");
+        let left = disk.crash(|_| Survives::Not);
+        let (store, _) = left.open(&identity()).expect("it is whole");
+        assert_eq!(read(&store), [vec![record(1)], vec![]]);
+    });
 }
 
 #[test]
 fn a_full_disk_refuses_what_is_new_and_keeps_what_is_there() {
-    let disk = ForgetfulDisk::new();
-    let mut store = Store::create_on(disk.clone(), &identity(), 0).expect("an empty disk");
-    store.write(batch(ONE, [1])).expect("there is room");
-    disk.fill_up_at(disk.bytes().len() as u64);
-    let mut reported = 1;
-    let full = loop {
-        match store.write(batch(ONE, 0..2_000)) {
-            Ok(()) => reported += 2_000,
-            Err(error) => break error,
-        }
-    };
-    assert!(full.to_string().contains("free some space"), "{full}");
-    drop(store);
-    let left = disk.crash(|_| Survives::Not);
-    let (store, recovery) = Store::open_on(left, &identity()).expect("it is whole");
-    assert_eq!(recovery.records, reported);
-    assert_eq!(read(&store)[0].first(), Some(&record(1)));
+    in_both_formats(|empty| {
+        let disk = empty();
+        let mut store = disk.create(&identity(), 0).expect("an empty disk");
+        store.write(batch(ONE, [1])).expect("there is room");
+        disk.records()
+            .fill_up_at(disk.records().bytes().len() as u64);
+        let mut reported = 1;
+        let full = loop {
+            match store.write(batch(ONE, 0..2_000)) {
+                Ok(()) => reported += 2_000,
+                Err(error) => break error,
+            }
+        };
+        assert!(full.to_string().contains("free some space"), "{full}");
+        drop(store);
+        let left = disk.crash(|_| Survives::Not);
+        let (store, recovery) = left.open(&identity()).expect("it is whole");
+        assert_eq!(recovery.records, reported);
+        assert_eq!(read(&store)[0].first(), Some(&record(1)));
+    });
 }
 
 #[test]
@@ -396,65 +430,71 @@ const ROOM: u64 = 4 << 20;
 
 #[test]
 fn room_that_is_set_aside_is_neither_given_back_nor_more_taken_while_there_is_enough() {
-    let disk = ForgetfulDisk::new();
-    let mut store = Store::create_on(disk.clone(), &identity(), ROOM).expect("an empty disk");
-    let begun = disk.len().expect("the power is on");
-    let assert_length = |round| {
-        let length = disk.len().expect("the power is on");
-        let lengths = ROOM..=begun;
-        assert!(lengths.contains(&length), "{length} in round {round}");
-    };
-    for round in 0..4 {
-        for number in 0..10 {
-            let numbers = number * 1000..(number + 1) * 1000;
-            store.write(batch(TWO, numbers)).expect("there is room");
-            assert_length(round);
+    in_both_formats(|empty| {
+        let disk = empty();
+        let mut store = disk.create(&identity(), ROOM).expect("an empty disk");
+        let begun = disk.records().len().expect("the power is on");
+        let assert_length = |round| {
+            let length = disk.records().len().expect("the power is on");
+            let lengths = ROOM..=begun;
+            assert!(lengths.contains(&length), "{length} in round {round}");
+        };
+        for round in 0..4 {
+            for number in 0..10 {
+                let numbers = number * 1000..(number + 1) * 1000;
+                store.write(batch(TWO, numbers)).expect("there is room");
+                assert_length(round);
+            }
+            let mut replaced = Batch::new();
+            let anew = replaced.replace::<TwoPhaseCommit>(TWO, &durable([round]));
+            anew.expect("it can be encoded");
+            store.write(replaced).expect("there is room");
+            for number in 0..20 {
+                store.write(batch(ONE, [number])).expect("there is room");
+                assert_length(round);
+            }
         }
-        let mut replaced = Batch::new();
-        let anew = replaced.replace::<TwoPhaseCommit>(TWO, &durable([round]));
-        anew.expect("it can be encoded");
-        store.write(replaced).expect("there is room");
-        for number in 0..20 {
-            store.write(batch(ONE, [number])).expect("there is room");
-            assert_length(round);
-        }
-    }
+    });
 }
 
 #[test]
 fn a_crash_while_room_is_set_aside_leaves_no_store_or_a_whole_one() {
-    let whole = ForgetfulDisk::new();
-    Store::create_on(whole.clone(), &identity(), ROOM).expect("an empty disk");
-    let mut found = BTreeSet::new();
-    for cut in 0..=whole.operations() {
-        let disk = ForgetfulDisk::new();
-        disk.fail_after(cut);
-        let created = Store::create_on(disk.clone(), &identity(), ROOM).is_ok();
-        for survives in [Survives::Not, Survives::Prefix(512), Survives::Whole] {
-            let opened = Store::open_on(disk.crash(|_| survives), &identity());
-            assert!(!created || opened.is_ok(), "{cut}: {:?}", opened.err());
-            if let Ok((store, recovery)) = opened {
-                assert_eq!(recovery.records, 0);
-                assert_eq!(read(&store), [vec![], vec![]]);
-                found.insert("a store");
-            } else {
-                found.insert("none");
+    in_both_formats(|empty| {
+        let whole = empty();
+        whole.create(&identity(), ROOM).expect("an empty disk");
+        let mut found = BTreeSet::new();
+        for cut in 0..=whole.operations() {
+            let disk = empty();
+            disk.fail_after(cut);
+            let created = disk.create(&identity(), ROOM).is_ok();
+            for survives in [Survives::Not, Survives::Prefix(512), Survives::Whole] {
+                let opened = disk.crash(|_| survives).open(&identity());
+                assert!(!created || opened.is_ok(), "{cut}: {:?}", opened.err());
+                if let Ok((store, recovery)) = opened {
+                    assert_eq!(recovery.records, 0);
+                    assert_eq!(read(&store), [vec![], vec![]]);
+                    found.insert("a store");
+                } else {
+                    found.insert("none");
+                }
             }
         }
-    }
-    assert_eq!(found.len(), 2, "{found:?}");
+        assert_eq!(found.len(), 2, "{found:?}");
+    });
 }
 
 #[test]
 fn a_disk_without_the_room_that_is_to_be_set_aside_is_full_at_once() {
-    let disk = ForgetfulDisk::new();
-    disk.fill_up_at(ROOM / 2);
-    let full = Store::create_on(disk, &identity(), ROOM).expect_err("it is full");
-    let is_full = |error: &io::Error| error.kind() == io::ErrorKind::StorageFull;
-    assert!(
-        matches!(&full, Error::Disk(error) if is_full(error)),
-        "{full:?}"
-    );
+    in_both_formats(|empty| {
+        let disk = empty();
+        disk.records().fill_up_at(ROOM / 2);
+        let full = disk.create(&identity(), ROOM).expect_err("it is full");
+        let is_full = |error: &io::Error| error.kind() == io::ErrorKind::StorageFull;
+        assert!(
+            matches!(&full, Error::Disk(error) if is_full(error)),
+            "{full:?}"
+        );
+    });
 }
 
 #[test]
@@ -515,21 +555,23 @@ fn all_that_wait_while_a_sync_runs_share_the_next_and_are_told_in_order() {
 
 #[test]
 fn who_waits_for_a_sync_that_fails_is_told_and_so_is_everybody_after() {
-    let disk = ForgetfulDisk::new();
-    let store = Store::create_on(disk.clone(), &identity(), 0).expect("an empty disk");
-    disk.fail_syncs_after(0);
-    let writer = Writer::new(store, 10);
-    let (told, tells) = channel();
-    for number in 0..5 {
-        let told = told.clone();
-        let done = move |result: Result<(), Arc<Error>>| {
-            told.send(result.is_err()).expect("somebody listens");
-        };
-        writer
-            .write(batch(ONE, [number]), done)
-            .expect("there is room");
-        assert_eq!(tells.recv(), Ok(true));
-    }
+    in_both_formats(|empty| {
+        let disk = empty();
+        let store = disk.create(&identity(), 0).expect("an empty disk");
+        disk.records().fail_syncs_after(0);
+        let writer = Writer::new(store, 10);
+        let (told, tells) = channel();
+        for number in 0..5 {
+            let told = told.clone();
+            let done = move |result: Result<(), Arc<Error>>| {
+                told.send(result.is_err()).expect("somebody listens");
+            };
+            writer
+                .write(batch(ONE, [number]), done)
+                .expect("there is room");
+            assert_eq!(tells.recv(), Ok(true));
+        }
+    });
 }
 
 #[test]
@@ -558,52 +600,56 @@ fn more_than_may_wait_is_handed_back() {
 
 #[test]
 fn a_log_that_is_replaced_has_the_fewest_records_of_the_same_fold() {
-    let disk = ForgetfulDisk::new();
-    let mut store = Store::create_on(disk.clone(), &identity(), 0).expect("an empty disk");
-    let ended = |number| Record::End {
-        transaction: TransactionId { epoch: 1, number },
-    };
-    let commit = |number| Record::Commit {
-        transaction: TransactionId { epoch: 1, number },
-        participants: BTreeSet::from([TWO]),
-    };
-    let mut written = Durable::default();
-    let mut all = Batch::new();
-    for number in 0..100 {
-        for record in [commit(number), ended(number)] {
-            written.apply(&record);
-            all.append::<TwoPhaseCommit>(ONE, &record)
-                .expect("it can be encoded");
+    in_both_formats(|empty| {
+        let disk = empty();
+        let mut store = disk.create(&identity(), 0).expect("an empty disk");
+        let ended = |number| Record::End {
+            transaction: TransactionId { epoch: 1, number },
+        };
+        let commit = |number| Record::Commit {
+            transaction: TransactionId { epoch: 1, number },
+            participants: BTreeSet::from([TWO]),
+        };
+        let mut written = Durable::default();
+        let mut all = Batch::new();
+        for number in 0..100 {
+            for record in [commit(number), ended(number)] {
+                written.apply(&record);
+                all.append::<TwoPhaseCommit>(ONE, &record)
+                    .expect("it can be encoded");
+            }
         }
-    }
-    let last = commit(100);
-    written.apply(&last);
-    all.append::<TwoPhaseCommit>(ONE, &last)
-        .expect("it can be encoded");
-    store.write(all).expect("there is room");
-    let long = store.bytes(ONE).expect("it can be read");
-    // What stands before it in the same batch is replaced, too; another's is not.
-    let mut anew = batch(ONE, 200..300);
-    anew.extend(batch(TWO, [11]));
-    let bytes = anew.bytes();
-    anew.replace::<TwoPhaseCommit>(ONE, &written)
-        .expect("it can be encoded");
-    assert!(anew.bytes() < bytes, "what is replaced is not written");
-    store.write(anew).expect("there is room");
-    assert_eq!(read(&store)[1], [record(11)]);
-    assert_eq!(read(&store)[0], [last]);
-    // Numbers go on, so that what comes behind is in order.
-    store.write(batch(ONE, [5])).expect("there is room");
-    drop(store);
-    let (store, recovery) =
-        Store::open_on(ForgetfulDisk::of(disk.bytes()), &identity()).expect("it was closed");
-    assert_eq!(recovery.records, 3);
-    assert_eq!(read(&store)[0], [commit(100), record(5)]);
-    let short = store.bytes(ONE).expect("it can be read");
-    assert!(50 * short < long, "{short} bytes of {long}");
-    let mut left = Durable::default();
-    read(&store)[0].iter().for_each(|record| left.apply(record));
-    assert_eq!(size(&left, |_| false).expect("it can be encoded"), short);
+        let last = commit(100);
+        written.apply(&last);
+        all.append::<TwoPhaseCommit>(ONE, &last)
+            .expect("it can be encoded");
+        store.write(all).expect("there is room");
+        let long = store.bytes(ONE).expect("it can be read");
+        // What stands before it in the same batch is replaced, too; another's is not.
+        let mut anew = batch(ONE, 200..300);
+        anew.extend(batch(TWO, [11]));
+        let bytes = anew.bytes();
+        anew.replace::<TwoPhaseCommit>(ONE, &written)
+            .expect("it can be encoded");
+        assert!(anew.bytes() < bytes, "what is replaced is not written");
+        store.write(anew).expect("there is room");
+        assert_eq!(read(&store)[1], [record(11)]);
+        assert_eq!(read(&store)[0], [last]);
+        // Numbers go on, so that what comes behind is in order.
+        store.write(batch(ONE, [5])).expect("there is room");
+        drop(store);
+        let (store, recovery) = disk
+            .crash(|_| Survives::Whole)
+            .open(&identity())
+            .expect("it was closed");
+        assert_eq!(recovery.records, 3);
+        assert_eq!(read(&store)[0], [commit(100), record(5)]);
+        let short = store.bytes(ONE).expect("it can be read");
+        assert!(50 * short < long, "{short} bytes of {long}");
+        let mut left = Durable::default();
+        read(&store)[0].iter().for_each(|record| left.apply(record));
+        assert_eq!(size(&left, |_| false).expect("it can be encoded"), short);
+    });
 }
 
 const _: () = {

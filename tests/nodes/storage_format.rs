@@ -341,12 +341,12 @@ fn what_another_version_has_written_is_refused_and_says_which() {
 #[test]
 fn data_of_a_later_version_is_refused_with_both_versions() {
     let error = opened_after(|identity, _| {
-        identity.insert("format", &4_u64.to_le_bytes()[..]).unwrap();
+        identity.insert("format", &5_u64.to_le_bytes()[..]).unwrap();
     });
     assert!(
         error
             .to_string()
-            .contains("format 4, but this program supports only 2 and 3"),
+            .contains("format 5, but this program supports only 2 to 4"),
         "{error}"
     );
     let error = opened_after(|_, records| {

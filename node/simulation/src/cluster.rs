@@ -10,7 +10,7 @@ use futures_util::future::LocalBoxFuture;
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_node::environment::sleep;
 use quorate_node::runtime::{self, Assembly, Readiness, Service, Site};
-use quorate_node::storage::{self, DiskSpace, FILE_NAME, Identity, Store};
+use quorate_node::storage::{self, DiskSpace, FILE_NAME, Identity, LOG_FILE_NAME, Store};
 use quorate_node::transport::{Address, Listener, listen};
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
@@ -249,10 +249,17 @@ impl Cluster {
             stop,
         });
         let (sender, receiver) = oneshot::channel();
+        let converts = fastrand::u8(..100) < self.plan.settings.conversions;
         let process = async move {
             tracing::info!("starting");
             triggers::count_on_crash(Event::CrashInStart, true);
-            let result = process.await;
+            let result = async {
+                if converts && disk::has_file(id, FILE_NAME) {
+                    convert(id)?;
+                }
+                process.await
+            }
+            .await;
             if !scheduler::is_killed(id) {
                 tracing::info!(?result, "exited");
                 sender.send(result).expect("the supervisor waits");
@@ -262,6 +269,18 @@ impl Cluster {
         scheduler::spawn(id, Box::pin(process));
         receiver.await.ok()
     }
+}
+
+/// Converts a node's store from format 4, or to it.
+fn convert(node: Machine) -> Result<(), storage::Error> {
+    triggers::count_on_crash(Event::CrashInConversion, true);
+    match disk::has_file(node, LOG_FILE_NAME) {
+        true => Store::remove_log_file(Path::new(DIRECTORY)),
+        false => Store::add_log_file(Path::new(DIRECTORY), 4096),
+    }?;
+    triggers::count_on_crash(Event::CrashInConversion, false);
+    count(Event::Converted);
+    Ok(())
 }
 
 /// One start of a node.

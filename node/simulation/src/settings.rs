@@ -23,6 +23,8 @@ pub(crate) struct Settings {
     pub(crate) cache_bytes: Option<usize>,
     /// The bytes that a new store preallocates.
     pub(crate) room: u64,
+    /// The percentage of restarts before which the operator converts the store.
+    pub(crate) conversions: u8,
     pub(crate) node: NodeSettings,
     pub(crate) raft: KeyValueSettings,
     pub(crate) limits: Limits,
@@ -77,6 +79,7 @@ impl Settings {
             disk_latency: Duration::from_micros(pick(rng, &[100, 2000, 8000])),
             cache_bytes: pick(rng, &[None, None, Some(0), Some(64 << 10)]),
             room: pick(rng, &[0, 0, 0, 1 << 20]),
+            conversions: pick(rng, &[0, 0, 30]),
             node,
             raft: KeyValueSettings {
                 heartbeat: Duration::from_millis(heartbeat),

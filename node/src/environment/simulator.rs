@@ -28,6 +28,8 @@ pub enum Milestone {
     Forwarded,
     /// The node has returned free space to the file system.
     FileShrunk,
+    /// A batch has continued in another segment of the log file, which happens only after recycling.
+    BatchSplit,
 }
 
 /// Replaces the operating system. Each method acts for the simulated process that is running.

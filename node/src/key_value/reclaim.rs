@@ -69,7 +69,7 @@ impl Reclaim {
         };
         // The new snapshot is written before the old data is deleted. redb adds less than an eighth.
         let peak = (snapshot + log_bytes + live) / 8 * 9;
-        if is_worthwhile && (live < GAIN_MIN || peak <= disk.capacity()) {
+        if is_worthwhile && (live < GAIN_MIN || peak <= disk.capacity(log_bytes)) {
             self.goal = Some(state.commit);
             (self.smallest_file, self.live_then) = (u64::MAX, live);
         }

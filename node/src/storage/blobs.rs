@@ -4,13 +4,12 @@
 //! parts, each within about a millisecond, and the log's records are written in between. A blob without a reference has no effect: after a crash it is
 //! deleted.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, RwLock};
 use std::time::Instant;
 
 use derive_where::derive_where;
@@ -21,7 +20,9 @@ use redb::{
 };
 use serde::Serialize;
 
-use super::{BEGINS, Error, PIECE, RECORDS, Reader, Store, record, shared};
+use super::engine::{Engine, exclusive, shared};
+use super::tables::{self, BEGINS, PIECE, RECORDS};
+use super::{Error, Reader, Store, record};
 use crate::environment::{Milestone, Worker, block_for, drop_in_background, elapsed, now, reach};
 
 /// By blob, and by the number of the piece.
@@ -91,7 +92,7 @@ pub struct Blobs<R> {
 }
 
 /// [`fold`], for the disk of some protocol.
-type Fold<R> = fn(&Database, ProcessId, &Blob<R>) -> Result<Vec<R>, Error>;
+type Fold<R> = fn(&Engine, ProcessId, &Blob<R>) -> Result<Vec<R>, Error>;
 
 enum Job<R> {
     Write(Blob<R>, R),
@@ -114,7 +115,7 @@ impl<R: Data> Blobs<R> {
         done: impl Fn(BlobId, Result<usize, Arc<Error>>) + Send + 'static,
     ) -> Self {
         let pace = Pace(Arc::new(AtomicBool::new(true)));
-        let (database, paced) = (Arc::clone(&store.database), pace.clone());
+        let (engine, paced) = (Arc::clone(&store.engine), pace.clone());
         let report = move |blob: &Blob<R>, write: &dyn Fn() -> Result<usize, Error>| {
             // After a panic, the node would wait for the blob for ever, while its log grows.
             let written = catch_unwind(AssertUnwindSafe(write)).unwrap_or(Err(Error::Panicked));
@@ -124,20 +125,27 @@ impl<R: Data> Blobs<R> {
         };
         let writer = Queue::start(move |job: Job<R>| match job {
             Job::Write(blob, record) => {
-                report(&blob, &|| write(&shared(&database), &blob, &record, &paced));
+                report(&blob, &|| {
+                    write(&shared(&engine).database, &blob, &record, &paced)
+                });
             }
             Job::Checkpoint(blob, process, fold) => report(&blob, &|| {
-                let database = shared(&database);
-                write(&database, &blob, &fold(&database, process, &blob)?, &paced)
+                let engine = shared(&engine);
+                write(
+                    &engine.database,
+                    &blob,
+                    &fold(&engine, process, &blob)?,
+                    &paced,
+                )
             }),
             Job::Delete(blobs) => {
-                let database = shared(&database);
-                note(delete_replaced(&database, &paced));
+                let engine = shared(&engine);
+                note(delete_replaced(&engine, &paced));
                 for blob in blobs {
-                    note(delete(&database, blob, &paced));
+                    note(delete(&engine.database, blob, &paced));
                 }
             }
-            Job::Shrink => note(shrink(&database)),
+            Job::Shrink => note(shrink(&engine)),
         });
         writer.send(Job::Delete(store.obsolete.clone()));
         let known = known.into_iter().map(|(id, record)| (id, Some(record)));
@@ -230,7 +238,7 @@ impl<R: Data> Blobs<R> {
         drop_in_background(blobs);
     }
 
-    /// Returns the file's free pages to the file system, after the deletions that are queued.
+    /// Returns the store's unused space to the file system, after the deletions that are queued.
     /// This includes the preallocated space. The log's writes wait meanwhile.
     pub fn shrink(&self) {
         self.writer.send(Job::Shrink);
@@ -246,10 +254,9 @@ impl<R> Drop for Blobs<R> {
     }
 }
 
-fn shrink(database: &RwLock<Database>) -> Result<(), Error> {
+fn shrink(engine: &RwLock<Engine>) -> Result<(), Error> {
     let begin = now();
-    let mut database = database.write().unwrap_or_else(PoisonError::into_inner);
-    database.compact()?;
+    exclusive(engine).shrink()?;
     reach(Milestone::FileShrunk);
     tracing::info!(took = ?elapsed(begin), "returned free space to the file system");
     Ok(())
@@ -300,12 +307,12 @@ impl Pace {
 
 /// The records of a checkpoint.
 fn fold<D: DiskState>(
-    database: &Database,
+    engine: &Engine,
     process: ProcessId,
     blob: &Blob<D::Record>,
 ) -> Result<Vec<D::Record>, Error> {
     // Without the place, the log was replaced meanwhile, and the checkpoint is cancelled.
-    let log = Reader::new(database.begin_read()?, process)?.before_reserved()?;
+    let log = Reader::new(engine, process)?.before_reserved()?;
     let mut durable = D::default();
     log.ok_or(Error::Stopped)?.visit(|record, _| {
         durable.apply(&record);
@@ -449,22 +456,22 @@ fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
 }
 
 /// Deletes the records that were replaced, a part at a time, like [`delete`].
-fn delete_replaced(database: &Database, pace: &Pace) -> Result<(), Error> {
-    for (process, begin) in begins(database)? {
+fn delete_replaced(engine: &Engine, pace: &Pace) -> Result<(), Error> {
+    let database = &engine.database;
+    if let Some(log) = &engine.log {
+        log.recycle(database)?;
+    }
+    let begins = tables::begins(&database.begin_read()?)?;
+    for (process, begin) in begins {
         let replaced = (process, 0, 0)..(process, begin, 0);
         delete_range(database, RECORDS, replaced, pace)?;
     }
     Ok(())
 }
 
-/// The number of the first record of each process's log: earlier ones were replaced.
-pub(super) fn begins(database: &Database) -> Result<BTreeMap<u16, u64>, Error> {
-    let table = database.begin_read()?.open_table(BEGINS)?;
-    let begins = table.iter()?.map(|entry| {
-        let (process, begin) = entry?;
-        Ok((process.value(), begin.value()))
-    });
-    begins.collect()
+/// Deletes the records that were replaced, without pauses.
+pub(super) fn delete_replaced_now(engine: &Engine) -> Result<(), Error> {
+    delete_replaced(engine, &Pace(Arc::new(AtomicBool::new(false))))
 }
 
 /// The bytes of a blob.

@@ -1,4 +1,4 @@
-//! The file of a store, and the directory that it is in.
+//! The files of a store, and their directory.
 
 use std::io;
 use std::path::Path;
@@ -7,8 +7,10 @@ use super::overlay::Overlay;
 use super::{Disk, Error};
 use crate::environment::{Access, file_system};
 
-/// The name of a store's file in its directory.
+/// The name of the file with a store's tables.
 pub const FILE_NAME: &str = "quorate.redb";
+/// The name of the log file, in store format 4.
+pub const LOG_FILE_NAME: &str = "quorate.wal";
 /// The name of the file with the store's high-water mark. See [`Error::LostCommit`].
 pub const MARK_FILE_NAME: &str = "quorate.mark";
 /// The name of the file until the store is complete.
@@ -20,10 +22,10 @@ const COPIES: [&str; 2] = ["last-cluster.toml", "last-revoked.txt"];
 /// promised on it.
 pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     let names = file_system().prepare_directory(directory)?;
-    if !names
-        .iter()
-        .all(|name| name.to_str().is_some_and(is_leftover))
-    {
+    // A log file without the unfinished tables may belong to a node that has run.
+    let is_unfinished = names.iter().any(|name| name == UNFINISHED);
+    let is_leftover = |name: &str| is_leftover(name) || (is_unfinished && name == LOG_FILE_NAME);
+    if !(names.iter()).all(|name| name.to_str().is_some_and(is_leftover)) {
         return Err(Error::NotEmpty);
     }
     match file_system().open(&directory.join(UNFINISHED), Access::Overwrite) {
@@ -38,36 +40,70 @@ fn is_leftover(name: &str) -> bool {
     [UNFINISHED, MARK_FILE_NAME].contains(&name) || COPIES.contains(&finished)
 }
 
-/// Removes the file of a store that cannot be made.
+/// Creates an empty log file. The caller must hold the lock on the tables.
+pub(super) fn create_log(directory: &Path) -> Result<Box<dyn Disk>, Error> {
+    // The name of the tables must be durable first.
+    file_system().sync_directory(directory)?;
+    Ok(file_system().open(&directory.join(LOG_FILE_NAME), Access::Overwrite)?)
+}
+
+/// Removes the log file durably, if there is one.
+pub(super) fn remove_log(directory: &Path) -> Result<(), Error> {
+    match file_system().remove(&directory.join(LOG_FILE_NAME)) {
+        Err(error) if is_missing(&error) => Ok(()),
+        Err(error) => Err(error.into()),
+        Ok(()) => Ok(file_system().sync_directory(directory)?),
+    }
+}
+
+/// Removes the files of a store that cannot be created.
 pub(super) fn abandon(directory: &Path) -> Result<(), Error> {
+    remove_log(directory)?;
     Ok(file_system().remove(&directory.join(UNFINISHED))?)
 }
 
-/// Gives the file of a store its name.
+/// Gives the tables their name, once that of the log file is durable.
 pub(super) fn finish(directory: &Path) -> Result<(), Error> {
+    file_system().sync_directory(directory)?;
     Ok(file_system().rename(&directory.join(UNFINISHED), &directory.join(FILE_NAME))?)
 }
 
-/// The file of a store that there is.
-pub(super) fn open(directory: &Path) -> Result<Box<dyn Disk>, Error> {
-    open_with(directory, Access::Write)
+/// Opens the tables of an existing store.
+pub(super) fn open(directory: &Path, access: Access) -> Result<Box<dyn Disk>, Error> {
+    let exists = |name: &str| match file_system().file_id(&directory.join(name)) {
+        Err(error) if is_missing(&error) => Ok(false),
+        found => found.map(|_| true),
+    };
+    match open_file(&directory.join(FILE_NAME), access) {
+        Err(error) if !is_missing(&error) => Err(error.into()),
+        Err(_) if exists(UNFINISHED)? => Err(Error::Unfinished),
+        Err(_) if exists(LOG_FILE_NAME)? => Err(missing(FILE_NAME)),
+        Err(_) => Err(Error::Empty),
+        Ok(file) => Ok(file),
+    }
 }
 
-/// A view of a store's file that keeps all writes in memory.
-pub(super) fn open_read_only(directory: &Path) -> Result<Box<dyn Disk>, Error> {
-    Ok(Box::new(Overlay::new(open_with(directory, Access::Read)?)))
-}
-
-fn open_with(directory: &Path, access: Access) -> Result<Box<dyn Disk>, Error> {
-    let is_missing = |error: &io::Error| error.kind() == io::ErrorKind::NotFound;
-    match file_system().open(&directory.join(FILE_NAME), access) {
-        Err(error) if is_missing(&error) => {
-            match file_system().file_id(&directory.join(UNFINISHED)) {
-                Ok(_) => Err(Error::Unfinished),
-                Err(error) if is_missing(&error) => Err(Error::Empty),
-                Err(error) => Err(error.into()),
-            }
-        }
+/// Opens the log file of an existing store.
+pub(super) fn open_log(directory: &Path, access: Access) -> Result<Box<dyn Disk>, Error> {
+    match open_file(&directory.join(LOG_FILE_NAME), access) {
+        Err(error) if is_missing(&error) => Err(missing(LOG_FILE_NAME)),
         opened => Ok(opened?),
     }
+}
+
+/// With [`Access::Read`], all writes stay in memory.
+fn open_file(path: &Path, access: Access) -> io::Result<Box<dyn Disk>> {
+    let file = file_system().open(path, access)?;
+    Ok(match access {
+        Access::Read => Box::new(Overlay::new(file)),
+        _ => file,
+    })
+}
+
+fn is_missing(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::NotFound
+}
+
+fn missing(name: &str) -> Error {
+    Error::Damaged(format!("{name} is missing"))
 }

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use super::tables::{FORMAT, FORMAT_WITH_LOG};
 use super::{Identity, VERSION};
 use quorate::protocol::ProcessId;
 use thiserror::Error;
@@ -72,15 +73,19 @@ pub enum Error {
     },
     /// Another version has laid it out.
     #[error(
-        "the store has format {found}, but this program supports only {} and {}: run the version \
-         that wrote it",
-        super::FORMAT,
-        super::FORMAT_WITH_ROSTER
+        "the store has format {found}, but this program supports only {FORMAT} to \
+         {FORMAT_WITH_LOG}: run the version that wrote it"
     )]
     Format {
         /// The format of the store; 0 if the store names none.
         found: u64,
     },
+    /// A store of format 4 was opened without its log file.
+    #[error(
+        "the store has a log file: open it with `Store::open` or `Store::open_on_disks`, or \
+         convert it with `Store::remove_log_file`"
+    )]
+    NeedsLog,
     /// Another version has written a record.
     #[error(
         "record {number} of process {process:?} has version {found}, but this program supports \
@@ -122,8 +127,8 @@ pub enum Error {
         "the data is damaged or an older copy: it lacks a commit that was synced and may have been acknowledged"
     )]
     LostCommit,
-    /// The file of an open store is no longer in its directory.
-    #[error("the file was removed, moved or replaced while the node was running")]
+    /// A file of an open store is no longer in its directory.
+    #[error("a file of the store was removed, moved or replaced while the node was running")]
     Removed,
     /// The disk has less free space than is to be preallocated.
     #[error(

@@ -1,4 +1,4 @@
-//! Detects damage to an open store, and the removal of its file.
+//! Detects damage to an open store, and the removal of its files.
 //!
 //! redb verifies its checksums only when it opens a file. [`VerifiedDisk`] therefore keeps a
 //! checksum of each page in memory, and verifies it on every read. A page gets its checksum when it
@@ -15,7 +15,7 @@ use std::time::Duration;
 use foldhash::quality::FixedState;
 use redb::BackendError;
 
-use super::{Disk, Error, FILE_NAME};
+use super::{Disk, Error, FILE_NAME, LOG_FILE_NAME};
 use crate::environment::{file_system, sleep};
 
 /// The size of redb's smallest page, in bytes. Only its header is read or written in smaller units.
@@ -30,32 +30,40 @@ const INTERVAL: Duration = Duration::from_millis(200);
 pub(crate) struct Integrity {
     /// The first damage that a read has found.
     damage: Arc<OnceLock<String>>,
-    /// The path of the store's file, with its device and inode.
-    file: Option<(PathBuf, (u64, u64))>,
+    /// The path of each of the store's files, with its device and inode.
+    files: Vec<(PathBuf, (u64, u64))>,
 }
 
 impl Integrity {
-    /// Requires from now on that the store's file stays in this directory.
-    pub(super) fn watch_file(&mut self, directory: &Path) -> io::Result<()> {
-        let path = std::path::absolute(directory.join(FILE_NAME))?;
-        let id = file_system().file_id(&path)?;
-        self.file = Some((path, id));
+    /// Requires from now on that the store's files stay in this directory.
+    pub(super) fn watch_files(&mut self, directory: &Path, has_log: bool) -> io::Result<()> {
+        for name in [Some(FILE_NAME), has_log.then_some(LOG_FILE_NAME)]
+            .iter()
+            .flatten()
+        {
+            let path = std::path::absolute(directory.join(name))?;
+            let id = file_system().file_id(&path)?;
+            self.files.push((path, id));
+        }
         Ok(())
     }
 
-    /// Fails if a read has found damage, or if a restart would not find the open file.
+    /// Records damage that a read has found, so that the store stops writing.
+    pub(super) fn report(&self, damage: String) -> Error {
+        Error::Damaged(self.damage.get_or_init(|| damage).clone())
+    }
+
+    /// Fails if a read has found damage, or if a restart would not find the open files.
     pub(crate) fn check(&self) -> Result<(), Error> {
         if let Some(damage) = self.damage.get() {
             return Err(Error::Damaged(damage.clone()));
         }
-        let Some((path, id)) = &self.file else {
-            return Ok(());
-        };
-        match file_system().file_id(path) {
+        let mut files = self.files.iter();
+        files.try_for_each(|(path, id)| match file_system().file_id(path) {
             Ok(found) if found == *id => Ok(()),
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(Error::Disk(error)),
             Ok(_) | Err(_) => Err(Error::Removed),
-        }
+        })
     }
 
     /// Waits until [`Integrity::check`] fails.
@@ -130,7 +138,7 @@ impl Disk for VerifiedDisk {
         };
         match self.disk.read(offset, out) {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                return Err(damaged("the file is truncated".to_owned()));
+                return Err(damaged(format!("{FILE_NAME} is truncated")));
             }
             read => read?,
         }
@@ -139,7 +147,7 @@ impl Disk for VerifiedDisk {
             if ![UNKNOWN, found].contains(&checksums[page]) {
                 let byte = page as u64 * PAGE as u64;
                 return Err(damaged(format!(
-                    "the page at byte {byte} has changed on the disk"
+                    "the page at byte {byte} of {FILE_NAME} has changed on the disk"
                 )));
             }
             checksums[page] = found;

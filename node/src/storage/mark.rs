@@ -1,7 +1,7 @@
 //! The high-water mark: a small file that says how far the store has been synced.
 //!
-//! redb cannot tell damage in its last commit from a commit that a crash has torn, and silently
-//! discards both. The mark is written after each sync, before the batch is acknowledged. A store
+//! Damage in the last commit looks like a commit that a crash has torn, and recovery discards
+//! both. The mark is written after each sync, before the batch is acknowledged. A store
 //! that is behind its mark has therefore lost a commit that was complete.
 //!
 //! The mark is never synced. After a power cut it may be stale, torn or missing, and then it
@@ -26,8 +26,9 @@ const BYTES: usize = 3 * size_of::<u64>();
 pub(super) struct Progress {
     /// How often the store has been opened. Programs that write no mark also count this.
     pub(super) opened: u64,
-    /// The number of records ever written, including those that have been replaced.
-    pub(super) records: u64,
+    /// The number of records ever written, including those that have been replaced. Format 4 adds
+    /// the position of the log's end.
+    pub(super) written: u64,
 }
 
 /// Writes the mark of one store.
@@ -71,7 +72,7 @@ pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> Option<Progre
     let (words, _) = bytes.as_chunks();
     let progress = Progress {
         opened: u64::from_le_bytes(words[0]),
-        records: u64::from_le_bytes(words[1]),
+        written: u64::from_le_bytes(words[1]),
     };
     (encode(progress, seed(incarnation)) == bytes).then_some(progress)
 }
@@ -83,7 +84,7 @@ fn seed(incarnation: &Incarnation) -> u64 {
 fn encode(progress: Progress, seed: u64) -> [u8; BYTES] {
     let mut bytes = [0; BYTES];
     bytes[..8].copy_from_slice(&progress.opened.to_le_bytes());
-    bytes[8..16].copy_from_slice(&progress.records.to_le_bytes());
+    bytes[8..16].copy_from_slice(&progress.written.to_le_bytes());
     let hash = XxHash3_64::oneshot_with_seed(seed, &bytes[..16]);
     bytes[16..].copy_from_slice(&hash.to_le_bytes());
     bytes

@@ -7,7 +7,8 @@ use quorate::protocol::{ProcessId, Protocol, RecordOf};
 use redb::{Database, ReadableDatabase, TableError};
 use serde::de::DeserializeOwned;
 
-use super::{BEGINS, Batch, Error, Reader, Store, Write, blobs, record, shared};
+use super::tables::BEGINS;
+use super::{Batch, Error, Reader, Store, Write, blobs, record, shared};
 
 const VERSION: u8 = 1;
 
@@ -65,8 +66,8 @@ impl Store {
     }
 
     pub(crate) fn version_1_log(&self, process: ProcessId) -> Result<Option<Version1Log>, Error> {
-        let database = shared(&self.database);
-        let reader = Reader::new(database.begin_read()?, process)?;
+        let engine = shared(&self.engine);
+        let reader = Reader::new(&engine, process)?;
         if reader.first_version()? != Some(VERSION) {
             return Ok(None);
         }

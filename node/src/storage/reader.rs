@@ -1,55 +1,148 @@
-//! Reads a log back: joins the pieces of its records, and follows references to blobs.
+//! Reads logs back from the tables and the log file, and follows references to blobs.
 
-use std::ops::Range;
+use std::collections::BTreeMap;
+use std::ops::{ControlFlow, RangeInclusive};
 
 use quorate::protocol::ProcessId;
-use redb::ReadTransaction;
+use redb::{ReadTransaction, ReadableDatabase};
 use serde::de::DeserializeOwned;
 
+use super::engine::Engine;
+use super::entry::{Begin, Entry};
+use super::log::{Log, View};
 use super::record::{self, Reference};
-use super::{BEGINS, BlobId, Error, RECORDS, blobs};
+use super::tables::{self, RECORDS};
+use super::{BlobId, Error, blobs};
 
-/// The log of a process, as it was when a transaction began.
-pub(super) struct Reader {
+/// The records of a store at one moment.
+pub(super) struct Contents<'a> {
     transaction: ReadTransaction,
-    process: ProcessId,
-    /// The numbers of its records.
-    numbers: Range<u64>,
+    log: Option<View<'a>>,
+    /// For each process whose log has been replaced.
+    pub(super) begins: BTreeMap<u16, Begin>,
 }
 
-impl Reader {
-    pub(super) fn new(transaction: ReadTransaction, process: ProcessId) -> Result<Self, Error> {
-        let begin = transaction.open_table(BEGINS)?.get(process.0)?;
+impl<'a> Contents<'a> {
+    pub(super) fn new(engine: &'a Engine) -> Result<Self, Error> {
+        // The view comes first, because it keeps records from moving to the tables.
+        let log = engine.log.as_ref().map(Log::view);
+        let transaction = engine.database.begin_read()?;
+        let begins = tables::begins(&transaction)?.into_iter();
+        let begins = begins.map(|(process, first)| (process, Begin::at(first)));
+        let newer = log.iter().flat_map(|log| log.summary().begins.clone());
+        let mut begins = BTreeMap::from_iter(begins);
+        begins.extend(newer);
         Ok(Self {
-            numbers: begin.map_or(0, |begin| begin.value())..u64::MAX,
             transaction,
-            process,
+            log,
+            begins,
         })
     }
 
-    fn keys(&self) -> Range<(u16, u64, u32)> {
-        (self.process.0, self.numbers.start, 0)..(self.process.0, self.numbers.end, 0)
+    fn after_head(&self, process: u16) -> u64 {
+        self.begins.get(&process).map_or(0, Begin::after_head)
     }
 
-    /// The version of the first record, if there is a record.
-    pub(super) fn first_version(&self) -> Result<Option<u8>, Error> {
+    fn keys(&self, processes: RangeInclusive<u16>) -> RangeInclusive<(u16, u64, u32)> {
+        let (first, last) = processes.into_inner();
+        (first, self.after_head(first), 0)..=(last, u64::MAX, u32::MAX)
+    }
+
+    /// Visits the process, number and bytes of each record. Those of one process are in order.
+    pub(super) fn visit(
+        &self,
+        processes: RangeInclusive<u16>,
+        mut visit: impl FnMut(u16, u64, &[u8]) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        for (process, begin) in self.begins.range(processes.clone()) {
+            let mut head = (begin.first..).zip(&begin.head);
+            head.try_for_each(|(number, bytes)| visit(*process, number, bytes))?;
+        }
+        let is_live = |process: u16, number: u64| number >= self.after_head(process);
+        let keys = self.keys(processes.clone());
+        tables::visit(&self.transaction, keys, is_live, &mut visit)?;
+        self.visit_log_file(processes, visit)
+    }
+
+    fn visit_log_file(
+        &self,
+        processes: RangeInclusive<u16>,
+        mut visit: impl FnMut(u16, u64, &[u8]) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let Some(log) = &self.log else {
+            return Ok(());
+        };
+        log.visit(|entries| {
+            for entry in entries {
+                if let Entry::Record {
+                    process,
+                    number,
+                    bytes,
+                } = entry
+                    && processes.contains(&process)
+                    && number >= self.after_head(process)
+                {
+                    visit(process, number, &bytes)?;
+                }
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(())
+    }
+
+    /// The number of the place that a process has reserved last.
+    fn last_reserved(&self, process: u16) -> Result<Option<u64>, Error> {
+        let mut last = None;
+        self.visit_log_file(process..=process, |_, number, bytes| {
+            if bytes == record::RESERVED {
+                last = Some(number);
+            }
+            Ok(())
+        })?;
+        if last.is_some() {
+            return Ok(last);
+        }
         let table = self.transaction.open_table(RECORDS)?;
-        let first = table.range(self.keys())?.next().transpose()?;
+        for entry in table.range(self.keys(process..=process))?.rev() {
+            let (key, bytes) = entry?;
+            // The last piece of a long record may have the same bytes.
+            if let ((_, number, 0), record::RESERVED) = (key.value(), bytes.value()) {
+                return Ok(Some(number));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// The log of one process at one moment.
+pub(super) struct Reader<'a> {
+    contents: Contents<'a>,
+    process: ProcessId,
+    /// Records from this number on are left out.
+    end: u64,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(engine: &'a Engine, process: ProcessId) -> Result<Self, Error> {
+        Ok(Self {
+            contents: Contents::new(engine)?,
+            process,
+            end: u64::MAX,
+        })
+    }
+
+    /// The version of the first record in the tables. The log file has no records of old versions.
+    pub(super) fn first_version(&self) -> Result<Option<u8>, Error> {
+        let keys = self.contents.keys(self.process.0..=self.process.0);
+        let table = self.contents.transaction.open_table(RECORDS)?;
+        let first = table.range(keys)?.next().transpose()?;
         Ok(first.and_then(|(_, bytes)| bytes.value().first().copied()))
     }
 
     /// The part of the log before the place that was reserved last, if there is such a place.
-    pub(super) fn before_reserved(mut self) -> Result<Option<Self>, Error> {
-        let table = self.transaction.open_table(RECORDS)?;
-        for entry in table.range(self.keys())?.rev() {
-            let (key, bytes) = entry?;
-            // The last piece of a long record may have the same bytes.
-            if let ((_, number, 0), record::RESERVED) = (key.value(), bytes.value()) {
-                self.numbers.end = number;
-                return Ok(Some(self));
-            }
-        }
-        Ok(None)
+    pub(super) fn before_reserved(self) -> Result<Option<Self>, Error> {
+        let end = self.contents.last_reserved(self.process.0)?;
+        Ok(end.map(|end| Self { end, ..self }))
     }
 
     /// Visits the records in order, each with its blob if it is one. Stops at the first error.
@@ -90,7 +183,7 @@ impl Reader {
     /// The bytes of the blob to which the record with this number refers.
     fn blob(&self, number: u64, blob: BlobId) -> Result<Vec<u8>, Error> {
         let process = self.process;
-        blobs::read(&self.transaction, blob)?.ok_or(Error::Missing { process, number })
+        blobs::read(&self.contents.transaction, blob)?.ok_or(Error::Missing { process, number })
     }
 
     /// Visits the bytes of each record, with its number.
@@ -98,16 +191,12 @@ impl Reader {
         &self,
         mut visit: impl FnMut(u64, &[u8]) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let (mut begun, mut bytes) = (None, Vec::new());
-        for entry in self.transaction.open_table(RECORDS)?.range(self.keys())? {
-            let (key, piece) = entry?;
-            let (_, number, _) = key.value();
-            if let Some(whole) = begun.replace(number).filter(|begun| *begun != number) {
-                visit(whole, &bytes)?;
-                bytes.clear();
+        let process = self.process.0;
+        (self.contents).visit(process..=process, |_, number, bytes| {
+            match number < self.end {
+                true => visit(number, bytes),
+                false => Ok(()),
             }
-            bytes.extend_from_slice(piece.value());
-        }
-        begun.map_or(Ok(()), |last| visit(last, &bytes))
+        })
     }
 }

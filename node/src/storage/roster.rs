@@ -2,12 +2,18 @@
 
 use quorate::roster::{Roster, RosterStore};
 
-use super::{Error, ROSTER_KEY, Store};
+use super::log::Log;
+use super::tables::{self, ROSTER_KEY};
+use super::{Error, Store, shared};
 
 impl RosterStore for Store {
     type Error = Error;
 
     fn last_roster(&self) -> Result<Option<Roster>, Error> {
-        self.read_identity(ROSTER_KEY)
+        let logged = shared(&self.engine).log.as_ref().and_then(Log::roster);
+        match logged {
+            Some(bytes) => tables::decode(ROSTER_KEY, &bytes).map(Some),
+            None => self.read_identity(ROSTER_KEY),
+        }
     }
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use super::FILE_NAME;
+use super::{FILE_NAME, LOG_FILE_NAME};
 use crate::environment::{file_system, sleep, spawn};
 
 /// The time between two looks at the disk.
@@ -22,7 +22,8 @@ pub struct DiskSpace {
 #[derive(Debug)]
 struct Reading {
     is_low: AtomicBool,
-    occupied: AtomicU64,
+    tables: AtomicU64,
+    log: AtomicU64,
     free: AtomicU64,
 }
 
@@ -30,7 +31,8 @@ impl Default for Reading {
     fn default() -> Self {
         Self {
             is_low: AtomicBool::new(false),
-            occupied: AtomicU64::new(0),
+            tables: AtomicU64::new(0),
+            log: AtomicU64::new(0),
             free: AtomicU64::new(u64::MAX),
         }
     }
@@ -51,15 +53,20 @@ impl DiskSpace {
         self.reading.is_low.load(Ordering::Relaxed)
     }
 
-    /// The space that the store's file occupies on the disk, in bytes.
+    /// The space that the store's files occupy on the disk, in bytes.
     pub(crate) fn occupied(&self) -> u64 {
-        self.reading.occupied.load(Ordering::Relaxed)
+        self.reading.tables.load(Ordering::Relaxed) + self.reading.log.load(Ordering::Relaxed)
     }
 
-    /// The size that the store's file can safely reach, in bytes: what it occupies already, and a
-    /// third of the free space, because several nodes may share the disk.
-    pub(crate) fn capacity(&self) -> u64 {
-        self.occupied() + self.reading.free.load(Ordering::Relaxed) / 3
+    /// The bytes that snapshots and `log_bytes` of records can safely occupy together. This counts
+    /// a third of the free space, because several nodes may share the disk. Snapshots cannot use
+    /// the spare space of the log file.
+    pub(crate) fn capacity(&self, log_bytes: u64) -> u64 {
+        let Reading {
+            tables, log, free, ..
+        } = &*self.reading;
+        let [tables, log, free] = [tables, log, free].map(|it| it.load(Ordering::Relaxed));
+        tables + log.min(log_bytes) + free / 3
     }
 }
 
@@ -74,9 +81,11 @@ async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
             tracing::warn!(%error, "cannot determine the free disk space");
         }
         is_known = free.is_ok();
-        let occupied = file_system().occupied_bytes(&directory.join(FILE_NAME));
-        if let (Ok(free), Ok(occupied)) = (&free, occupied) {
-            reading.occupied.store(occupied, Ordering::Relaxed);
+        let occupied = |name: &str| file_system().occupied_bytes(&directory.join(name));
+        if let (Ok(free), Ok(tables)) = (&free, occupied(FILE_NAME)) {
+            reading.tables.store(tables, Ordering::Relaxed);
+            let log = occupied(LOG_FILE_NAME).unwrap_or(0);
+            reading.log.store(log, Ordering::Relaxed);
             reading.free.store(*free, Ordering::Relaxed);
         }
         let is_now_low = free.is_ok_and(|free| free < reserve);

@@ -72,7 +72,7 @@ pub(crate) struct Cluster {
 }
 
 /// As much as a log has between two snapshots, and as much again.
-fn room_bytes() -> u64 {
+pub(crate) fn room_bytes() -> u64 {
     2 * RaftSettings::default().snapshot_bytes
 }
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Error, anyhow};
-use quorate_node::storage::{self, FILE_NAME, MARK_FILE_NAME};
+use quorate_node::storage::{self, MARK_FILE_NAME};
 
 use super::config::{Cluster, Protocol};
 
@@ -33,7 +33,7 @@ pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Pat
     if !error.is_data_loss() {
         return anyhow!("{}: {error}", directory.display());
     }
-    let mut text = format!("{}: {error}. ", directory.join(FILE_NAME).display());
+    let mut text = format!("{}: {error}. ", directory.display());
     if matches!(error, storage::Error::Empty) {
         text += "If the node's data is elsewhere, name its directory with --directory. ";
         // Otherwise a file names the store that this node had.

@@ -21,6 +21,7 @@ mod bench;
 mod certificate;
 mod cluster;
 mod config;
+mod convert;
 mod data;
 mod data_loss;
 mod host;
@@ -250,6 +251,12 @@ enum Command {
         #[command(flatten)]
         cluster: recover::Replacement,
     },
+    /// Convert a stopped node's store to the faster format 4, or back.
+    ///
+    /// New stores have format 4, which releases up to 20210d0 refuse.
+    ///
+    /// After an interruption, the store is whole in one of the two formats.
+    Convert(convert::Arguments),
     /// Compare the data of all nodes at one log index.
     ///
     /// Exits with 6 if the nodes differ, and with 4 if a node does not respond.
@@ -436,6 +443,7 @@ pub(crate) fn run() -> ExitCode {
         Command::Recover { from, cluster } => recover::recover(&cluster, &from),
         Command::Restore { from, cluster } => recover::restore(&cluster, &from),
         Command::Check { client } => backup::check(&client),
+        Command::Convert(arguments) => convert::run(&arguments),
         Command::Simulate(arguments) => simulate::run(&arguments),
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Deposit {

@@ -105,6 +105,7 @@ impl Simulator for System {
             Milestone::BacklogFull => Event::BacklogFull,
             Milestone::Forwarded => Event::Forwarded,
             Milestone::FileShrunk => Event::FileShrunk,
+            Milestone::BatchSplit => Event::BatchSplit,
             _ => return,
         };
         if matches!(event, Event::CheckpointBegun | Event::LogReplaced) {

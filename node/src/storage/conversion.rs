@@ -1,0 +1,92 @@
+//! Converts a store to or from format 4.
+//!
+//! One transaction changes the format, so a crash leaves a whole store in either format. A store of
+//! format 2 or 3 ignores a log file that such a crash has left.
+
+use std::path::Path;
+
+use super::engine::{Engine, exclusive};
+use super::log::Log;
+use super::opening::{check_format, check_room};
+use super::tables::{
+    self, FORMAT, FORMAT_KEY, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER, IDENTITY, LOG_KEY, OPENED_KEY,
+    ROSTER_KEY,
+};
+use super::{Error, Store, directory};
+use crate::environment::{Access, file_system};
+
+/// The format of a store before and after a conversion. Both are equal if it needed none.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Conversion {
+    /// The earlier format.
+    pub from: u64,
+    /// The current format.
+    pub to: u64,
+}
+
+impl Store {
+    /// Converts a stopped node's store to format 4, which older releases refuse. Its log file gets
+    /// about `room` bytes. Existing records stay in the tables until they are replaced.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Store::open`], or if the disk has too little space.
+    pub fn add_log_file(directory: &Path, room: u64) -> Result<Conversion, Error> {
+        Self::convert(directory, |store, engine| {
+            if engine.log.is_some() {
+                return Ok(());
+            }
+            directory::remove_log(directory)?;
+            check_room(directory, room)?;
+            let file = directory::create_log(directory)?;
+            let log = Log::create(file, room, store.integrity.clone()).or_else(|error| {
+                directory::remove_log(directory)?;
+                Err(error)
+            })?;
+            file_system().sync_directory(directory)?;
+            log.save(&engine.database, |transaction| {
+                tables::put_number(transaction, FORMAT_KEY, FORMAT_WITH_LOG)
+            })?;
+            engine.log = Some(log);
+            Ok(())
+        })
+    }
+
+    /// Converts a stopped node's store to format 2, or to format 3 if it has a roster. The disk
+    /// needs space for a second copy of the records in the log file.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Store::open`], or if the disk has too little space.
+    pub fn remove_log_file(directory: &Path) -> Result<Conversion, Error> {
+        Self::convert(directory, |store, engine| {
+            if let Some(mut log) = engine.log.take() {
+                log.empty(&engine.database)?;
+                let roster = tables::get_bytes(&engine.database, ROSTER_KEY)?;
+                let format = roster.map_or(FORMAT, |_| FORMAT_WITH_ROSTER);
+                tables::commit_twice(&engine.database, |transaction| {
+                    transaction.open_table(IDENTITY)?.remove(LOG_KEY)?;
+                    // The mark counts the log's bytes. A new run keeps the store ahead of it.
+                    tables::put_number(transaction, OPENED_KEY, store.opened + 1)?;
+                    tables::put_number(transaction, FORMAT_KEY, format)
+                })?;
+            }
+            directory::remove_log(directory)
+        })
+    }
+
+    fn convert(
+        directory: &Path,
+        convert: impl FnOnce(&Self, &mut Engine) -> Result<(), Error>,
+    ) -> Result<Conversion, Error> {
+        let (store, _) = Self::open_in(directory, Access::Write, None)?;
+        let mut engine = exclusive(&store.engine);
+        let from = check_format(&engine.database)?;
+        convert(&store, &mut engine)?;
+        let to = check_format(&engine.database)?;
+        drop(engine);
+        store.close()?;
+        Ok(Conversion { from, to })
+    }
+}

@@ -1,0 +1,63 @@
+//! The files of an open store, which its writer shares with the thread that writes blobs.
+
+use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+
+use redb::{Database, WriteTransaction};
+
+use super::Error;
+use super::entry::Entry;
+use super::log::Log;
+use super::tables::{self, FORMAT_KEY, FORMAT_WITH_ROSTER};
+
+#[derive(Debug)]
+pub(super) struct Engine {
+    pub(super) database: Database,
+    /// `None` in formats 2 and 3.
+    pub(super) log: Option<Log>,
+}
+
+impl Engine {
+    /// Makes the entries of a batch durable.
+    pub(super) fn write(&self, entries: Vec<Entry>) -> Result<(), Error> {
+        if let Some(log) = &self.log {
+            return log.append(&self.database, entries);
+        }
+        let transaction = self.database.begin_write()?;
+        tables::apply(&transaction, &entries)?;
+        if entries.iter().any(|it| matches!(it, Entry::Roster(_))) {
+            tables::put_number(&transaction, FORMAT_KEY, FORMAT_WITH_ROSTER)?;
+        }
+        Ok(transaction.commit()?)
+    }
+
+    /// Changes the identity table durably, and records how long the log is.
+    pub(super) fn save(
+        &self,
+        change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        match &self.log {
+            Some(log) => log.save(&self.database, change),
+            None => tables::commit_twice(&self.database, change),
+        }
+    }
+
+    /// Returns all unused space to the file system.
+    pub(super) fn shrink(&mut self) -> Result<(), Error> {
+        if let Some(log) = &mut self.log {
+            log.empty(&self.database)?;
+        }
+        self.database.compact()?;
+        Ok(())
+    }
+}
+
+/// Locks the engine for a read or a write.
+pub(super) fn shared(engine: &RwLock<Engine>) -> RwLockReadGuard<'_, Engine> {
+    // redb refuses further transactions itself if a panic has left it inconsistent.
+    engine.read().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Locks the engine for shrinking or a conversion.
+pub(super) fn exclusive(engine: &RwLock<Engine>) -> RwLockWriteGuard<'_, Engine> {
+    engine.write().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,107 @@
+//! Frames: the encoding of one batch in the log file.
+//!
+//! A frame begins with three little-endian `u64`: its tag, the length of its payload, and the
+//! payload's XXH3 hash, which is seeded with the tag. The payload is a postcard list of entries.
+//! Zeros pad the frame to a multiple of eight bytes.
+//!
+//! The tag is the frame's position XOR the store's secret salt. A frame is therefore valid at only
+//! one position, so recycled space holds no valid frame, and no client can write a value that
+//! resembles one.
+
+use std::io::{self, BufReader, Read};
+use std::ops::Range;
+
+use postcard::ser_flavors::Size;
+use twox_hash::XxHash3_64;
+
+use super::Layout;
+use super::segments::Cursor;
+use crate::storage::entry::Entry;
+use crate::storage::{Disk, Error};
+
+const WORD: usize = size_of::<u64>();
+const HEADER: usize = 3 * WORD;
+/// The bytes that are read at once.
+const BUFFER: u64 = 1 << 18;
+
+pub(super) fn encode(salt: u64, position: u64, entries: &[Entry]) -> Result<Vec<u8>, Error> {
+    let length = postcard::serialize_with_flavor(entries, Size::default());
+    let length = length.map_err(Error::NotEncoded)?;
+    let mut frame = vec![0; HEADER + length.next_multiple_of(WORD)];
+    let (header, rest) = frame.split_at_mut(HEADER);
+    let payload = postcard::to_slice(entries, rest).map_err(Error::NotEncoded)?;
+    let tag = position ^ salt;
+    let hash = XxHash3_64::oneshot_with_seed(tag, payload);
+    let words = [tag, length as u64, hash].map(u64::to_le_bytes);
+    header.copy_from_slice(words.as_flattened());
+    Ok(frame)
+}
+
+/// Reads consecutive frames.
+pub(super) struct Frames<'a> {
+    bytes: BufReader<Cursor<'a>>,
+    salt: u64,
+    /// From the end of the last valid frame to the end of the range.
+    positions: Range<u64>,
+}
+
+impl<'a> Frames<'a> {
+    pub(super) fn new(file: &'a dyn Disk, layout: &'a Layout, positions: Range<u64>) -> Self {
+        let buffer = BUFFER.min(positions.end - positions.start) as usize;
+        let cursor = layout.segments.reader(file, positions.clone());
+        Self {
+            bytes: BufReader::with_capacity(buffer, cursor),
+            salt: layout.salt,
+            positions,
+        }
+    }
+
+    /// The position after the last valid frame.
+    pub(super) fn position(&self) -> u64 {
+        self.positions.start
+    }
+
+    /// The entries of the next frame. `None` if there is no valid frame, which ends the reading.
+    pub(super) fn read(&mut self) -> io::Result<Option<Vec<Entry>>> {
+        let left = self.positions.end - self.positions.start;
+        let Some(payload_max) = left.checked_sub(HEADER as u64) else {
+            return Ok(None);
+        };
+        let mut header = [[0; WORD]; 3];
+        self.bytes.read_exact(header.as_flattened_mut())?;
+        let [tag, length, hash] = header.map(u64::from_le_bytes);
+        if tag != self.position() ^ self.salt || length > payload_max {
+            return Ok(None);
+        }
+        let mut padded = vec![0; (length as usize).next_multiple_of(WORD)];
+        self.bytes.read_exact(&mut padded)?;
+        let payload = &padded[..length as usize];
+        if hash != XxHash3_64::oneshot_with_seed(tag, payload) {
+            return Ok(None);
+        }
+        let entries = postcard::from_bytes(payload);
+        let entries = entries.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
+        self.positions.start += (HEADER + padded.len()) as u64;
+        Ok(Some(entries))
+    }
+}
+
+/// Whether any frame begins after this position, even an incomplete one.
+pub(super) fn exists_after(file: &dyn Disk, layout: &Layout, position: u64) -> io::Result<bool> {
+    let mut position = position + WORD as u64;
+    let mut bytes = layout.segments.reader(file, position..u64::MAX);
+    let mut buffer = vec![0; BUFFER.min(layout.segments.capacity()) as usize];
+    loop {
+        // Segments begin and end at whole words.
+        let length = bytes.read(&mut buffer)?;
+        if length == 0 {
+            return Ok(false);
+        }
+        for word in buffer[..length].as_chunks::<WORD>().0 {
+            if u64::from_le_bytes(*word) == position ^ layout.salt {
+                return Ok(true);
+            }
+            position += WORD as u64;
+        }
+    }
+}

@@ -1,0 +1,303 @@
+//! The log file of store format 4. A batch costs one write and one sync.
+//!
+//! The contents of a store are its tables, followed by the [frames](frame) of this file. The file is
+//! filled with zeros before it is used, so a sync changes no metadata of the file system. Once a
+//! process's records are replaced, their [segments] are recycled. The tables hold the [`Layout`],
+//! which changes only when space is added or recycled.
+//!
+//! The log ends at its first invalid frame. A frame is written only after the previous one is
+//! synced, so a crash can tear only the last. An invalid frame is damage if another follows it, if
+//! the layout counts it as synced, or if the store is behind its high-water mark.
+//!
+//! Locks are taken in this order: `reading`, `resizing`, a write transaction, `state`.
+
+use std::io;
+use std::ops::ControlFlow;
+use std::sync::{Mutex, MutexGuard};
+
+use bytes::Bytes;
+use redb::{Database, WriteTransaction};
+use serde::{Deserialize, Serialize};
+
+use super::entry::Entry;
+use super::integrity::Integrity;
+use super::tables::{self, LOG_KEY};
+use super::{Disk, Error, LOG_FILE_NAME};
+use crate::environment::{Milestone, reach, secret};
+use crate::locks::lock;
+use frame::Frames;
+use segments::Segments;
+use summary::Summary;
+
+mod frame;
+mod segments;
+mod summary;
+
+/// The file grows by multiples of this many bytes.
+const PAGE: u64 = 1 << 12;
+/// A full file doubles, but grows by at most this many bytes, because a batch waits meanwhile.
+const GROWTH_MAX: u64 = 2 << 20;
+/// The zeros in one write. The page cache groups data that is written together, and scans the whole
+/// group when a part is written again.
+const ZEROS: u64 = 1 << 16;
+
+/// Where the frames are. Its encoding is part of store format 4.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Layout {
+    salt: u64,
+    segments: Segments,
+    /// The end of the log when the layout was stored. The log can be longer, but not shorter.
+    synced: u64,
+}
+
+#[derive(Clone, Debug)]
+struct State {
+    /// Its `synced` is the current end of the log.
+    layout: Layout,
+    summary: Summary,
+}
+
+/// One thread may append while others read and recycle.
+#[derive(Debug)]
+pub(super) struct Log {
+    file: Box<dyn Disk>,
+    integrity: Integrity,
+    /// Held by a [`View`], so that its frames are not recycled.
+    reading: Mutex<()>,
+    /// Held from reading the segments until their change is durable.
+    resizing: Mutex<()>,
+    /// Never held while the disk is in use.
+    state: Mutex<State>,
+}
+
+/// The durable frames at one moment.
+pub(super) struct View<'a> {
+    log: &'a Log,
+    state: State,
+    _reading: MutexGuard<'a, ()>,
+}
+
+impl Log {
+    /// Preallocates an empty file. The log belongs to a store once its layout is [saved](Self::save).
+    pub(super) fn create(
+        file: Box<dyn Disk>,
+        room: u64,
+        integrity: Integrity,
+    ) -> Result<Self, Error> {
+        if file.len()? != 0 {
+            return Err(Error::NotEmpty);
+        }
+        let mut layout = Layout {
+            salt: u128::from_le_bytes(secret()) as u64,
+            segments: Segments::default(),
+            synced: 0,
+        };
+        preallocate(&*file, &mut layout.segments, room / PAGE * PAGE)?;
+        Ok(Self::new(file, integrity, layout, Summary::default()))
+    }
+
+    /// Verifies all frames, and finds the end of the log.
+    pub(super) fn open(
+        file: Box<dyn Disk>,
+        database: &Database,
+        integrity: Integrity,
+    ) -> Result<Self, Error> {
+        let layout = tables::get::<Layout>(database, LOG_KEY)?;
+        let mut layout = layout.ok_or_else(|| tables::unreadable(LOG_KEY))?;
+        if file.len()? < layout.segments.capacity() {
+            return Err(Error::Damaged(format!("{LOG_FILE_NAME} is truncated")));
+        }
+        let mut summary = Summary::default();
+        let positions = layout.segments.start()..layout.segments.limit();
+        let mut frames = Frames::new(&*file, &layout, positions);
+        while let Some(entries) = frames.read()? {
+            summary.apply(entries);
+        }
+        let end = frames.position();
+        if end < layout.synced || frame::exists_after(&*file, &layout, end)? {
+            return Err(Error::Damaged(describe_damage(&layout, end)));
+        }
+        // A process that was killed before its sync leaves the last frame in the page cache.
+        file.sync_data()?;
+        layout.synced = end;
+        Ok(Self::new(file, integrity, layout, summary))
+    }
+
+    fn new(file: Box<dyn Disk>, integrity: Integrity, layout: Layout, summary: Summary) -> Self {
+        Self {
+            file,
+            integrity,
+            reading: Mutex::default(),
+            resizing: Mutex::default(),
+            state: Mutex::new(State { layout, summary }),
+        }
+    }
+
+    /// The position after the last durable frame.
+    pub(super) fn end(&self) -> u64 {
+        lock(&self.state).layout.synced
+    }
+
+    pub(super) fn roster(&self) -> Option<Bytes> {
+        lock(&self.state).summary.roster.clone()
+    }
+
+    pub(super) fn view(&self) -> View<'_> {
+        let reading = lock(&self.reading);
+        View {
+            log: self,
+            state: lock(&self.state).clone(),
+            _reading: reading,
+        }
+    }
+
+    /// Appends one frame, and syncs it.
+    pub(super) fn append(&self, database: &Database, entries: Vec<Entry>) -> Result<(), Error> {
+        // Recycling does not move the positions from the end of the log to its limit.
+        let mut layout = lock(&self.state).layout.clone();
+        let frame = frame::encode(layout.salt, layout.synced, &entries)?;
+        let positions = layout.synced..layout.synced + frame.len() as u64;
+        if positions.end > layout.segments.limit() {
+            self.grow(database, positions.end)?;
+            layout = lock(&self.state).layout.clone();
+        }
+        let mut rest = &frame[..];
+        for offsets in layout.segments.locate(positions.clone()) {
+            if rest.len() < frame.len() {
+                reach(Milestone::BatchSplit);
+            }
+            let part;
+            (part, rest) = rest.split_at((offsets.end - offsets.start) as usize);
+            self.file.write(offsets.start, part)?;
+        }
+        self.file.sync_data()?;
+        let mut state = lock(&self.state);
+        state.layout.synced = positions.end;
+        state.summary.apply(entries);
+        Ok(())
+    }
+
+    /// Adds space up to this position, unless recycling has provided it meanwhile.
+    fn grow(&self, database: &Database, limit: u64) -> Result<(), Error> {
+        self.change(database, |_, segments| {
+            if let missing @ 1.. = limit.saturating_sub(segments.limit()) {
+                let bytes = missing.max(segments.capacity().min(GROWTH_MAX));
+                preallocate(&*self.file, segments, bytes.next_multiple_of(PAGE))?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Commits a change of the tables, together with the layout.
+    pub(super) fn save(
+        &self,
+        database: &Database,
+        change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        self.change(database, |transaction, _| change(transaction))
+    }
+
+    /// Changes the tables and the segments atomically. The log uses the new segments only once they
+    /// are durable.
+    fn change(
+        &self,
+        database: &Database,
+        change: impl FnOnce(&WriteTransaction, &mut Segments) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let _resizing = lock(&self.resizing);
+        let mut layout = lock(&self.state).layout.clone();
+        tables::commit_twice(database, |transaction| {
+            change(transaction, &mut layout.segments)?;
+            tables::put(transaction, LOG_KEY, &layout)
+        })?;
+        lock(&self.state).layout.segments = layout.segments;
+        Ok(())
+    }
+
+    /// Recycles the frames before the first live record of the process whose log was replaced last.
+    /// Live records of other processes move from those frames to the tables.
+    pub(super) fn recycle(&self, database: &Database) -> Result<(), Error> {
+        let view = self.view();
+        let Some(replaced) = view.state.summary.replaced else {
+            return Ok(());
+        };
+        let (start, entries) = view.live_entries(Some(replaced))?;
+        self.change(database, |transaction, segments| {
+            segments.recycle(start);
+            tables::apply(transaction, &entries)
+        })
+    }
+
+    /// Moves all live records to the tables, and returns the file's space to the file system.
+    pub(super) fn empty(&mut self, database: &Database) -> Result<(), Error> {
+        let (end, entries) = self.view().live_entries(None)?;
+        self.change(database, |transaction, segments| {
+            *segments = Segments::empty(end);
+            tables::apply(transaction, &entries)
+        })?;
+        Ok(self.file.set_len(0)?)
+    }
+}
+
+impl View<'_> {
+    pub(super) fn summary(&self) -> &Summary {
+        &self.state.summary
+    }
+
+    /// Visits the entries of each frame. Returns the position of the frame at which `visit` breaks,
+    /// or else the end of the log.
+    pub(super) fn visit(
+        &self,
+        mut visit: impl FnMut(Vec<Entry>) -> Result<ControlFlow<()>, Error>,
+    ) -> Result<u64, Error> {
+        let layout = &self.state.layout;
+        let positions = layout.segments.start()..layout.synced;
+        let mut frames = Frames::new(&*self.log.file, layout, positions);
+        loop {
+            let position = frames.position();
+            if position == layout.synced {
+                return Ok(position);
+            }
+            let entries = match frames.read() {
+                Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => None,
+                read => read?,
+            };
+            let damage = || self.log.integrity.report(describe_damage(layout, position));
+            if visit(entries.ok_or_else(damage)?)?.is_break() {
+                return Ok(position);
+            }
+        }
+    }
+
+    /// The position of the first frame with a live record of `until`, or else the end of the log.
+    /// Also returns the entries that the tables need in order to replace all earlier frames.
+    fn live_entries(&self, until: Option<u16>) -> Result<(u64, Vec<Entry>), Error> {
+        let summary = self.summary();
+        let mut live = Vec::from_iter(summary.entries());
+        let position = self.visit(|mut entries| {
+            entries.retain(|entry| summary.live_process(entry).is_some());
+            if entries.iter().any(|it| summary.live_process(it) == until) {
+                return Ok(ControlFlow::Break(()));
+            }
+            live.append(&mut entries);
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok((position, live))
+    }
+}
+
+/// Adds a segment of durable zeros.
+fn preallocate(file: &dyn Disk, segments: &mut Segments, bytes: u64) -> io::Result<()> {
+    let (start, zeros) = (segments.capacity(), vec![0; ZEROS.min(bytes) as usize]);
+    for done in (0..bytes).step_by(ZEROS as usize) {
+        file.write(start + done, &zeros[..ZEROS.min(bytes - done) as usize])?;
+    }
+    segments.grow(bytes);
+    file.sync_data()
+}
+
+fn describe_damage(layout: &Layout, position: u64) -> String {
+    let offsets = layout.segments.locate(position..u64::MAX).next();
+    let byte = offsets.map_or(0, |offsets| offsets.start);
+    format!("the batch at byte {byte} of {LOG_FILE_NAME} has changed on the disk")
+}

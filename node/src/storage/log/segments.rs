@@ -1,0 +1,98 @@
+//! Maps positions in the log to offsets in its file.
+//!
+//! A position counts all bytes that the log has ever held, so no position is used twice.
+
+use std::io::{self, Read};
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use crate::storage::Disk;
+
+/// The parts of the file, in the order in which the log uses them. They cover the file exactly once.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Segments {
+    /// The position of the first segment's first byte, and of the first frame.
+    start: u64,
+    offsets: Vec<Range<u64>>,
+}
+
+impl Segments {
+    pub(super) fn start(&self) -> u64 {
+        self.start
+    }
+
+    /// The size of all segments, in bytes.
+    pub(super) fn capacity(&self) -> u64 {
+        self.offsets.iter().map(|it| it.end - it.start).sum()
+    }
+
+    /// The position after the last segment.
+    pub(super) fn limit(&self) -> u64 {
+        self.start + self.capacity()
+    }
+
+    /// The offsets of those positions that are in a segment, in order.
+    pub(super) fn locate(&self, positions: Range<u64>) -> impl Iterator<Item = Range<u64>> {
+        let mut next = self.start;
+        self.offsets.iter().filter_map(move |segment| {
+            let first = next;
+            next += segment.end - segment.start;
+            let (from, to) = (positions.start.max(first), positions.end.min(next));
+            (from < to).then(|| segment.start + (from - first)..segment.start + (to - first))
+        })
+    }
+
+    /// Adds a segment at the end of the file.
+    pub(super) fn grow(&mut self, bytes: u64) {
+        let end = self.capacity();
+        self.push(end..end + bytes);
+    }
+
+    /// Moves the space before a position to the end of the log.
+    pub(super) fn recycle(&mut self, start: u64) {
+        let old = std::mem::replace(self, Self::empty(start));
+        let (kept, freed) = (old.locate(start..u64::MAX), old.locate(0..start));
+        kept.chain(freed).for_each(|segment| self.push(segment));
+    }
+
+    pub(super) fn empty(start: u64) -> Self {
+        let offsets = Vec::new();
+        Self { start, offsets }
+    }
+
+    fn push(&mut self, segment: Range<u64>) {
+        match self.offsets.last_mut() {
+            Some(last) if last.end == segment.start => last.end = segment.end,
+            _ => self.offsets.push(segment),
+        }
+    }
+
+    /// The bytes at these positions.
+    pub(super) fn reader<'a>(&'a self, file: &'a dyn Disk, positions: Range<u64>) -> Cursor<'a> {
+        Cursor {
+            file,
+            segments: self,
+            positions,
+        }
+    }
+}
+
+pub(super) struct Cursor<'a> {
+    file: &'a dyn Disk,
+    segments: &'a Segments,
+    /// The positions that remain to be read.
+    positions: Range<u64>,
+}
+
+impl Read for Cursor<'_> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        let Some(offsets) = self.segments.locate(self.positions.clone()).next() else {
+            return Ok(0);
+        };
+        let length = (offsets.end - offsets.start).min(out.len() as u64);
+        self.file.read(offsets.start, &mut out[..length as usize])?;
+        self.positions.start += length;
+        Ok(length as usize)
+    }
+}

@@ -1,0 +1,49 @@
+//! The entries of the log file that supersede earlier ones. They are also kept in memory.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+
+use crate::storage::entry::{Begin, Entry};
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::storage) struct Summary {
+    /// The latest beginning of each process's log. It overrides that in the tables.
+    pub(in crate::storage) begins: BTreeMap<u16, Begin>,
+    pub(super) roster: Option<Bytes>,
+    /// The process whose log was replaced last.
+    pub(super) replaced: Option<u16>,
+}
+
+impl Summary {
+    pub(super) fn apply(&mut self, entries: Vec<Entry>) {
+        for entry in entries {
+            match entry {
+                Entry::Record { .. } => {}
+                Entry::Begin { process, begin } => {
+                    self.begins.insert(process, begin);
+                    self.replaced = Some(process);
+                }
+                Entry::Roster(roster) => self.roster = Some(roster),
+            }
+        }
+    }
+
+    /// The process of an entry, if the entry is a record that has not been replaced.
+    pub(super) fn live_process(&self, entry: &Entry) -> Option<u16> {
+        let Entry::Record {
+            process, number, ..
+        } = entry
+        else {
+            return None;
+        };
+        let first = self.begins.get(process).map_or(0, Begin::after_head);
+        (*number >= first).then_some(*process)
+    }
+
+    pub(super) fn entries(&self) -> impl Iterator<Item = Entry> {
+        let begins = self.begins.clone().into_iter();
+        let begins = begins.map(|(process, begin)| Entry::Begin { process, begin });
+        begins.chain(self.roster.clone().map(Entry::Roster))
+    }
+}

@@ -1,0 +1,318 @@
+//! Creates and opens stores.
+
+use std::path::Path;
+use std::sync::{Arc, RwLock};
+
+use quorate::protocol::ProcessId;
+use redb::{Builder, Database};
+
+use super::engine::{Engine, shared};
+use super::entry::Numbering;
+use super::integrity::{Integrity, VerifiedDisk};
+use super::log::Log;
+use super::mark::{self, Mark};
+use super::reader::Contents;
+use super::record::{self, Reference};
+use super::tables::{
+    self, CLOSED_KEY, FORMAT, FORMAT_KEY, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER, IDENTITY,
+    IDENTITY_KEY, INCARNATION_KEY, OPENED_KEY, RECORDS,
+};
+use super::{
+    BlobId, Disk, Error, Identity, Incarnation, Recovery, Store, blobs, directory, free_bytes,
+    migration,
+};
+use crate::environment::{Access, cache_bytes, file_system};
+
+/// The size of redb's cache in bytes. It is small, because data is written once and read once.
+const CACHE_BYTES: usize = 16 << 20;
+
+/// Provides the log file, if the store has one. It is called once the tables are locked.
+trait LogFile<T>: FnOnce() -> Result<T, Error> {}
+
+impl<T, F: FnOnce() -> Result<T, Error>> LogFile<T> for F {}
+
+impl Store {
+    /// Creates a new node's store in a directory that is empty or does not exist, and preallocates
+    /// about `room` bytes. The store has format 4.
+    ///
+    /// # Errors
+    ///
+    /// If there is something in the directory, or it cannot be written.
+    pub fn create(directory: &Path, identity: &Identity, room: u64) -> Result<Self, Error> {
+        let disk = directory::create(directory)?;
+        let log = || {
+            check_room(directory, room)?;
+            directory::create_log(directory).map(Some)
+        };
+        let mut store = match Self::initialise(disk, log, identity, room) {
+            Ok(store) => store,
+            Err(Error::InUse) => return Err(Error::InUse),
+            Err(error) => {
+                // The files are of no use, and may have filled the disk.
+                directory::abandon(directory)?;
+                return Err(error);
+            }
+        };
+        directory::finish(directory)?;
+        store.attach(directory)?;
+        Ok(store)
+    }
+
+    /// Creates a new node's store on one empty disk, and preallocates about `room` bytes. The store
+    /// has no log file, so it has format 2, and its writes are slower.
+    ///
+    /// # Errors
+    ///
+    /// If there is something on the disk, or it cannot be written.
+    pub fn create_on(disk: impl Disk, identity: &Identity, room: u64) -> Result<Self, Error> {
+        Self::initialise(Box::new(disk), || Ok(None), identity, room)
+    }
+
+    /// Like [`Store::create`], on two empty disks instead of two files.
+    ///
+    /// # Errors
+    ///
+    /// If there is something on a disk, or it cannot be written.
+    pub fn create_on_disks(
+        tables: impl Disk,
+        log: impl Disk,
+        identity: &Identity,
+        room: u64,
+    ) -> Result<Self, Error> {
+        let log: Box<dyn Disk> = Box::new(log);
+        Self::initialise(Box::new(tables), || Ok(Some(log)), identity, room)
+    }
+
+    fn initialise(
+        disk: Box<dyn Disk>,
+        log: impl LogFile<Option<Box<dyn Disk>>>,
+        identity: &Identity,
+        room: u64,
+    ) -> Result<Self, Error> {
+        if disk.len()? != 0 {
+            return Err(Error::NotEmpty);
+        }
+        let (disk, integrity) = VerifiedDisk::new(disk);
+        let database = builder().create_with_backend(disk)?;
+        let log = log()?.map(|file| Log::create(file, room, integrity.clone()));
+        let log = log.transpose()?;
+        if log.is_none() {
+            tables::set_aside(&database, room)?;
+        }
+        let format = log.as_ref().map_or(FORMAT, |_| FORMAT_WITH_LOG);
+        let engine = Engine { database, log };
+        engine.save(|transaction| {
+            tables::put_number(transaction, FORMAT_KEY, format)?;
+            tables::put(transaction, IDENTITY_KEY, identity)?;
+            tables::put(transaction, INCARNATION_KEY, &draw_incarnation())?;
+            transaction.open_table(RECORDS)?;
+            blobs::create_tables(transaction)
+        })?;
+        Ok(Self::of(engine, integrity)?.0)
+    }
+
+    /// Opens the store of a node that has run before. Its format stays as it is.
+    ///
+    /// # Errors
+    ///
+    /// If there is none, or it is another's, or it is damaged, or in use.
+    pub fn open(directory: &Path, identity: &Identity) -> Result<(Self, Recovery), Error> {
+        Self::open_in(directory, Access::Write, Some(identity))
+    }
+
+    /// Opens a store without changing its directory, which may be read-only. The repair after a
+    /// crash happens in memory. Writes fail with [`Error::ReadOnly`], and no node can open the
+    /// store until it is dropped.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Store::open`].
+    pub fn open_read_only(
+        directory: &Path,
+        identity: &Identity,
+    ) -> Result<(Self, Recovery), Error> {
+        Self::open_in(directory, Access::Read, Some(identity))
+    }
+
+    /// Opens a store, unless it is behind the mark in its directory. Without an identity, it may
+    /// belong to any node.
+    pub(super) fn open_in(
+        directory: &Path,
+        access: Access,
+        identity: Option<&Identity>,
+    ) -> Result<(Self, Recovery), Error> {
+        let log = || directory::open_log(directory, access);
+        let (mut store, records) = Self::load(directory::open(directory, access)?, log, identity)?;
+        // Before this run is counted, so that the next attempt is refused too.
+        if let Some(incarnation) = store.read_identity(INCARNATION_KEY)?
+            && mark::read(directory, &incarnation) > Some(store.progress())
+        {
+            return Err(Error::LostCommit);
+        }
+        let recovery = store.begin_run(records)?;
+        match access {
+            Access::Read => store.is_read_only = true,
+            _ => store.attach(directory)?,
+        }
+        Ok((store, recovery))
+    }
+
+    /// Opens the store of a node that has run before, on its one disk.
+    ///
+    /// # Errors
+    ///
+    /// If there is none, or it is another's, or it is damaged, or in use. [`Error::NeedsLog`] if it
+    /// has format 4.
+    pub fn open_on(disk: impl Disk, identity: &Identity) -> Result<(Self, Recovery), Error> {
+        let log = || Err(Error::NeedsLog);
+        let (mut store, records) = Self::load(Box::new(disk), log, Some(identity))?;
+        let recovery = store.begin_run(records)?;
+        Ok((store, recovery))
+    }
+
+    /// Like [`Store::open`], on two disks instead of two files. Only format 4 uses the second.
+    ///
+    /// # Errors
+    ///
+    /// If there is none, or it is another's, or it is damaged, or in use.
+    pub fn open_on_disks(
+        tables: impl Disk,
+        log: impl Disk,
+        identity: &Identity,
+    ) -> Result<(Self, Recovery), Error> {
+        let log: Box<dyn Disk> = Box::new(log);
+        let (mut store, records) = Self::load(Box::new(tables), || Ok(log), Some(identity))?;
+        let recovery = store.begin_run(records)?;
+        Ok((store, recovery))
+    }
+
+    /// Verifies a store. Also returns the number of its records.
+    fn load(
+        disk: Box<dyn Disk>,
+        log: impl LogFile<Box<dyn Disk>>,
+        identity: Option<&Identity>,
+    ) -> Result<(Self, u64), Error> {
+        if disk.len()? == 0 {
+            return Err(Error::Empty);
+        }
+        let mut builder = builder();
+        // Otherwise redb would trust a file that was closed.
+        builder.set_check_integrity_on_open(true);
+        let (disk, integrity) = VerifiedDisk::new(disk);
+        let database = builder.create_with_backend(disk)?;
+        let format = check_format(&database)?;
+        identity.map_or(Ok(()), |identity| check_identity(&database, identity))?;
+        migration::add_missing_tables(&database)?;
+        let log = match format {
+            FORMAT_WITH_LOG => Some(Log::open(log()?, &database, integrity.clone())?),
+            _ => None,
+        };
+        Self::of(Engine { database, log }, integrity)
+    }
+
+    /// Finds the ends of the logs, and the blobs that they refer to. Also counts the records.
+    fn of(engine: Engine, integrity: Integrity) -> Result<(Self, u64), Error> {
+        let (mut numbering, mut records, mut referred) = (Numbering::default(), 0, Vec::new());
+        let contents = Contents::new(&engine)?;
+        contents.visit(0..=u16::MAX, |process, number, bytes| {
+            let expected = numbering.next.insert(process, number + 1);
+            if expected.is_some_and(|expected| expected != number) {
+                let (process, number) = (ProcessId(process), number.saturating_sub(1));
+                return Err(Error::Missing { process, number });
+            }
+            records += u64::from(bytes != record::RESERVED);
+            referred.extend(Reference::decode(bytes));
+            Ok(())
+        })?;
+        // A log may have been replaced by no records.
+        for (process, begin) in &contents.begins {
+            numbering.next.entry(*process).or_insert(begin.first);
+        }
+        drop(contents);
+        let blobs = blobs::all(&engine.database)?;
+        let next_blob = blobs.last().map_or(0, BlobId::next);
+        let is_obsolete = |blob: &BlobId| referred.iter().all(|other| other.blob() != *blob);
+        let obsolete = blobs.into_iter().filter(is_obsolete).collect();
+        referred.retain(|reference| matches!(reference, Reference::Checkpoint(_)));
+        let store = Self {
+            next_blob,
+            obsolete,
+            checkpoints: referred.into_iter().map(Reference::blob).collect(),
+            opened: tables::get_number(&engine.database, OPENED_KEY)?.unwrap_or(0),
+            engine: Arc::new(RwLock::new(engine)),
+            integrity,
+            mark: None,
+            numbering,
+            has_failed: false,
+            is_read_only: false,
+        };
+        Ok((store, records))
+    }
+
+    /// Records durably that the store is open, and counts this run.
+    fn begin_run(&mut self, records: u64) -> Result<Recovery, Error> {
+        self.opened += 1;
+        let engine = shared(&self.engine);
+        let has = |key: &str| Ok::<_, Error>(tables::get_bytes(&engine.database, key)?.is_some());
+        let (was_closed, has_incarnation) = (has(CLOSED_KEY)?, has(INCARNATION_KEY)?);
+        engine.save(|transaction| {
+            // A store of an earlier version has none.
+            if !has_incarnation {
+                tables::put(transaction, INCARNATION_KEY, &draw_incarnation())?;
+            }
+            transaction.open_table(IDENTITY)?.remove(CLOSED_KEY)?;
+            tables::put_number(transaction, OPENED_KEY, self.opened)
+        })?;
+        Ok(Recovery {
+            was_interrupted: !was_closed,
+            records,
+        })
+    }
+
+    /// Binds the store to its directory: each write then checks the files and advances the mark.
+    fn attach(&mut self, directory: &Path) -> Result<(), Error> {
+        let has_log = shared(&self.engine).log.is_some();
+        self.integrity.watch_files(directory, has_log)?;
+        let mut mark = Mark::new(directory, &self.incarnation()?);
+        mark.write(self.progress());
+        self.mark = Some(mark);
+        // At every start, because the process that named the file may have ended before this sync.
+        Ok(file_system().sync_directory(directory)?)
+    }
+}
+
+fn builder() -> Builder {
+    let mut builder = Builder::new();
+    builder.set_cache_size(cache_bytes().unwrap_or(CACHE_BYTES));
+    builder
+}
+
+fn draw_incarnation() -> Incarnation {
+    Incarnation::new(format!("{:016x}", fastrand::u64(..)))
+}
+
+pub(super) fn check_room(directory: &Path, room: u64) -> Result<(), Error> {
+    match free_bytes(directory)? {
+        free if free < room => Err(Error::NoRoom { room, free }),
+        _ => Ok(()),
+    }
+}
+
+/// Returns the store's format, if this program knows it.
+pub(super) fn check_format(database: &Database) -> Result<u64, Error> {
+    match tables::get_number(database, FORMAT_KEY)?.unwrap_or_default() {
+        known @ (FORMAT | FORMAT_WITH_ROSTER | FORMAT_WITH_LOG) => Ok(known),
+        found => Err(Error::Format { found }),
+    }
+}
+
+fn check_identity(database: &Database, expected: &Identity) -> Result<(), Error> {
+    match tables::get::<Identity>(database, IDENTITY_KEY)? {
+        Some(found) if found == *expected => Ok(()),
+        Some(found) => Err(Error::Foreign {
+            found,
+            expected: expected.clone(),
+        }),
+        None => Err(tables::unreadable(IDENTITY_KEY)),
+    }
+}

@@ -1,0 +1,223 @@
+//! The redb tables of a store, except that of the blobs.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use quorate::protocol::ProcessId;
+use redb::{
+    Database, ReadTransaction, ReadableDatabase, ReadableTable, Table, TableDefinition, TableError,
+    WriteTransaction,
+};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::Error;
+use super::entry::Entry;
+
+/// The format of a store whose records are all in its tables.
+pub(super) const FORMAT: u64 = 2;
+/// The same layout, with a roster. The log may hold membership changes, which a program that knows
+/// only [`FORMAT`] would take for data.
+pub(super) const FORMAT_WITH_ROSTER: u64 = 3;
+/// The format of a store with a log file. It may have a roster.
+pub(super) const FORMAT_WITH_LOG: u64 = 4;
+
+pub(super) const IDENTITY: TableDefinition<&str, &[u8]> = TableDefinition::new("identity");
+pub(super) const FORMAT_KEY: &str = "format";
+pub(super) const IDENTITY_KEY: &str = "identity";
+/// Present if the store was closed.
+pub(super) const CLOSED_KEY: &str = "closed";
+pub(super) const INCARNATION_KEY: &str = "incarnation";
+/// The incarnations of all nodes' stores, as they were when the node first ran.
+pub(super) const DISKS_KEY: &str = "disks";
+/// The latest known members of a cluster that has begun to change them.
+pub(super) const ROSTER_KEY: &str = "roster";
+/// How often the store was opened since it was created.
+pub(super) const OPENED_KEY: &str = "opened";
+/// The layout of the log file, in format 4.
+pub(super) const LOG_KEY: &str = "log";
+
+/// By process, by the record's number in its log, and by the number of the piece.
+pub(super) const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinition::new("records");
+/// By process: the number of the first record of its log, if earlier ones may still be there.
+pub(super) const BEGINS: TableDefinition<u16, u64> = TableDefinition::new("begins");
+/// The bytes in each piece of a record except the last. With its header, a piece fills a page.
+pub(super) const PIECE: usize = (1 << 15) - (1 << 6);
+
+/// Filler that makes the file of a new store grow. It is deleted before the store has any record.
+const ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("room");
+/// A table after the preallocated space, which keeps redb from truncating the file.
+const END_OF_ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("end of room");
+/// The bytes of filler in one page. The page cache groups data that is written together, and scans
+/// the whole group when a part is written again, so larger pieces would slow every sync.
+const PIECE_OF_ROOM: usize = (1 << 16) - (1 << 10);
+
+/// Commits a change of the identity table, and then an empty transaction.
+///
+/// redb discards a damaged last commit as if it were torn. With a log file, this commit could stay
+/// the last one long after writes that depend on it have been acknowledged.
+pub(super) fn commit_twice(
+    database: &Database,
+    change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let transaction = database.begin_write()?;
+    change(&transaction)?;
+    transaction.commit()?;
+    Ok(database.begin_write()?.commit()?)
+}
+
+/// Encodes a value into the identity table.
+pub(super) fn put(
+    transaction: &WriteTransaction,
+    key: &str,
+    value: &impl Serialize,
+) -> Result<(), Error> {
+    let bytes = postcard::to_stdvec(value).map_err(Error::NotEncoded)?;
+    put_bytes(transaction, key, &bytes)
+}
+
+pub(super) fn put_number(
+    transaction: &WriteTransaction,
+    key: &str,
+    number: u64,
+) -> Result<(), Error> {
+    put_bytes(transaction, key, &number.to_le_bytes())
+}
+
+pub(super) fn put_bytes(
+    transaction: &WriteTransaction,
+    key: &str,
+    bytes: &[u8],
+) -> Result<(), Error> {
+    transaction.open_table(IDENTITY)?.insert(key, bytes)?;
+    Ok(())
+}
+
+/// Decodes a value of the identity table.
+pub(super) fn get<T: DeserializeOwned>(database: &Database, key: &str) -> Result<Option<T>, Error> {
+    let bytes = get_bytes(database, key)?;
+    bytes.map(|bytes| decode(key, &bytes)).transpose()
+}
+
+pub(super) fn decode<T: DeserializeOwned>(key: &str, bytes: &[u8]) -> Result<T, Error> {
+    postcard::from_bytes(bytes).map_err(|_| unreadable(key))
+}
+
+pub(super) fn unreadable(key: &str) -> Error {
+    Error::Damaged(format!("its {key} cannot be read"))
+}
+
+pub(super) fn get_number(database: &Database, key: &str) -> Result<Option<u64>, Error> {
+    let bytes = get_bytes(database, key)?;
+    Ok(bytes.and_then(|bytes| Some(u64::from_le_bytes(bytes.try_into().ok()?))))
+}
+
+pub(super) fn get_bytes(database: &Database, key: &str) -> Result<Option<Vec<u8>>, Error> {
+    let table = match database.begin_read()?.open_table(IDENTITY) {
+        // The creation was interrupted before its first commit, so nothing was reported durable.
+        Err(TableError::TableDoesNotExist(_)) => return Err(Error::Empty),
+        table => table?,
+    };
+    Ok(table.get(key)?.map(|bytes| bytes.value().to_vec()))
+}
+
+/// Applies entries to the tables. Replaced records stay until they are deleted.
+pub(super) fn apply(transaction: &WriteTransaction, entries: &[Entry]) -> Result<(), Error> {
+    // Each table that is opened adds to the work of the commit.
+    let mut records = transaction.open_table(RECORDS)?;
+    for entry in entries {
+        match entry {
+            Entry::Record {
+                process,
+                number,
+                bytes,
+            } => insert(&mut records, *process, *number, bytes)?,
+            Entry::Begin { process, begin } => {
+                (transaction.open_table(BEGINS)?).insert(process, begin.first)?;
+                for (number, bytes) in (begin.first..).zip(&begin.head) {
+                    insert(&mut records, *process, number, bytes)?;
+                }
+            }
+            Entry::Roster(roster) => put_bytes(transaction, ROSTER_KEY, roster)?,
+        }
+    }
+    Ok(())
+}
+
+fn insert(
+    records: &mut Table<'_, (u16, u64, u32), &'static [u8]>,
+    process: u16,
+    number: u64,
+    bytes: &[u8],
+) -> Result<(), Error> {
+    for (piece, bytes) in (0..).zip(bytes.chunks(PIECE)) {
+        records.insert((process, number, piece), bytes)?;
+    }
+    Ok(())
+}
+
+/// The number of the first record of each process whose log has been replaced.
+pub(super) fn begins(transaction: &ReadTransaction) -> Result<BTreeMap<u16, u64>, Error> {
+    let table = transaction.open_table(BEGINS)?;
+    let begins = table.iter()?.map(|entry| {
+        let (process, begin) = entry?;
+        Ok((process.value(), begin.value()))
+    });
+    begins.collect()
+}
+
+/// Visits the process, number and bytes of each record that `is_live` accepts, in order.
+pub(super) fn visit(
+    transaction: &ReadTransaction,
+    keys: RangeInclusive<(u16, u64, u32)>,
+    is_live: impl Fn(u16, u64) -> bool,
+    mut visit: impl FnMut(u16, u64, &[u8]) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let (mut last, mut bytes) = (None, Vec::new());
+    for entry in transaction.open_table(RECORDS)?.range(keys)? {
+        let (key, value) = entry?;
+        let (process, number, piece) = key.value();
+        if !is_live(process, number) {
+            continue;
+        }
+        match (last.replace((process, number, piece)), piece) {
+            (None, 0) => {}
+            (Some((process, number, _)), 0) => {
+                visit(process, number, &bytes)?;
+                bytes.clear();
+            }
+            (before, _) if before == Some((process, number, piece - 1)) => {}
+            _ => {
+                let process = ProcessId(process);
+                return Err(Error::Missing { process, number });
+            }
+        }
+        bytes.extend_from_slice(value.value());
+    }
+    last.map_or(Ok(()), |(process, number, _)| {
+        visit(process, number, &bytes)
+    })
+}
+
+/// Preallocates space in the file of the tables: writes filler, and deletes it again.
+pub(super) fn set_aside(database: &Database, room: u64) -> Result<(), Error> {
+    let piece = vec![0; PIECE_OF_ROOM];
+    let pieces = room / PIECE_OF_ROOM as u64;
+    if pieces == 0 {
+        return Ok(());
+    }
+    for (table, pieces) in [(ROOM, pieces), (END_OF_ROOM, 1)] {
+        let transaction = database.begin_write()?;
+        {
+            let mut table = transaction.open_table(table)?;
+            for number in 0..pieces {
+                table.insert(number, &piece[..])?;
+            }
+        }
+        transaction.commit()?;
+    }
+    let transaction = database.begin_write()?;
+    transaction.delete_table(ROOM)?;
+    transaction.commit()?;
+    Ok(())
+}
