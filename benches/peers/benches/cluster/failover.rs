@@ -1,17 +1,19 @@
 //! How long clients wait after the leader is killed, in Quorate and in etcd.
 
 use std::cell::Cell;
-use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use etcd_client::Client;
 use futures_util::future::try_join_all;
-use serde_json::Value;
 use tokio::time::timeout;
 
-use super::{Etcd, PATIENCE, median, quorate_bench, sorted};
+use crate::contender::Contender;
+use crate::etcd::{Cluster, Etcd};
+use crate::quorate::Quorate;
+use crate::servers::PATIENCE;
+use crate::statistics::Spread;
 
 /// The trials, clients and writes of `quorate bench --failover`.
 const TRIALS: usize = 15;
@@ -22,45 +24,55 @@ const TIMEOUTS: [&str; 2] = ["--heartbeat-interval=50", "--election-timeout=300"
 /// etcd takes seconds to fail a write that it has forwarded to a dead leader, so clients retry.
 const RETRY: Duration = Duration::from_millis(25);
 
-pub fn compare(directory: &Path) -> Result<()> {
-    let rows: Vec<Value> = quorate_bench(directory, &["--failover"])?;
-    let killed = rows.iter().find(|row| row["the_leader"] == "killed");
-    let killed = killed.context("quorate bench has no row for a killed leader")?;
-    let figure = |name: &str| killed[name].as_f64().context("a figure is missing");
-    let print = |system: &str, median: f64, longest: f64| {
-        println!("{system}: median downtime {median:.0} ms, maximum {longest:.0} ms");
-    };
-    print(
-        "Quorate",
-        figure("median_milliseconds")?,
-        figure("longest_milliseconds")?,
-    );
-    let mut runtime = tokio::runtime::Builder::new_current_thread();
-    let runtime = runtime.enable_all().build()?;
-    let mut times = Vec::new();
-    for trial in 0..TRIALS {
-        let directory = directory.join(format!("etcd-{trial}"));
-        fs::create_dir(&directory)?;
-        let downtime = runtime.block_on(downtime(Etcd::start(&directory, &TIMEOUTS, false)?))?;
-        times.push(downtime.as_secs_f64() * 1000.0);
-        fs::remove_dir_all(&directory)?;
+pub async fn compare(contenders: &[Contender], directory: &Path) -> Result<()> {
+    for contender in contenders {
+        let name = contender.name();
+        eprintln!("killing the leader of {name} in {TRIALS} trials");
+        let (median, longest) = match contender {
+            Contender::Quorate(quorate) => of_quorate(quorate, directory).await?,
+            Contender::Etcd(etcd) => of_etcd(etcd, directory).await?,
+            Contender::ZooKeeper(_) | Contender::Floor => unreachable!("--failover excludes them"),
+        };
+        println!("{name}: median downtime {median:.0} ms, maximum {longest:.0} ms");
     }
-    let times = sorted(times.into_iter());
-    print("etcd", median(&times), times[TRIALS - 1]);
     Ok(())
 }
 
+/// The median and the maximum downtime in milliseconds.
+async fn of_quorate(quorate: &Quorate, directory: &Path) -> Result<(f64, f64)> {
+    let rows = quorate.bench(directory, &["--failover".to_owned()]).await?;
+    let killed = rows.iter().find(|row| row["the_leader"] == "killed");
+    let killed = killed.context("quorate bench has no row for a killed leader")?;
+    let figure = |name: &str| killed[name].as_f64().context("a figure is missing");
+    Ok((
+        figure("median_milliseconds")?,
+        figure("longest_milliseconds")?,
+    ))
+}
+
+/// The median and the maximum downtime in milliseconds.
+async fn of_etcd(etcd: &Etcd, directory: &Path) -> Result<(f64, f64)> {
+    let mut times = Vec::new();
+    for _ in 0..TRIALS {
+        let downtime = downtime(etcd.start(directory, &TIMEOUTS)?).await?;
+        times.push(downtime.as_secs_f64() * 1000.0);
+    }
+    let times = Spread::of(times);
+    Ok((times.median, times.maximum))
+}
+
 /// The longest time without a response, while clients write to the followers and the leader dies.
-async fn downtime(mut etcd: Etcd) -> Result<Duration> {
-    let leader = etcd.leader().await?.clone();
-    let followers = etcd.endpoints.iter().filter(|it| **it != leader);
-    let clients = followers.cycle().take(CLIENTS);
+async fn downtime(mut cluster: Cluster) -> Result<Duration> {
+    let leader = cluster.leader().await?;
+    let mut followers = cluster.endpoints.clone();
+    followers.remove(leader);
+    let clients = followers.iter().cycle().take(CLIENTS);
     let clients = try_join_all(clients.map(|it| Client::connect([it], None))).await?;
     write(&clients).await?;
     // A busy machine may have caused an election meanwhile.
-    ensure!(*etcd.leader().await? == leader, "etcd's leader has changed");
-    let place = etcd.endpoints.iter().position(|it| *it == leader);
-    etcd.nodes[place.expect("the leader is a node")].kill()?;
+    let is_unchanged = cluster.leader().await? == leader;
+    ensure!(is_unchanged, "etcd's leader has changed");
+    cluster.servers.kill(leader)?;
     write(&clients).await
 }
 
