@@ -23,6 +23,7 @@ mod directory;
 mod etcd;
 mod failover;
 mod floor;
+mod nagle;
 mod program;
 mod quorate;
 mod report;

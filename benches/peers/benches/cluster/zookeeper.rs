@@ -17,16 +17,16 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use zookeeper_client::{Acls, Client, CreateMode};
 
-use crate::program;
 use crate::servers::{NODES, Servers};
 use crate::workload::{Protocol, Workload, all_keys, random_key};
+use crate::{nagle, program};
 
 pub const NAME: &str = "ZooKeeper";
 /// The server of the package libzookeeper-java, and a logger that writes to standard error.
 pub const DEBIAN_CLASS_PATH: &str =
     "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
 
-/// No JMX agent is enabled. The first two options keep the JVM's files out of /tmp.
+/// No JMX agent is enabled. The first two options keep the JVM's own files out of `/tmp`.
 const JAVA_OPTIONS: [&str; 5] = [
     "-XX:-UsePerfData",
     "-XX:+DisableAttachMechanism",
@@ -112,6 +112,9 @@ impl ZooKeeper {
 
     pub async fn measure(&self, workload: &Workload) -> Result<Vec<Measured>> {
         let sessions = try_join_all((0..workload.connections).map(|_| self.connect())).await?;
+        if let Err(error) = nagle::disable(self.leader) {
+            eprintln!("warning: cannot set TCP_NODELAY, which may slow {NAME}'s clients: {error}");
+        }
         let mut clients = workload.share(&sessions);
         let value = workload.value();
         let put = async |client: &mut Client| {
