@@ -1,10 +1,17 @@
 //! Programs that run to completion.
 
 use std::process::Stdio;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process_group};
+use rustix::process::{
+    Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, waitpid,
+};
 use tokio::process::Command;
+
+/// Bounds the wait for killed descendants, which stay in their group until init reaps them.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs a program and returns its standard output. Its standard error is passed through.
 ///
@@ -28,14 +35,18 @@ pub async fn first_line(command: &mut Command) -> Result<String> {
     Ok(line.context("the program printed nothing")?.to_owned())
 }
 
-/// Kills the group when it is dropped.
+/// Kills the group when it is dropped, and waits until its processes can no longer create files.
 struct ProcessGroup(Option<Pid>);
 
 impl Drop for ProcessGroup {
     fn drop(&mut self) {
-        if let Some(leader) = self.0 {
-            // This fails only if the group has no processes left.
-            let _ = kill_process_group(leader, Signal::KILL);
+        let Some(leader) = self.0 else { return };
+        // These calls fail only if the processes are already gone.
+        let _ = kill_process_group(leader, Signal::KILL);
+        let _ = waitpid(Some(leader), WaitOptions::empty());
+        let deadline = Instant::now() + EXIT_TIMEOUT;
+        while test_kill_process_group(leader).is_ok() && Instant::now() < deadline {
+            thread::sleep(Duration::from_millis(10));
         }
     }
 }
