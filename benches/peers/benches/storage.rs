@@ -1,4 +1,4 @@
-//! Records appended and synced, read back, and dropped: by Quorate's store, which is redb's, beside fjall, TiKV's engine for logs of Raft, and a bare file.
+//! Records appended and synced, read back, and dropped: by Quorate's store, beside fjall, TiKV's engine for logs of Raft, and a bare file.
 //!
 //! Syncs are what takes the time. What they take differs by the minute: compare what stands in one group.
 
@@ -182,7 +182,7 @@ fn append(criterion: &mut Criterion) {
             });
         });
         let mut store = Store::create(&directory.path().join("store"), &identity(), 0);
-        group.bench_function("Quorate (redb)", |bencher| {
+        group.bench_function("Quorate", |bencher| {
             let store = store.as_mut().expect("a new store");
             bencher.iter(|| store.write(batch(records)).expect("there is room"));
         });
@@ -216,7 +216,7 @@ fn recover(criterion: &mut Criterion) {
     let [store, fjall, engine] = logs(directory.path());
     let mut group = criterion.benchmark_group(format!("{LOG} records opened and read"));
     group.sample_size(10);
-    group.bench_function("Quorate (redb)", |bencher| {
+    group.bench_function("Quorate", |bencher| {
         bencher.iter(|| {
             let (store, _) = Store::open(&store, &identity()).expect("its own");
             let records = store.read::<Protocol>(ME).expect("they can be read");
@@ -238,7 +238,7 @@ fn truncate(criterion: &mut Criterion) {
     group.sample_size(10);
     let directory = directory();
     let mut store = Store::create(&directory.path().join("store"), &identity(), 0).expect("new");
-    group.bench_function("Quorate (redb)", |bencher| {
+    group.bench_function("Quorate", |bencher| {
         let prepare = |store: &mut Store| {
             store.write(batch(10_000)).expect("there is room");
             let mut replaced = Batch::new();

@@ -40,6 +40,8 @@ const GROWTH_MAX: u64 = 2 << 20;
 /// The zeros in one write. The page cache groups data that is written together, and scans the whole
 /// group when a part is written again.
 const ZEROS: u64 = 1 << 16;
+/// The zeros in one sync. Syncs of other nodes on the same disk wait for them.
+const UNSYNCED_MAX: u64 = 2 << 20;
 
 /// Where the frames are. Its encoding is part of store format 4.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -290,6 +292,9 @@ impl View<'_> {
 fn preallocate(file: &dyn Disk, segments: &mut Segments, bytes: u64) -> io::Result<()> {
     let (start, zeros) = (segments.capacity(), vec![0; ZEROS.min(bytes) as usize]);
     for done in (0..bytes).step_by(ZEROS as usize) {
+        if done > 0 && done.is_multiple_of(UNSYNCED_MAX) {
+            file.sync_data()?;
+        }
         file.write(start + done, &zeros[..ZEROS.min(bytes - done) as usize])?;
     }
     segments.grow(bytes);
