@@ -2,14 +2,15 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 use tokio::task::AbortHandle;
-use tokio::time::{Instant, sleep_until};
+
+use crate::precise_sleep;
 
 /// The condition of a link.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -124,7 +125,7 @@ async fn copy(
     };
     let write = async move {
         while let Some((due, bytes)) = on_its_way.recv().await {
-            sleep_until(due).await;
+            precise_sleep::until(due).await;
             // From the moment of the cut on nothing goes on.
             if *condition.borrow() == Condition::Cut || to.write_all(&bytes).await.is_err() {
                 return;

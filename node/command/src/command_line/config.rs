@@ -89,8 +89,10 @@ pub(crate) enum Protocol {
     #[default]
     Raft,
     /// Sharded accounts; blocks if node 0 is down.
+    #[value(alias = "2pc")]
     TwoPhaseCommit,
     /// Sharded accounts; atomic only under synchrony.
+    #[value(alias = "3pc")]
     ThreePhaseCommit,
     /// Write-once registers on single-decree Paxos.
     Paxos,

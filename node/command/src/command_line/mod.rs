@@ -47,6 +47,7 @@ mod simulate;
 mod store;
 mod survivor;
 mod table;
+mod zipf;
 
 /// Run and query clusters of model-checked protocols.
 ///
@@ -257,8 +258,8 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Measure the throughput and latency of a local cluster.
-    Bench(bench::Arguments),
+    /// Measure the throughput and latency of protocols or of a cluster.
+    Bench(Box<bench::Arguments>),
     /// Test whole nodes under simulated faults, reproducibly.
     ///
     /// Exits with 6 if a run violates a check, or else with 1 if interrupted.

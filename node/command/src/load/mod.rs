@@ -1,24 +1,23 @@
 //! Load on a cluster, and what comes of it: what benchmarks of Quorate, and of others beside it, have in common.
 //!
-//! Clients are in a *closed loop*: each has one request under way, and makes the next when that is answered. So throughput is
-//! what so many clients get, and latency what each of them sees.
+//! By default, clients run in a *closed loop*: each has one outstanding request, and sends the next
+//! one after the response. [`Pacing`] also offers an *open loop*, which has a fixed rate.
 
-use std::cell::RefCell;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use comfy_table::{CellAlignment, Table};
-use futures_util::future::try_join_all;
-use hdrhistogram::Histogram;
 use quorate_node::transport::Address;
 use serde::{Deserialize, Serialize};
 
 mod counted;
 mod machine;
+mod pacing;
 mod plot;
 
 pub use counted::{Counted, metric};
 pub use machine::{Disk, cpu_time, free_ports, has_proc, memory};
-pub use plot::plot;
+pub use pacing::Pacing;
+pub use plot::{plot, plot_to_string};
 
 /// The result of a measurement.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -78,13 +77,31 @@ impl Load<'_> {
     where
         E: From<std::io::Error>,
     {
-        let warm_up = self.time.min(Duration::from_secs(1));
-        closed_loop(clients, warm_up, &operation).await?;
+        self.measure_with(Pacing::default(), clients, operation)
+            .await
+    }
+
+    /// Like [`Load::measure`], with another warm-up or an open loop.
+    ///
+    /// # Errors
+    ///
+    /// See [`Load::measure`].
+    pub async fn measure_with<C, E>(
+        &self,
+        pacing: Pacing,
+        clients: &mut [C],
+        operation: impl AsyncFn(&mut C) -> Result<(), E>,
+    ) -> Result<Measured, E>
+    where
+        E: From<std::io::Error>,
+    {
+        let warm_up = self.time.min(pacing.warm_up);
+        pacing.run(clients, warm_up, &operation).await?;
         let own_process = [std::process::id()];
         let cpu = cpu_seconds(self.processes)?;
         let own = cpu_seconds(&own_process)?;
         let counted = Counted::of_all(self.metrics).await?;
-        let (latencies, elapsed) = closed_loop(clients, self.time, &operation).await?;
+        let (latencies, elapsed) = pacing.run(clients, self.time, &operation).await?;
         let cpu = (cpu_seconds(self.processes)? - cpu).clamp(0.0, f64::MAX);
         let own = (cpu_seconds(&own_process)? - own).clamp(0.0, f64::MAX);
         let counted = Counted::of_all(self.metrics).await? - counted;
@@ -113,31 +130,6 @@ fn cpu_seconds(processes: &[u32]) -> std::io::Result<f64> {
         true => Ok(cpu_time(processes)?.as_secs_f64()),
         false => Ok(f64::NAN),
     }
-}
-
-/// Runs the clients for a time. Returns latencies in microseconds, and the time that passed.
-async fn closed_loop<C, E>(
-    clients: &mut [C],
-    time: Duration,
-    operation: &impl AsyncFn(&mut C) -> Result<(), E>,
-) -> Result<(Histogram<u64>, Duration), E> {
-    let begin = Instant::now();
-    // Of microseconds, up to an hour, by three digits. One for all: a thousand of them are no more in any cache.
-    let latencies = Histogram::new_with_bounds(1, 3_600_000_000, 3);
-    let latencies = RefCell::new(latencies.expect("bounds that make sense"));
-    let clients = clients.iter_mut().map(async |client| {
-        let mut asked = begin;
-        while asked - begin < time {
-            operation(client).await?;
-            let answered = Instant::now();
-            let latency = (answered - asked).as_micros() as u64;
-            latencies.borrow_mut().saturating_record(latency);
-            asked = answered;
-        }
-        Ok::<_, E>(())
-    });
-    try_join_all(clients).await?;
-    Ok((latencies.into_inner(), begin.elapsed()))
 }
 
 /// The results as a table for people.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::fs;
 use std::path::Path;
 
 use plotters::prelude::{
@@ -21,6 +22,21 @@ const SIZE: (u32, u32) = (960, 600);
 ///
 /// If the file cannot be written, or nothing was measured.
 pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<dyn Error>> {
+    Ok(fs::write(file, plot_to_string(measured, title)?)?)
+}
+
+/// The picture of [`plot`], as an `<svg>` element.
+///
+/// # Errors
+///
+/// If nothing was measured.
+pub fn plot_to_string(measured: &[Measured], title: &str) -> Result<String, Box<dyn Error>> {
+    let mut svg = String::new();
+    draw(measured, title, SVGBackend::with_string(&mut svg, SIZE))?;
+    Ok(svg)
+}
+
+fn draw(measured: &[Measured], title: &str, svg: SVGBackend<'_>) -> Result<(), Box<dyn Error>> {
     let range = |values: &mut dyn Iterator<Item = f64>| {
         let values: Vec<f64> = values.filter(|value| *value > 0.0).collect();
         let least = values.iter().copied().reduce(f64::min);
@@ -38,7 +54,7 @@ pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<d
         line.push(point);
     }
 
-    let area = SVGBackend::new(file, SIZE).into_drawing_area();
+    let area = svg.into_drawing_area();
     area.fill(&WHITE)?;
     let mut chart = ChartBuilder::on(&area)
         .caption(title, ("sans-serif", 20))

@@ -92,8 +92,8 @@ async fn measure_all(arguments: &Arguments, cluster: &Cluster) -> Result<Vec<Out
     let connections = (0..arguments.connections).map(|_| Arc::new(cluster.key_client(PATIENCE)));
     let connections = Vec::from_iter(connections);
     let value = Bytes::from(vec![b'x'; arguments.value_bytes]);
-    note(format_args!("writing {} keys", arguments.keys));
-    write_keys(&connections, arguments.keys, &value).await?;
+    note(format_args!("writing {} keys", arguments.many_keys()));
+    write_keys(&connections, arguments.many_keys(), &value).await?;
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let sessions = connections.iter().cycle().take(clients);
     let mut sessions = try_join_all(sessions.map(Client::session)).await?;
@@ -127,7 +127,7 @@ impl Bench<'_> {
         sessions: &mut [Session],
         value: &Bytes,
     ) -> Result<Outcome> {
-        let (keys, term) = (self.arguments.keys, self.term().await?);
+        let (keys, term) = (self.arguments.many_keys(), self.term().await?);
         let (is_over, puts) = (Cell::new(false), Cell::new(0_u32));
         let longest = Cell::new(Duration::ZERO);
         let writers = sessions.iter_mut().map(async |session| {
@@ -162,7 +162,7 @@ impl Bench<'_> {
         let overview = self.operator.overview().await?;
         let (node, name) = match case {
             Case::None => {
-                sleep(self.arguments.seconds).await;
+                sleep(self.arguments.seconds()).await;
                 return Ok("none");
             }
             Case::DeadFollower => {

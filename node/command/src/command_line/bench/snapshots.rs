@@ -54,7 +54,7 @@ struct Outcome {
 
 /// Measures, and prints the results.
 pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
-    if arguments.seconds > SAMPLE_WITHIN {
+    if arguments.seconds() > SAMPLE_WITHIN {
         bail!(
             "with --snapshots, --seconds must be at most {}, because the nodes' latency metrics \
              expire",
@@ -169,12 +169,11 @@ async fn load(
         cluster,
         processes: &processes,
         clients,
-        connections: arguments.connections,
-        time: arguments.seconds,
-        value_bytes: arguments.value_bytes,
+        workload: &arguments.workload(),
+        prefix: "",
         recorder: None,
     };
-    let keys = arguments.keys;
+    let keys = arguments.many_keys();
     let value = Bytes::from(vec![b'x'; arguments.value_bytes]);
     let connections = bench.shared(|| Client::new(&cluster.name, cluster.nodes.clone(), PATIENCE));
     write_keys(&connections, keys, &value).await?;

@@ -20,13 +20,13 @@ use super::{SERVES_WITHIN, Service, disk};
 use crate::command_line::config::Cluster;
 use crate::command_line::data::{self, ValueArguments};
 use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, LoadClient, PATIENCE};
+use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Format, Rows, note, print_line};
 use crate::command_line::setting::WrongSetting;
 use crate::command_line::single_threaded;
 use crate::command_line::{ClientArguments, KeyArguments, services};
 
-/// How many keys are written.
+/// The default number of keys under load.
 const KEYS: u64 = 10_000;
 
 /// The service.
@@ -349,29 +349,34 @@ pub(crate) fn ask(
     runtime.block_on(what(Arc::new(client)))
 }
 
-/// Keys are put and got.
+/// Measures puts and gets.
 async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
-    let clients = bench.shared(|| bench.cluster.key_client(PATIENCE));
-    let sessions = clients.iter().map(Client::session);
-    let mut sessions = bench.clients(try_join_all(sessions).await?);
-    let same = Bytes::from(vec![b'x'; bench.value_bytes]);
-    let put = async |client: &mut LoadClient<Session>| {
-        let (key, value) = (key(), bench.value(&same));
+    let (workload, same) = (bench.workload, bench.constant_value());
+    let keys = workload.keys.unwrap_or(KEYS);
+    let name = |number: u64| format!("{}key-{number:08}", bench.prefix);
+    let put_at = async |client: &mut LoadClient<Session>, number| {
+        let (key, value) = (name(number), bench.value(&same));
         let put = client.client.put(Bytes::from(key.clone()), value.clone());
         bench.write(client.process, &key, &value, put).await
     };
+    let put = async |client: &mut LoadClient<Session>| put_at(client, workload.choose(keys)).await;
     let get = async |client: &mut LoadClient<Session>| {
-        let key = key();
+        let key = name(workload.choose(keys));
         let get = client.client.client().get(Bytes::from(key.clone()));
-        bench.read(client.process, &key, get).await.map(|_| ())
+        bench.read(client.process, &key, get).await.map(drop)
     };
-    Ok(vec![
-        bench.load("put").measure(&mut sessions, put).await?,
-        bench.load("get").measure(&mut sessions, get).await?,
-    ])
+    if workload.preloads() {
+        for_each_key(&mut sessions(&bench.bulk(keys)).await?, keys, &put_at).await?;
+    }
+    let mut sessions = sessions(bench).await?;
+    bench
+        .measure_both(&mut sessions, ("put", put), ("get", get))
+        .await
 }
 
-/// One of the keys, by chance.
-fn key() -> String {
-    format!("key-{:08}", fastrand::u64(..KEYS))
+/// Opens a session for each client of a load.
+pub(crate) async fn sessions(bench: &Bench<'_>) -> Result<Vec<LoadClient<Session>>> {
+    let clients = bench.shared(|| bench.cluster.key_client(PATIENCE));
+    let sessions = try_join_all(clients.iter().map(Client::session)).await?;
+    Ok(bench.clients(sessions))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Error, Result, bail};
+use anyhow::{Result, bail};
 use futures_util::future::{LocalBoxFuture, join_all, try_join_all};
 use quorate::atomic_commit::COORDINATOR;
 use quorate::ledger::{Change, Ledger, Obstacle};
@@ -14,12 +14,13 @@ use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_command::load::Measured;
 use quorate_node::ledger::{self, Client, LedgerSettings, Status, Timed};
 use quorate_node::transport::CallError;
+use tokio::time::{Instant, sleep};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
 use crate::command_line::ClientArguments;
 use crate::command_line::config::{Cluster, CommitSettings};
 use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, PATIENCE};
+use crate::command_line::measurement::{Bench, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Format, Rows, note};
 use crate::command_line::services;
 use crate::command_line::setting::{WrongSetting, expect, expect_positive};
@@ -315,42 +316,62 @@ fn ask(
     runtime.block_on(what(client(&cluster, arguments.timeout)))
 }
 
-/// Money is moved between accounts, one at each shard: each client has its own, so that nothing is locked by another. And
-/// more than there is, which is not done.
+/// The default number of purses that the clients of a skewed load share.
+const SHARED_PURSES: u64 = 1000;
+/// More money than a load can move.
+const FUNDS: i64 = 1 << 40;
+/// The longest pause before a transfer that found an account locked is retried.
+const RETRY_MILLISECONDS_MAX: u64 = 64;
+
+/// Measures transfers, and then overdrafts or reads of a balance. Each client has its own purse, so
+/// that transactions never conflict, unless the load is skewed.
 async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
+    let workload = bench.workload;
+    if workload.skew.is_some() {
+        return load_shared(bench).await;
+    }
     let connections = bench.shared(|| client(bench.cluster, PATIENCE));
-    let mut clients: Vec<Purse> = (0..)
+    let mut purses: Vec<Purse> = (0..)
         .zip(connections)
         .map(|(number, client): (u64, _)| Purse::new((number.to_string(), client)))
         .collect();
-    let deposits = clients
-        .iter()
-        .map(async |client| client.transfer(1 << 40, 1 << 40).await);
-    try_join_all(deposits).await?;
-    let overdraw = async |client: &mut Purse| {
-        // For that reason: what is not done for another is no work.
-        let account = client.accounts[0].clone();
-        let expected = Obstacle::Insufficient { account }.to_string();
-        match client.transfer(-(1 << 60), 1).await {
-            Err(CallError::NotDone { why }) if why == expected => Ok(()),
-            Err(other) => Err(other.into()),
-            Ok(()) => bail!("an overdraft was not declined"),
-        }
-    };
-    let transfer = async |client: &mut Purse| {
-        client.transfer(-1, 1).await?;
-        Ok::<_, Error>(())
-    };
+    try_join_all(purses.iter().map(|purse| purse.transfer(FUNDS, FUNDS))).await?;
+    let transfer = ("transfer", async |purse: &mut Purse| {
+        Ok(purse.transfer(-1, 1).await?)
+    });
+    if workload.preloads() {
+        let balance = ("balance", async |purse: &mut Purse| purse.read().await);
+        return bench.measure_both(&mut purses, transfer, balance).await;
+    }
+    let overdraw = ("overdraw", async |purse: &mut Purse| purse.overdraw().await);
     Ok(vec![
-        bench
-            .load("transfer")
-            .measure(&mut clients, transfer)
-            .await?,
-        bench
-            .load("overdraw")
-            .measure(&mut clients, overdraw)
-            .await?,
+        bench.measure(&mut purses, transfer).await?,
+        bench.measure(&mut purses, overdraw).await?,
     ])
+}
+
+/// Measures transfers and reads of purses that all clients share.
+async fn load_shared(bench: &Bench<'_>) -> Result<Vec<Measured>> {
+    let connect = |bench: &Bench<'_>| bench.shared(|| client(bench.cluster, PATIENCE));
+    let keys = bench.workload.keys.unwrap_or(SHARED_PURSES);
+    let purse =
+        |client: &Arc<Client>, number: u64| Purse::new((number.to_string(), Arc::clone(client)));
+    let deposit = async |client: &mut Arc<Client>, number| {
+        purse(client, number)
+            .transfer_when_unlocked(FUNDS, FUNDS)
+            .await
+    };
+    for_each_key(&mut connect(&bench.bulk(keys)), keys, deposit).await?;
+    let any = |client: &Arc<Client>| purse(client, bench.workload.choose(keys));
+    let transfer = async |client: &mut Arc<Client>| any(client).transfer_when_unlocked(-1, 1).await;
+    let balance = async |client: &mut Arc<Client>| any(client).read().await;
+    bench
+        .measure_both(
+            &mut connect(bench),
+            ("transfer", transfer),
+            ("balance", balance),
+        )
+        .await
 }
 
 /// A client of a ledger, and its accounts: one at each shard.
@@ -380,5 +401,39 @@ impl Purse {
         let accounts = self.accounts.iter().cloned().zip(by);
         let changes = accounts.map(|(account, by)| Change { account, by });
         self.client.transfer(changes.collect()).await
+    }
+
+    /// Like [`Purse::transfer`], but retries with exponential back-off after a lock conflict.
+    async fn transfer_when_unlocked(&self, first: i64, others: i64) -> Result<()> {
+        // The client reports an `Obstacle::Locked` only as text.
+        let is_conflict = |why: &str| why.contains(" is locked by transaction ");
+        let (deadline, mut pause_max) = (Instant::now() + PATIENCE, 1);
+        loop {
+            match self.transfer(first, others).await {
+                Err(CallError::NotDone { why })
+                    if is_conflict(&why) && Instant::now() < deadline => {}
+                result => return Ok(result?),
+            }
+            sleep(Duration::from_millis(fastrand::u64(..=pause_max))).await;
+            pause_max = (2 * pause_max).min(RETRY_MILLISECONDS_MAX);
+        }
+    }
+
+    /// Requests a transfer that must be declined for insufficient funds.
+    async fn overdraw(&self) -> Result<()> {
+        let account = self.accounts[0].clone();
+        let expected = Obstacle::Insufficient { account }.to_string();
+        match self.transfer(-(1 << 60), 1).await {
+            Err(CallError::NotDone { why }) if why == expected => Ok(()),
+            Err(other) => Err(other.into()),
+            Ok(()) => bail!("an overdraft was not declined"),
+        }
+    }
+
+    /// Reads the balance of one of the accounts.
+    async fn read(&self) -> Result<()> {
+        let account = &self.accounts[fastrand::usize(..self.accounts.len())];
+        self.client.balance(account).await?;
+        Ok(())
     }
 }

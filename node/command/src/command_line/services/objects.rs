@@ -30,7 +30,7 @@ use super::{SERVES_WITHIN, Service, all_answer, disk, print_register, registers}
 use crate::command_line::config::{Cluster, ObjectSettings, Protocol, Reads, Replication};
 use crate::command_line::data::{self, ValueArguments};
 use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, LoadClient, PATIENCE};
+use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Format, Rows};
 use crate::command_line::services;
 use crate::command_line::setting::{WrongSetting, expect_positive};
@@ -443,15 +443,10 @@ fn status<K: Kind>(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exi
     Ok(Exit::done_if(are_well, failure))
 }
 
-/// How many objects there are under load.
-const OBJECTS: u16 = 1000;
+/// The default number of objects under load.
+const OBJECTS: u64 = 1000;
 /// How many elements are added to each set.
 const ELEMENTS: u8 = 16;
-
-/// One of the objects, by chance.
-fn name() -> String {
-    format!("object-{:04}", fastrand::u16(..OBJECTS))
-}
 
 /// Clients, each at a node, which take turns.
 fn clients<K: Kind>(bench: &Bench<'_>) -> Vec<LoadClient<Arc<Client<K>>>> {
@@ -463,42 +458,54 @@ fn clients<K: Kind>(bench: &Bench<'_>) -> Vec<LoadClient<Arc<Client<K>>>> {
     }))
 }
 
-/// Objects are written and read.
+/// Measures a write and a read, each of which takes the name of an object.
+async fn measure<K: Kind>(
+    bench: &Bench<'_>,
+    work: &str,
+    write: impl AsyncFn(&LoadClient<Arc<Client<K>>>, String) -> Result<()>,
+    read: impl AsyncFn(&LoadClient<Arc<Client<K>>>, String) -> Result<()>,
+) -> Result<Vec<Measured>> {
+    let keys = bench.workload.keys.unwrap_or(OBJECTS);
+    let name = |number: u64| format!("object-{number:04}");
+    if bench.workload.preloads() {
+        let write_at = async |client: &mut _, number| write(client, name(number)).await;
+        for_each_key(&mut clients::<K>(&bench.bulk(keys)), keys, write_at).await?;
+    }
+    let any = || name(bench.workload.choose(keys));
+    let write = (work, async |client: &mut _| write(client, any()).await);
+    let read = ("read", async |client: &mut _| read(client, any()).await);
+    bench
+        .measure_both(&mut clients::<K>(bench), write, read)
+        .await
+}
+
+/// Measures sets or counters.
 async fn load<K: Kind>(
     bench: &Bench<'_>,
     work: &str,
     change: fn() -> K::Write,
 ) -> Result<Vec<Measured>> {
-    let mut clients = clients::<K>(bench);
-    let write = async |client: &mut LoadClient<Arc<Client<K>>>| {
-        Ok::<_, anyhow::Error>(client.client.write(name(), change()).await?)
+    let write = async |client: &LoadClient<Arc<Client<K>>>, name| {
+        Ok(client.client.write(name, change()).await?)
     };
-    let read = async |client: &mut LoadClient<Arc<Client<K>>>| {
-        client.client.read(name()).await?;
-        Ok::<_, anyhow::Error>(())
+    let read = async |client: &LoadClient<Arc<Client<K>>>, name| {
+        client.client.read(name).await?;
+        Ok(())
     };
-    Ok(vec![
-        bench.load(work).measure(&mut clients, write).await?,
-        bench.load("read").measure(&mut clients, read).await?,
-    ])
+    measure::<K>(bench, work, write, read).await
 }
 
-/// Registers likewise, and that can be recorded.
+/// Measures registers, whose history can be recorded.
 async fn load_registers(bench: &Bench<'_>) -> Result<Vec<Measured>> {
-    let mut clients = clients::<Registers>(bench);
-    let same = Bytes::from(vec![b'x'; bench.value_bytes]);
-    let write = async |client: &mut LoadClient<Arc<Client<Registers>>>| {
-        let (name, value) = (name(), bench.value(&same));
+    let same = bench.constant_value();
+    let write = async |client: &LoadClient<Arc<Client<Registers>>>, name: String| {
+        let value = bench.value(&same);
         let done = client.client.write(name.clone(), value.clone());
         bench.write(client.process, &name, &value, done).await
     };
-    let read = async |client: &mut LoadClient<Arc<Client<Registers>>>| {
-        let name = name();
+    let read = async |client: &LoadClient<Arc<Client<Registers>>>, name: String| {
         let done = client.client.read(name.clone());
         bench.read(client.process, &name, done).await.map(drop)
     };
-    Ok(vec![
-        bench.load("write").measure(&mut clients, write).await?,
-        bench.load("read").measure(&mut clients, read).await?,
-    ])
+    measure::<Registers>(bench, "write", write, read).await
 }

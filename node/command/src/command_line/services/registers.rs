@@ -1,7 +1,7 @@
 //! Registers that are written once, above Paxos: the service, and the commands of its clients.
 
+use std::cell::Cell;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
@@ -17,7 +17,7 @@ use crate::command_line::ClientArguments;
 use crate::command_line::config::{Cluster, PaxosSettings};
 use crate::command_line::data;
 use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, LoadClient, PATIENCE};
+use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Rows, note};
 use crate::command_line::services;
 use crate::command_line::setting::{WrongSetting, expect_positive};
@@ -184,16 +184,19 @@ fn ask(
     runtime.block_on(what(client(&cluster, arguments.timeout)))
 }
 
-/// Registers that nobody has written before are written, and read.
+/// The default number of registers that are written before a mixed load.
+const PRELOADED: u64 = 1000;
+
+/// Measures writes of new registers, and reads of the earlier ones.
 async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
-    let clients = bench.shared(|| client(bench.cluster, PATIENCE));
-    let mut clients = bench.clients(clients);
-    let same = Bytes::from(vec![b'x'; bench.value_bytes]);
-    let written = AtomicU64::new(0);
-    // Those of other numbers of clients are others.
-    let name = |number: u64| format!("{}-{number}", bench.clients);
+    let (workload, same) = (bench.workload, bench.constant_value());
+    let connect =
+        |bench: &Bench<'_>| bench.clients(bench.shared(|| client(bench.cluster, PATIENCE)));
+    // Earlier measurements may have used the same cluster.
+    let (measurement, written) = (fastrand::u32(..), Cell::new(0_u64));
+    let name = |number: u64| format!("{measurement:x}-{number}");
     let write = async |client: &mut LoadClient<Arc<Client>>| {
-        let name = name(written.fetch_add(1, Ordering::Relaxed));
+        let name = name(written.replace(written.get() + 1));
         let value = bench.value(&same);
         let done = client.client.write(name.clone(), value.clone());
         let held = bench.write(client.process, &name, &value, done);
@@ -203,12 +206,17 @@ async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
         }
     };
     let read = async |client: &mut LoadClient<Arc<Client>>| {
-        let name = name(fastrand::u64(..written.load(Ordering::Relaxed)));
+        let name = name(workload.choose(written.get().min(workload.keys.unwrap_or(u64::MAX))));
         let done = client.client.read(name.clone());
-        bench.read(client.process, &name, done).await.map(|_| ())
+        bench.read(client.process, &name, done).await.map(drop)
     };
-    Ok(vec![
-        bench.load("write").measure(&mut clients, write).await?,
-        bench.load("read").measure(&mut clients, read).await?,
-    ])
+    // Without a mix, the measured writes come before the reads.
+    if workload.read_percent.is_some() {
+        let keys = workload.keys.unwrap_or(PRELOADED);
+        let write_next = async |client: &mut LoadClient<Arc<Client>>, _| write(client).await;
+        for_each_key(&mut connect(&bench.bulk(keys)), keys, write_next).await?;
+    }
+    bench
+        .measure_both(&mut connect(bench), ("write", write), ("read", read))
+        .await
 }

@@ -80,7 +80,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             directory: arguments.directory.join("cluster"),
             log: arguments.log(),
             clients: arguments.clients.first().copied().unwrap_or(CLIENTS),
-            phase: arguments.seconds,
+            phase: arguments.seconds(),
         };
         let outcome = runtime.block_on(experiment.run(kind, way));
         let outcome = outcome.with_context(|| kind.title)?;

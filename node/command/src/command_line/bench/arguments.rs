@@ -1,0 +1,309 @@
+//! The flags of `quorate bench`, and the defaults that depend on other flags.
+
+use std::num::NonZeroU32;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use clap::ValueEnum;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use quorate_command::load::{Pacing, free_ports};
+
+use super::cut::Way;
+use crate::command_line::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
+use crate::command_line::measurement::Workload;
+use crate::command_line::output::Format;
+use crate::command_line::security;
+
+/// The flags of experiments that have their own loads and results.
+const EXPERIMENTS: [&str; 4] = ["cut", "failover", "snapshots", "replacement"];
+/// The protocols of `--protocol all`.
+const ALL: [Protocol; 3] = [Protocol::Raft, Protocol::Paxos, Protocol::TwoPhaseCommit];
+/// With a longer delay, Raft's clients would resend requests that are merely slow.
+const DELAY_MILLISECONDS_MAX: f64 = 200.0;
+
+/// Measures throughput and latency.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Arguments {
+    /// Compare all protocols, from the strongest consistency to the weakest.
+    #[arg(long, conflicts_with_all = ["protocol", "reads", "replication", "quorums", "objects", "port", "history", "plot"])]
+    pub(super) kinds: bool,
+    /// Partition a cluster of each protocol, and then heal it.
+    ///
+    /// Reports each side's throughput and the history's consistency.
+    #[arg(long, conflicts_with_all = ["kinds", "protocol", "reads", "replication", "quorums", "objects", "port", "history",
+        "metrics", "value_bytes", "connections"])]
+    pub(super) cut: bool,
+    /// Measure how long Raft is unavailable when its leader changes.
+    ///
+    /// Runs 15 leadership transfers, 15 graceful stops and 15 kills.
+    #[arg(long, conflicts_with_all = ["kinds", "cut", "protocol", "reads", "replication", "quorums", "objects", "history",
+        "metrics", "value_bytes", "connections", "seconds", "plot"])]
+    pub(super) failover: bool,
+    /// Measure the effect of large Raft snapshots on clients.
+    #[arg(long, conflicts_with_all = ["kinds", "cut", "failover", "protocol", "reads", "replication", "quorums", "objects", "history", "plot"])]
+    pub(super) snapshots: bool,
+    /// Measure how long clients wait while Raft members are replaced.
+    ///
+    /// Replaces a follower that was killed, and then the leader.
+    #[arg(long, conflicts_with_all = ["kinds", "cut", "failover", "protocol", "reads", "replication",
+        "quorums", "objects", "history", "metrics", "plot"])]
+    pub(super) replacement: bool,
+    /// The number of keys, registers or shared accounts.
+    ///
+    /// With --snapshots or --replacement, the default is 1000000.
+    ///
+    /// [default: 10000 with Raft, otherwise 1000]
+    #[arg(long, conflicts_with_all = ["cut", "failover"], value_parser = clap::value_parser!(u64).range(1..))]
+    keys: Option<u64>,
+    /// With --cut: how to connect the nodes.
+    ///
+    /// [default: namespaces if permitted, otherwise proxies]
+    #[arg(long, requires = "cut")]
+    pub(super) network: Option<Way>,
+    /// The numbers of clients, each with one outstanding request.
+    ///
+    /// With --cut, --failover and --snapshots, the defaults are 4, 8 and 64.
+    ///
+    /// With --replacement, the default is 8. With --rate, it is 256.
+    ///
+    /// With several protocols, --config or --delay-ms, it is 1,64.
+    ///
+    /// [default: 1,64,256,1000]
+    #[arg(long, value_delimiter = ',')]
+    pub(super) clients: Vec<usize>,
+    /// The number of connections that the clients share.
+    #[arg(long, default_value_t = 8)]
+    pub(super) connections: usize,
+    /// The duration of each measurement, excluding the warm-up.
+    ///
+    /// With --cut: the duration of each of the three phases.
+    ///
+    /// [default: 5; with a list of protocols: 1]
+    #[arg(long, value_parser = crate::command_line::seconds)]
+    seconds: Option<Duration>,
+    /// Repeat all measurements, and report medians and ranges.
+    ///
+    /// [default: 3 with a list of protocols or a baseline, otherwise 1]
+    #[arg(long, conflicts_with_all = EXPERIMENTS, value_parser = clap::value_parser!(u16).range(1..))]
+    rounds: Option<u16>,
+    /// Start this many operations per second, in an open loop.
+    ///
+    /// Latency counts from the intended start of an operation.
+    #[arg(long, conflicts_with_all = EXPERIMENTS)]
+    pub(super) rate: Option<NonZeroU32>,
+    /// Measure one mix of writes and reads, with this share of reads.
+    #[arg(long, value_name = "PERCENT", conflicts_with_all = EXPERIMENTS, value_parser = clap::value_parser!(u8).range(..=100))]
+    pub(super) read_percent: Option<u8>,
+    /// Choose keys by Zipf's distribution, such as with 0.99.
+    ///
+    /// With 2PC and 3PC, clients then share accounts, and retry conflicts.
+    #[arg(long, value_name = "EXPONENT", conflicts_with_all = EXPERIMENTS, value_parser = exponent)]
+    pub(super) skew: Option<f64>,
+    /// Delay each message between nodes by this many milliseconds.
+    ///
+    /// Compares the latency with the protocol's number of message delays.
+    #[arg(long, value_name = "MS", conflicts_with_all = EXPERIMENTS, value_parser = delay)]
+    pub(super) delay_ms: Option<Duration>,
+    /// Measure the running Raft cluster that this cluster file describes.
+    ///
+    /// Writes only keys under a new prefix, and deletes them afterwards.
+    #[arg(long, value_name = "FILE", conflicts_with_all = EXPERIMENTS, conflicts_with_all = ["kinds", "protocol", "reads",
+        "replication", "quorums", "objects", "nodes", "tls", "directory", "port", "delay_ms"])]
+    pub(super) config: Option<PathBuf>,
+    /// With --config and TLS: the client's name.
+    ///
+    /// [default: `identity` in the file]
+    #[arg(long, value_name = "NAME", requires = "config", value_parser = security::client_name)]
+    pub(super) identity: Option<String>,
+    /// The size of a value in bytes.
+    #[arg(long, default_value_t = 256)]
+    pub(super) value_bytes: usize,
+    /// The protocol, or a list to compare, such as raft,2pc,3pc.
+    #[arg(long, default_value = "raft", value_delimiter = ',', value_parser = protocols())]
+    protocol: Vec<Selection>,
+    #[command(flatten)]
+    pub(super) objects: ObjectArguments,
+    /// The number of nodes. With 2PC and 3PC, all but node 0 are shards.
+    #[arg(long, default_value_t = 3)]
+    pub(super) nodes: u16,
+    /// Also count syncs and messages, at a small cost in performance.
+    ///
+    /// A comparison of several protocols always counts them.
+    #[arg(long)]
+    pub(super) metrics: bool,
+    /// Use mutual TLS for all connections.
+    #[arg(long, conflicts_with_all = ["cut", "failover", "snapshots", "replacement"])]
+    pub(super) tls: bool,
+    /// A new directory on a real disk, which is removed afterwards.
+    #[arg(long, default_value = "quorate-bench")]
+    pub(super) directory: PathBuf,
+    /// The first node's port [default: any free port].
+    #[arg(long)]
+    port: Option<u16>,
+    /// The output format.
+    #[arg(long, default_value = "text", default_value_if("json", "true", "json"))]
+    pub(super) format: Format,
+    /// Short for `--format json`.
+    #[arg(long, conflicts_with = "format")]
+    pub(super) json: bool,
+    /// Write a plot of the results to this SVG file.
+    #[arg(long, conflicts_with_all = ["format", "json"])]
+    pub(super) plot: Option<PathBuf>,
+    /// Write the results, plots, machine and command to this HTML file.
+    #[arg(long, value_name = "FILE", conflicts_with_all = EXPERIMENTS)]
+    pub(super) report: Option<PathBuf>,
+    /// Save the results in this file, for a later --baseline.
+    #[arg(long, value_name = "FILE", conflicts_with_all = EXPERIMENTS)]
+    pub(super) save_baseline: Option<PathBuf>,
+    /// Compare the results with a file that --save-baseline wrote.
+    #[arg(long, value_name = "FILE", conflicts_with_all = EXPERIMENTS)]
+    pub(super) baseline: Option<PathBuf>,
+    /// Record the clients' history in this file (keys and registers only).
+    ///
+    /// `quorate-models history` checks the file. Recording slows the clients.
+    #[arg(long)]
+    pub(super) history: Option<PathBuf>,
+}
+
+/// The protocols that one value of `--protocol` stands for.
+#[derive(Clone, Debug)]
+struct Selection(Vec<Protocol>);
+
+fn protocols() -> impl TypedValueParser<Value = Selection> {
+    let all = PossibleValue::new("all").help("Raft, Paxos and two-phase commit");
+    let each = Protocol::value_variants().iter();
+    let values = [all]
+        .into_iter()
+        .chain(each.filter_map(Protocol::to_possible_value));
+    PossibleValuesParser::new(values).map(|name| match Protocol::from_str(&name, false) {
+        Ok(protocol) => Selection(vec![protocol]),
+        Err(_) => Selection(ALL.to_vec()),
+    })
+}
+
+fn exponent(text: &str) -> Result<f64, String> {
+    let exponent = text.parse().ok().filter(|it| (0.0..=10.0).contains(it));
+    exponent.ok_or_else(|| "expected a number from 0 to 10".to_owned())
+}
+
+fn delay(text: &str) -> Result<Duration, String> {
+    match text.parse() {
+        Ok(milliseconds @ 0.1..=DELAY_MILLISECONDS_MAX) => {
+            Ok(Duration::from_secs_f64(milliseconds / 1e3))
+        }
+        _ => Err(format!(
+            "expected 0.1 to {DELAY_MILLISECONDS_MAX} milliseconds"
+        )),
+    }
+}
+
+impl Arguments {
+    /// Refuses the combinations that the parser cannot.
+    pub(super) fn check(&self) -> Result<()> {
+        if self.connections == 0 || self.clients.contains(&0) {
+            bail!("--clients and --connections must be at least 1");
+        }
+        if self.seconds().is_zero() {
+            bail!("--seconds must be greater than 0");
+        }
+        if self.history.is_some() && (self.has_list() || self.rounds() > 1) {
+            bail!("--history records one cluster: use one --protocol and --rounds 1");
+        }
+        Ok(())
+    }
+
+    /// The file that collects the logs of all nodes.
+    pub(super) fn log(&self) -> PathBuf {
+        self.directory.join("nodes.log")
+    }
+
+    /// The chosen protocols, without repetitions.
+    pub(super) fn protocols(&self) -> Vec<Protocol> {
+        let mut protocols = Vec::new();
+        for protocol in self.protocol.iter().flat_map(|selection| &selection.0) {
+            if !protocols.contains(protocol) {
+                protocols.push(*protocol);
+            }
+        }
+        protocols
+    }
+
+    /// Whether `--protocol` names several protocols.
+    pub(super) fn has_list(&self) -> bool {
+        self.protocols().len() > 1
+    }
+
+    pub(super) fn seconds(&self) -> Duration {
+        let default = if self.has_list() { 1 } else { 5 };
+        self.seconds.unwrap_or(Duration::from_secs(default))
+    }
+
+    pub(super) fn rounds(&self) -> u16 {
+        let compares = self.has_list() || self.baseline.is_some() || self.save_baseline.is_some();
+        self.rounds.unwrap_or(if compares { 3 } else { 1 })
+    }
+
+    /// The number of keys of `--snapshots` and `--replacement`.
+    pub(super) fn many_keys(&self) -> u64 {
+        self.keys.unwrap_or(1_000_000)
+    }
+
+    /// The numbers of clients with which each protocol is measured.
+    pub(super) fn client_counts(&self) -> &[usize] {
+        if !self.clients.is_empty() {
+            &self.clients
+        } else if self.rate.is_some() {
+            &[256]
+        } else if self.kinds || self.has_list() || self.config.is_some() || self.delay_ms.is_some()
+        {
+            &[1, 64]
+        } else {
+            &[1, 64, 256, 1000]
+        }
+    }
+
+    pub(super) fn workload(&self) -> Workload {
+        let mut pacing = Pacing::default();
+        pacing.rate = self.rate;
+        if self.has_list() {
+            pacing.warm_up = pacing.warm_up.min(self.seconds() / 4);
+        }
+        Workload {
+            connections: self.connections,
+            time: self.seconds(),
+            pacing,
+            value_bytes: self.value_bytes,
+            keys: self.keys,
+            skew: self.skew,
+            read_percent: self.read_percent,
+            compares_services: self.has_list(),
+        }
+    }
+
+    /// A new local cluster of one of the chosen protocols.
+    pub(super) fn cluster(&self, protocol: Protocol) -> Result<Cluster> {
+        let metrics = self.metrics || self.kinds || self.snapshots || self.has_list();
+        let ports = self.nodes.saturating_mul(1 + u16::from(metrics));
+        let port = self.port.unwrap_or_else(|| free_ports(ports));
+        let mut cluster = Cluster::local("bench", protocol, self.nodes, port, metrics)?;
+        // The cluster's data is thrown away, so a false suspicion does no harm.
+        cluster.commit.assume_synchronous = true;
+        cluster.objects = self.objects_for(protocol).settings(protocol)?;
+        cluster.tls = self.tls.then(TlsSettings::default);
+        cluster.check()?;
+        Ok(cluster)
+    }
+
+    /// The flags of replicated objects, without those that another listed protocol takes.
+    fn objects_for(&self, protocol: Protocol) -> ObjectArguments {
+        let keeps = |its| its == protocol || !self.protocols().contains(&its);
+        let given = &self.objects;
+        ObjectArguments {
+            reads: given.reads.filter(|_| keeps(Protocol::PrimaryBackup)),
+            replication: given.replication.filter(|_| keeps(Protocol::PrimaryBackup)),
+            quorums: given.quorums.filter(|_| keeps(Protocol::Quorum)),
+            objects: given.objects.filter(|_| keeps(Protocol::Crdt)),
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! A cluster that already runs. The benchmark uses only keys under a new prefix, and deletes them.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, anyhow, bail};
+use bytes::Bytes;
+use quorate_command::load::{Counted, Measured};
+use quorate_node::key_value::{Query, Reply, Session};
+use tokio::signal::unix::{SignalKind, signal};
+
+use super::Arguments;
+use super::rounds::{Rounds, Target};
+use crate::command_line::config::{Cluster, Protocol};
+use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
+use crate::command_line::output::note;
+use crate::command_line::services::keys::sessions;
+
+/// Reads the cluster file, and refuses a cluster that the benchmark could not clean up.
+pub(super) fn cluster(arguments: &Arguments, file: &Path) -> Result<Cluster> {
+    let mut cluster = Cluster::read(file)?;
+    if cluster.protocol != Protocol::Raft {
+        bail!(
+            "{} describes a {} cluster, whose {} could not be deleted afterwards: --config needs \
+             raft, and --protocol {1} measures a new cluster",
+            file.display(),
+            cluster.protocol,
+            cluster.service().objects()
+        );
+    }
+    if !arguments.metrics {
+        cluster.metrics.clear();
+    } else if cluster.metrics.is_empty() || cluster.metrics_require_tls() {
+        bail!(
+            "--metrics needs nodes that serve metrics without TLS, and {} has none",
+            file.display()
+        );
+    }
+    cluster.load_client(file, arguments.identity.as_deref())?;
+    Ok(cluster)
+}
+
+/// Measures the cluster. The keys are also deleted after an error or a signal.
+pub(super) async fn measure(rounds: &Rounds<'_>, target: &Target) -> Result<Vec<Measured>> {
+    let mut interrupts = signal(SignalKind::interrupt())?;
+    let mut terminations = signal(SignalKind::terminate())?;
+    let mut interrupted = async || {
+        tokio::select! {
+            _ = interrupts.recv() => anyhow!("interrupted"),
+            _ = terminations.recv() => anyhow!("terminated"),
+        }
+    };
+    let prefix = format!("quorate-bench/{:016x}/", fastrand::u64(..));
+    let bench = Bench {
+        prefix: &prefix,
+        ..rounds.bench(&target.cluster, &[])
+    };
+    tokio::select! {
+        checked = check_access(&bench) => checked?,
+        error = interrupted() => return Err(error),
+    }
+    note(format_args!("writing keys under {prefix}"));
+    let measured = tokio::select! {
+        measured = rounds.load(target.title, bench) => measured,
+        error = interrupted() => Err(error),
+    };
+    let deleted = tokio::select! {
+        deleted = delete_keys(&bench) => deleted,
+        error = interrupted() => Err(error),
+    };
+    if let (Err(error), Err(_)) = (&measured, &deleted) {
+        note(format_args!("quorate: {error:#}"));
+    }
+    deleted.with_context(|| format!("keys under {prefix} may remain"))?;
+    note(format_args!("deleted the keys under {prefix}"));
+    let mut measured = measured?;
+    for row in &mut measured {
+        // The nodes are not children of this process.
+        row.cpu_microseconds_per_operation = f64::NAN;
+    }
+    Ok(measured)
+}
+
+/// Fails before any key is written if the cluster is down, or the client may not write.
+async fn check_access(bench: &Bench<'_>) -> Result<()> {
+    sessions(bench).await?;
+    let counted = Counted::of_all(&bench.cluster.metrics).await;
+    counted.map(drop).context("cannot read the nodes' metrics")
+}
+
+/// Deletes keys until none is left under the prefix, which ends with a slash.
+async fn delete_keys(bench: &Bench<'_>) -> Result<()> {
+    let client = bench.cluster.key_client(PATIENCE);
+    let range = Query::Range {
+        from: Bytes::from(bench.prefix.to_owned()),
+        // `0` is the character after `/`.
+        to: Some(format!("{}0", bench.prefix.trim_end_matches('/')).into()),
+        limit: u64::MAX,
+    };
+    // Opening sessions takes a commit, which also settles the puts that were cancelled in flight.
+    let mut sessions = sessions(&bench.bulk(bench.workload.keys.unwrap_or(u64::MAX))).await?;
+    loop {
+        let Reply::Pairs { pairs, .. } = client.read(range.clone()).await? else {
+            bail!("a node sent an unexpected response to a range query");
+        };
+        if pairs.is_empty() {
+            return Ok(());
+        }
+        let delete = async |session: &mut LoadClient<Session>, index| {
+            let (key, _) = &pairs[index as usize];
+            session.client.delete(key.clone()).await?;
+            Ok(())
+        };
+        for_each_key(&mut sessions, pairs.len() as u64, delete).await?;
+    }
+}

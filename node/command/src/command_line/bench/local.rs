@@ -1,0 +1,64 @@
+//! A new cluster of processes on this machine, which lives for one round.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Result, bail};
+use quorate_command::load::Measured;
+
+use super::delay::{self, DelayedNetwork};
+use super::rounds::{Rounds, Target};
+use crate::command_line::cluster::make;
+use crate::command_line::config::Cluster;
+use crate::command_line::running::Running;
+
+/// Creates and starts the cluster, measures it, and removes it.
+pub(super) async fn measure(rounds: &Rounds<'_>, target: &Target) -> Result<Vec<Measured>> {
+    let arguments = rounds.arguments;
+    let directory = arguments.directory.join("cluster");
+    fs::create_dir(&directory)?;
+    let file = directory.join("cluster.toml");
+    let mut cluster = target.cluster.clone();
+    let mut network = None;
+    if let Some(delay) = arguments.delay_ms {
+        delay::stretch_timeouts(&mut cluster, delay);
+        network = Some(DelayedNetwork::new(&cluster, delay).await?);
+    }
+    let mut cluster = make(&cluster, &directory, &file)?;
+    cluster.load_client(&file, None)?;
+    let mut running = start(&cluster, network.as_ref(), &directory, &arguments.log())?;
+    let processes = running.processes();
+    let load = async {
+        if !cluster.service().serves(&cluster, &[]).await {
+            bail!("the cluster did not become ready in time");
+        }
+        let bench = rounds.bench(&cluster, &processes);
+        rounds.load(target.title, bench).await
+    };
+    let measured = tokio::select! {
+        measured = load => measured,
+        ended = running.first_to_end() => Err(ended),
+    };
+    running.stop().await;
+    fs::remove_dir_all(directory)?;
+    measured
+}
+
+/// Starts each node with its own cluster file, because a delay gives each node other addresses.
+fn start(
+    cluster: &Cluster,
+    network: Option<&DelayedNetwork>,
+    directory: &Path,
+    log: &Path,
+) -> Result<Running> {
+    let mut running = Running::default();
+    for node in cluster.numbers() {
+        let file = directory.join(format!("node-{node}.toml"));
+        match network {
+            Some(network) => network.seen_by(node, cluster).write(&file)?,
+            None => cluster.write(&file)?,
+        }
+        running.add(node, false, directory, &file, Some(log))?;
+    }
+    Ok(running)
+}

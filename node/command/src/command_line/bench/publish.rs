@@ -1,0 +1,150 @@
+//! Prints the results, and writes the files that the flags request.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, anyhow, bail};
+use comfy_table::Table;
+use quorate_command::load::{plot_to_string, table};
+use serde::Serialize;
+
+use super::baseline::{Baseline, Change};
+use super::results::{Results, Row};
+use super::summary::{self, KEYS, Section};
+use super::{Arguments, report};
+use crate::command_line::output::{Format, note, print_json, print_line, print_table};
+use crate::command_line::table::{WIDTH, wrap};
+
+/// Fails if a result could not be kept, or would overwrite another file of the run. Changes no file.
+pub(super) fn check_files(arguments: &Arguments) -> Result<()> {
+    let inputs = [
+        ("--baseline", &arguments.baseline),
+        ("--config", &arguments.config),
+    ];
+    let existing =
+        |(flag, file): (_, &Option<PathBuf>)| Some((flag, file.as_ref()?.canonicalize().ok()?));
+    let mut used: Vec<_> = inputs.into_iter().filter_map(existing).collect();
+    let scratch = arguments
+        .directory
+        .canonicalize()
+        .ok()
+        .filter(|_| arguments.config.is_none());
+    for (flag, file) in [
+        ("--save-baseline", &arguments.save_baseline),
+        ("--report", &arguments.report),
+        ("--plot", &arguments.plot),
+        ("--history", &arguments.history),
+    ] {
+        let Some(file) = file else { continue };
+        let path = writable(file).with_context(|| format!("cannot write {}", file.display()))?;
+        if scratch
+            .as_ref()
+            .is_some_and(|scratch| path.starts_with(scratch))
+        {
+            bail!("{flag} names a file in --directory, which is removed afterwards");
+        }
+        let is_update = |other| (other, flag) == ("--baseline", "--save-baseline");
+        if let Some((other, _)) = used
+            .iter()
+            .find(|(other, its)| *its == path && !is_update(*other))
+        {
+            bail!("{other} and {flag} name the same file");
+        }
+        used.push((flag, path));
+    }
+    Ok(())
+}
+
+/// Checks that a file can be written, and returns its canonical path.
+fn writable(file: &Path) -> Result<PathBuf> {
+    let existed = match fs::metadata(file) {
+        // The reader of a pipe would take a trial for the end of its input.
+        Ok(it) if !it.is_file() && !it.is_dir() => return Ok(file.to_owned()),
+        metadata => metadata.is_ok(),
+    };
+    File::options().append(true).create(true).open(file)?;
+    let path = file.canonicalize()?;
+    if !existed {
+        fs::remove_file(&path)?;
+    }
+    Ok(path)
+}
+
+/// Attempts every output even if an earlier one fails, because the results took long to measure.
+pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
+    let printed = match arguments.format {
+        Format::Text => print_text(arguments, results),
+        Format::Json => print_rows(arguments, results),
+    };
+    for warning in summary::warnings(arguments, results) {
+        note(format_args!("quorate: warning: {warning}"));
+    }
+    let outcomes = [
+        printed,
+        write(&arguments.save_baseline, || Baseline::text_of(results)),
+        write(&arguments.report, || report::page(arguments, results)),
+        write(&arguments.plot, || plot(arguments, results)),
+    ];
+    outcomes.into_iter().collect()
+}
+
+fn write(file: &Option<PathBuf>, contents: impl Fn() -> Result<String>) -> Result<()> {
+    let Some(file) = file else { return Ok(()) };
+    let written = contents().and_then(|contents| Ok(fs::write(file, contents)?));
+    written.with_context(|| format!("cannot write {}", file.display()))
+}
+
+/// Throughput against latency, as SVG.
+pub(super) fn plot(arguments: &Arguments, results: &Results) -> Result<String> {
+    let disk = results.setup.disk.as_ref().map(|disk| format!("; {disk}"));
+    let title = format!(
+        "{}-byte values{}",
+        arguments.value_bytes,
+        disk.unwrap_or_default()
+    );
+    plot_to_string(&results.titled(), &title).map_err(|error| anyhow!("{error}"))
+}
+
+fn print_rows(arguments: &Arguments, results: &Results) -> Result<()> {
+    #[derive(Serialize)]
+    struct Line<'a> {
+        #[serde(flatten)]
+        row: &'a Row,
+        sync_milliseconds: Option<f64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        baseline: Option<Change>,
+    }
+    let line = |row| Line {
+        row,
+        sync_milliseconds: results.setup.sync_milliseconds,
+        baseline: (results.baseline.as_ref())
+            .and_then(|it| it.change(row, arguments.rate.is_some())),
+    };
+    print_json(&Vec::from_iter(results.rows.iter().map(line)))
+}
+
+fn print_text(arguments: &Arguments, results: &Results) -> Result<()> {
+    let sections = summary::sections(arguments, results);
+    match &results.setup.disk {
+        // Without ranges, there is room for the processor time and the 99.9th percentile.
+        Some(disk) if arguments.rounds() == 1 && !arguments.has_list() => {
+            print_line(disk)?;
+            print_table(&table(&results.titled()), KEYS.len())?;
+        }
+        _ => print_section(&sections[0])?,
+    }
+    for section in &sections[1..] {
+        print_line(format_args!("\n{}:", section.title))?;
+        print_section(section)?;
+    }
+    Ok(())
+}
+
+fn print_section(section: &Section) -> Result<()> {
+    let mut table = Table::new();
+    table.set_header(&section.headings).add_rows(&section.rows);
+    print_table(&table, KEYS.len())?;
+    print_line("")?;
+    let mut lines = section.notes.iter().flat_map(|note| wrap(note, WIDTH));
+    lines.try_for_each(print_line)
+}

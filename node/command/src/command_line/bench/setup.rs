@@ -1,0 +1,134 @@
+//! The conditions of a run, for reports and baselines: the command, the workload and the machine.
+
+use std::collections::BTreeMap;
+use std::{env, fs, thread};
+
+use quorate_command::load::Disk;
+use serde::{Deserialize, Serialize};
+
+use super::Arguments;
+use crate::command_line::config::Cluster;
+
+/// Names and values in words. Baselines store both, so a changed spelling causes a warning.
+pub(super) type Facts = BTreeMap<String, String>;
+
+#[derive(Clone, Deserialize, Serialize)]
+pub(super) struct Setup {
+    pub(super) command: String,
+    /// The version of the program.
+    pub(super) program: String,
+    pub(super) workload: Facts,
+    /// The machine that runs the clients, and the nodes of a local cluster.
+    pub(super) machine: Facts,
+    /// `None` for an existing cluster, whose disks are elsewhere.
+    pub(super) sync_milliseconds: Option<f64>,
+    #[serde(skip)]
+    pub(super) disk: Option<Disk>,
+}
+
+impl Setup {
+    pub(super) fn new(arguments: &Arguments, cluster: &Cluster, disk: Option<Disk>) -> Self {
+        let words = env::args_os()
+            .skip(1)
+            .map(|word| quoted(&word.to_string_lossy()));
+        Self {
+            command: format!("quorate {}", Vec::from_iter(words).join(" ")),
+            program: env!("CARGO_PKG_VERSION").to_owned(),
+            workload: workload(arguments, cluster),
+            machine: machine(disk.as_ref()),
+            sync_milliseconds: disk.as_ref().map(|disk| 1e3 / disk.syncs_per_second),
+            disk,
+        }
+    }
+}
+
+/// A word as a POSIX shell reads it.
+fn quoted(word: &str) -> String {
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_=,./:+".contains(it);
+    match !word.is_empty() && word.chars().all(is_plain) {
+        true => word.to_owned(),
+        false => format!("'{}'", word.replace('\'', r"'\''")),
+    }
+}
+
+/// Collects the facts that have a value.
+fn facts<const N: usize>(all: [(&str, Option<String>); N]) -> Facts {
+    let given = |(name, value): (&str, Option<String>)| Some((name.to_owned(), value?));
+    all.into_iter().filter_map(given).collect()
+}
+
+fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
+    let (workload, objects) = (arguments.workload(), &arguments.objects);
+    let yes = |is_so: bool| is_so.then(|| "yes".to_owned());
+    let rate = arguments
+        .rate
+        .map(|rate| format!("open, {rate} operations per second"));
+    facts([
+        (
+            "existing cluster",
+            arguments.config.as_ref().map(|_| cluster.name.clone()),
+        ),
+        ("nodes", Some(cluster.voters().len().to_string())),
+        ("connections", Some(workload.connections.to_string())),
+        ("duration", Some(format!("{:?}", workload.time))),
+        ("loop", rate.or(Some("closed".to_owned()))),
+        (
+            "value size",
+            Some(format!("{} bytes", workload.value_bytes)),
+        ),
+        ("keys", workload.keys.map(|keys| keys.to_string())),
+        ("keys written first", yes(workload.preloads())),
+        (
+            "skew",
+            workload.skew.map(|it| format!("Zipf, exponent {it}")),
+        ),
+        (
+            "share of reads",
+            workload.read_percent.map(|it| format!("{it}%")),
+        ),
+        ("delay", arguments.delay_ms.map(|it| format!("{it:?}"))),
+        ("TLS", yes(cluster.credentials.is_some() || arguments.tls)),
+        ("metrics", yes(!cluster.metrics.is_empty())),
+        ("history", yes(arguments.history.is_some())),
+        ("reads", objects.reads.map(|it| format!("{it:?}"))),
+        (
+            "replication",
+            objects.replication.map(|it| format!("{it:?}")),
+        ),
+        ("quorums", objects.quorums.map(|it| format!("{it:?}"))),
+        ("objects", objects.objects.map(|it| format!("{it:?}"))),
+    ])
+}
+
+fn machine(disk: Option<&Disk>) -> Facts {
+    let kibibytes = field("/proc/meminfo", "MemTotal");
+    let kibibytes = kibibytes.and_then(|it| it.strip_suffix(" kB")?.parse::<f64>().ok());
+    let kernel = fs::read_to_string("/proc/sys/kernel/osrelease").ok();
+    facts([
+        ("processor", field("/proc/cpuinfo", "model name")),
+        (
+            "cores",
+            thread::available_parallelism()
+                .ok()
+                .map(|it| it.to_string()),
+        ),
+        (
+            "memory",
+            kibibytes.map(|it| format!("{:.1} GiB", it / f64::from(1 << 20))),
+        ),
+        (
+            "system",
+            Some(format!("{} on {}", env::consts::OS, env::consts::ARCH)),
+        ),
+        ("kernel", kernel.map(|it| it.trim().to_owned())),
+        ("file system", disk.map(|disk| disk.file_system.clone())),
+    ])
+}
+
+/// The first value of this name in a file of `name: value` lines.
+fn field(file: &str, name: &str) -> Option<String> {
+    let text = fs::read_to_string(file).ok()?;
+    let mut pairs = text.lines().filter_map(|line| line.split_once(':'));
+    let (_, value) = pairs.find(|(key, _)| key.trim() == name)?;
+    Some(value.trim().to_owned())
+}

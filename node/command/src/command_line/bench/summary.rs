@@ -1,0 +1,257 @@
+//! The tables and explanations that the terminal and the report both show.
+
+use std::time::Duration;
+
+use quorate_command::load::Disk;
+
+use super::Arguments;
+use super::baseline::Baseline;
+use super::results::{Results, Row};
+use crate::command_line::config::Protocol;
+
+/// The headings of the columns that identify a row.
+pub(super) const KEYS: [&str; 3] = ["protocol", "operation", "clients"];
+/// An open loop has kept up if it reaches this share of its rate.
+const KEPT_UP: f64 = 0.95;
+
+/// A table, and the paragraphs that explain it.
+pub(super) struct Section {
+    pub(super) title: &'static str,
+    pub(super) headings: Vec<&'static str>,
+    pub(super) rows: Vec<Vec<String>>,
+    pub(super) notes: Vec<String>,
+}
+
+impl Section {
+    fn new(
+        title: &'static str,
+        headings: &[&'static str],
+        results: &Results,
+        cells: impl Fn(&Row) -> Vec<String>,
+    ) -> Self {
+        let row = |row: &Row| row.key().into_iter().chain(cells(row)).collect();
+        Self {
+            title,
+            headings: [&KEYS, headings].concat(),
+            rows: results.rows.iter().map(row).collect(),
+            notes: Vec::new(),
+        }
+    }
+
+    /// Removes the columns in which no row has a value.
+    fn without_empty_columns(mut self) -> Self {
+        for column in (0..self.headings.len()).rev() {
+            if self.rows.iter().all(|row| row[column] == MISSING) {
+                self.headings.remove(column);
+                self.rows
+                    .iter_mut()
+                    .for_each(|row| drop(row.remove(column)));
+            }
+        }
+        self
+    }
+}
+
+const MISSING: &str = "-";
+
+fn cell<T>(value: Option<T>, text: impl Fn(T) -> String) -> String {
+    value.map_or(MISSING.to_owned(), text)
+}
+
+/// A number with about three digits.
+pub(super) fn short(number: f64) -> String {
+    match number.abs() {
+        100.0.. => format!("{number:.0}"),
+        10.0.. => format!("{number:.1}"),
+        _ => format!("{number:.2}"),
+    }
+}
+
+/// The results, followed by the comparisons that the flags request.
+pub(super) fn sections(arguments: &Arguments, results: &Results) -> Vec<Section> {
+    let is_open_loop = arguments.rate.is_some();
+    let mut all = vec![figures(arguments, results)];
+    all.extend(arguments.delay_ms.map(|delay| delays(results, delay)));
+    all.extend((results.baseline.iter()).map(|baseline| changes(results, baseline, is_open_loop)));
+    all
+}
+
+fn figures(arguments: &Arguments, results: &Results) -> Section {
+    let headings = ["ops/s", "range", "p50 ms", "p99 ms", "msgs", "syncs"];
+    let cells = |row: &Row| {
+        let (median, range) = (&row.median, row.ranges.operations_per_second_range);
+        let range = (row.ranges.rounds > 1).then_some(range);
+        vec![
+            format!("{:.0}", median.operations_per_second),
+            cell(range, |it| format!("{:.0}–{:.0}", it.min, it.max)),
+            short(median.p50_milliseconds),
+            short(median.p99_milliseconds),
+            cell(median.messages_per_operation, short),
+            cell(median.syncs_per_operation, short),
+        ]
+    };
+    let mut section = Section::new("Results", &headings, results, cells).without_empty_columns();
+    section
+        .notes
+        .push(method(arguments, section.headings.contains(&"msgs")));
+    section
+        .notes
+        .extend(results.setup.disk.as_ref().map(disk_limit));
+    section.notes.extend(operations(arguments, &results.rows));
+    section
+}
+
+fn method(arguments: &Arguments, has_counts: bool) -> String {
+    let (time, bytes) = (arguments.seconds(), arguments.value_bytes);
+    let mut sentences = vec![match arguments.rounds() {
+        1 => format!("One round of {time:?}, with {bytes}-byte values."),
+        rounds => format!("Medians of {rounds} rounds of {time:?}, with {bytes}-byte values."),
+    }];
+    sentences.extend(
+        arguments.rate.map(|rate| {
+            format!("Open loop at {rate} ops/s: latency counts from the intended start.")
+        }),
+    );
+    sentences.extend(
+        arguments
+            .read_percent
+            .map(|it| format!("{it}% of the operations are reads.")),
+    );
+    sentences.extend(
+        arguments
+            .skew
+            .map(|it| format!("Keys follow Zipf's distribution ({it}).")),
+    );
+    if has_counts {
+        sentences
+            .push("Messages (msgs) and syncs are per operation, summed over all nodes.".into());
+    }
+    sentences.join(" ")
+}
+
+fn disk_limit(disk: &Disk) -> String {
+    format!(
+        "Disk limit: a sync takes {} ms on {}, so one client gets at most about {:.0} durable \
+         writes per second. Concurrent clients share syncs.",
+        short(1e3 / disk.syncs_per_second),
+        disk.file_system,
+        disk.syncs_per_second
+    )
+}
+
+/// A sentence for each operation in the rows, without repetitions.
+fn operations(arguments: &Arguments, rows: &[Row]) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for row in rows {
+        for work in row.median.work.split('+') {
+            let meaning = meaning(row.protocol, work, arguments.skew.is_some());
+            let sentence = format!("{} {work}: {meaning}.", row.title);
+            if !sentences.contains(&sentence) {
+                sentences.push(sentence);
+            }
+        }
+    }
+    sentences
+}
+
+fn meaning(protocol: Protocol, work: &str, is_skewed: bool) -> &'static str {
+    match (protocol, work) {
+        (_, "put") => "one log entry that overwrites a key, synced by a majority",
+        (_, "get") => "a linearizable read, for which a majority confirms the leader",
+        (Protocol::Paxos, "write") => "one decree that chooses the value of a new register",
+        (Protocol::Paxos, _) => "a read of a chosen value, from one node's memory",
+        (_, "transfer") if is_skewed => {
+            "one transaction on every shard, with retries after lock conflicts"
+        }
+        (_, "transfer") => "one transaction that changes an account on every shard",
+        (_, "overdraw") => "a transfer that a shard declines before any vote",
+        (_, "balance") => "a read of one account, from one shard's memory",
+        (_, "add") => "an element is added to one set",
+        (_, "count") => "an increment of one counter",
+        (_, "write") => "an overwrite of one register",
+        _ => "a read of one object",
+    }
+}
+
+/// The latency below which an operation cannot have waited for all its messages.
+fn minimum_milliseconds(row: &Row, delay: Duration) -> Option<f64> {
+    Some(row.message_delays? as f64 * delay.as_secs_f64() * 1e3)
+}
+
+fn delays(results: &Results, delay: Duration) -> Section {
+    let headings = ["message delays", "minimum ms", "p50 ms", "excess ms"];
+    let cells = |row: &Row| {
+        let (minimum, p50) = (
+            minimum_milliseconds(row, delay),
+            row.median.p50_milliseconds,
+        );
+        vec![
+            cell(row.message_delays, |delays| delays.to_string()),
+            cell(minimum, short),
+            short(p50),
+            cell(minimum, |minimum| short(p50 - minimum)),
+        ]
+    };
+    let mut section = Section::new("Latency and message delays", &headings, results, cells);
+    section.notes.push(format!(
+        "Each message between nodes is delayed by {delay:?}. Message delays are counted on a run of \
+         the protocol without failures, except for mixes and replicated objects. The excess is time \
+         spent on syncs, in queues and at the client."
+    ));
+    section
+}
+
+fn changes(results: &Results, baseline: &Baseline, is_open_loop: bool) -> Section {
+    let percent = |ratio: f64| format!("{:+.1} %", (ratio - 1.0) * 100.0);
+    let cells = |row: &Row| match baseline.change(row, is_open_loop) {
+        Some(change) => vec![
+            percent(change.operations_per_second_ratio),
+            percent(change.p50_ratio),
+            percent(change.p99_ratio),
+            change.verdict.to_owned(),
+        ],
+        None => [MISSING, MISSING, MISSING, "not in the baseline"]
+            .map(String::from)
+            .into(),
+    };
+    let headings = ["ops/s", "p50", "p99", "verdict"];
+    let mut section = Section::new("Change from the baseline", &headings, results, cells);
+    let figure = if is_open_loop { "p50" } else { "ops/s" };
+    section.notes = vec![
+        format!(
+            "A row is faster or slower if its ranges of {figure} in the two runs do not overlap."
+        ),
+        format!("Baseline: {}", baseline.setup.command),
+    ];
+    section
+}
+
+/// Sentences about results that could mislead.
+pub(super) fn warnings(arguments: &Arguments, results: &Results) -> Vec<String> {
+    let differences = |baseline: &Baseline| baseline.differences(&results.setup);
+    let mut all = results
+        .baseline
+        .as_ref()
+        .map(differences)
+        .unwrap_or_default();
+    for row in &results.rows {
+        let [title, work, clients] = row.key();
+        let name = format!("{title} {work} with --clients {clients}");
+        let reached = row.median.operations_per_second;
+        if let Some(rate) = arguments.rate
+            && reached < KEPT_UP * f64::from(rate.get())
+        {
+            all.push(format!(
+                "{name} reached only {reached:.0} of {rate} ops/s, so its latency may grow with \
+                 --seconds. Lower --rate, or raise --clients."
+            ));
+        }
+        let minimum = arguments
+            .delay_ms
+            .and_then(|delay| minimum_milliseconds(row, delay));
+        if minimum.is_some_and(|minimum| row.median.p50_milliseconds < minimum) {
+            all.push(format!("{name} was faster than its message delays allow."));
+        }
+    }
+    all
+}

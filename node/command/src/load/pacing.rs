@@ -1,0 +1,94 @@
+//! When clients start their operations, and from which moment their latency counts.
+
+use std::cell::RefCell;
+use std::num::NonZeroU32;
+use std::time::{Duration, Instant};
+
+use futures_util::future::try_join_all;
+use hdrhistogram::Histogram;
+use tokio::sync::Mutex;
+
+use crate::precise_sleep;
+
+/// How a [`Load`](super::Load) is paced. The default is a closed loop.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Pacing {
+    /// The operations per second of an open loop, or `None` for a closed loop.
+    ///
+    /// An open loop schedules operations at equal intervals, and measures latency from the scheduled
+    /// start. The time that an operation waits for a free client therefore counts, which avoids
+    /// coordinated omission. Clients work off a backlog for at most the load's duration again.
+    pub rate: Option<NonZeroU32>,
+    /// The longest warm-up. A shorter load warms up for its own duration.
+    pub warm_up: Duration,
+}
+
+impl Default for Pacing {
+    fn default() -> Self {
+        Self {
+            rate: None,
+            warm_up: Duration::from_secs(1),
+        }
+    }
+}
+
+impl Pacing {
+    /// Runs the clients for a time. Returns latencies in microseconds, and the time that passed.
+    pub(super) async fn run<C, E>(
+        self,
+        clients: &mut [C],
+        time: Duration,
+        operation: &impl AsyncFn(&mut C) -> Result<(), E>,
+    ) -> Result<(Histogram<u64>, Duration), E> {
+        // Up to an hour, with three digits. One histogram for each client would not fit in a cache.
+        let latencies = Histogram::new_with_bounds(1, 3_600_000_000, 3);
+        let latencies = RefCell::new(latencies.expect("the bounds are valid"));
+        let schedule = Schedule {
+            rate: self.rate,
+            begin: Instant::now(),
+            time,
+            started: Mutex::new(0),
+        };
+        let clients = clients.iter_mut().map(async |client| {
+            let mut free_since = schedule.begin;
+            while let Some(start) = schedule.next_start(free_since).await {
+                operation(client).await?;
+                free_since = Instant::now();
+                let latency = (free_since - start).as_micros() as u64;
+                latencies.borrow_mut().saturating_record(latency);
+            }
+            Ok::<_, E>(())
+        });
+        try_join_all(clients).await?;
+        Ok((latencies.into_inner(), schedule.begin.elapsed().max(time)))
+    }
+}
+
+struct Schedule {
+    rate: Option<NonZeroU32>,
+    begin: Instant,
+    time: Duration,
+    /// The number of operations that an open loop has started.
+    started: Mutex<u64>,
+}
+
+impl Schedule {
+    /// Waits until a free client may start an operation, and returns the intended start. Returns
+    /// `None` at the end of the load.
+    async fn next_start(&self, free_since: Instant) -> Option<Instant> {
+        let elapsed = free_since - self.begin;
+        let Some(rate) = self.rate else {
+            return (elapsed < self.time).then_some(free_since);
+        };
+        // The lock is held during the sleep, so that only one client needs a precise timer.
+        let mut started = self.started.lock().await;
+        let offset = Duration::from_secs(*started) / rate.get();
+        if offset >= self.time || elapsed >= 2 * self.time {
+            return None;
+        }
+        *started += 1;
+        precise_sleep::until(self.begin + offset).await;
+        Some(self.begin + offset)
+    }
+}
