@@ -2,6 +2,7 @@
 
 mod addresses;
 mod backup;
+mod bench;
 mod cluster;
 mod data;
 mod data_loss;

@@ -258,7 +258,7 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Measure the throughput and latency of protocols or of a cluster.
+    /// Measure throughput and latency, and compare protocols.
     Bench(Box<bench::Arguments>),
     /// Test whole nodes under simulated faults, reproducibly.
     ///

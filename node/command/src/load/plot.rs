@@ -7,6 +7,7 @@ use std::path::Path;
 
 use plotters::prelude::{
     ChartBuilder, Circle, IntoDrawingArea, IntoLogRange, LineSeries, PathElement, SVGBackend,
+    SeriesLabelPosition,
 };
 use plotters::style::{Color, Palette, Palette99, WHITE};
 
@@ -67,6 +68,7 @@ fn draw(measured: &[Measured], title: &str, svg: SVGBackend<'_>) -> Result<(), B
         )?;
     chart
         .configure_mesh()
+        .label_style(("sans-serif", 16))
         .x_desc("throughput (operations per second)")
         .y_desc("latency (ms): median (thick) and 99th percentile (thin)")
         .draw()?;
@@ -88,6 +90,9 @@ fn draw(measured: &[Measured], title: &str, svg: SVGBackend<'_>) -> Result<(), B
     }
     chart
         .configure_series_labels()
+        // By Little's law, a closed loop cannot have both a low throughput and a low latency.
+        .position(SeriesLabelPosition::LowerLeft)
+        .label_font(("sans-serif", 16))
         .background_style(WHITE.mix(0.8))
         .draw()?;
     area.present()?;

@@ -85,17 +85,34 @@ fn facts(title: &str, facts: &Facts) -> String {
     format!("{}<dl>{pairs}</dl>", element("h2", title))
 }
 
+/// The kind of a row's operations. Its `Debug` form is the caption of a chart.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+enum Access {
+    Writes,
+    Reads,
+    Mixed,
+}
+
+impl Access {
+    fn of(row: &Row) -> Self {
+        match row.median.work.as_str() {
+            "get" | "read" | "balance" => Self::Reads,
+            work if work.contains('+') => Self::Mixed,
+            _ => Self::Writes,
+        }
+    }
+}
+
 /// A bar chart of one figure for each number of clients. Writes and reads have separate charts,
 /// because reads would dwarf the writes.
 fn charts(results: &Results, figure: fn(&Ranges) -> Range) -> String {
-    let is_read = |row: &Row| ["get", "read", "balance"].contains(&row.median.work.as_str());
-    let group = |row: &Row| (is_read(row), row.median.clients);
+    let group = |row: &Row| (Access::of(row), row.median.clients);
     let groups: BTreeSet<_> = results.rows.iter().map(group).collect();
-    let chart = |(reads, clients)| {
+    let chart = |(kind, clients)| {
         let rows = results
             .rows
             .iter()
-            .filter(|row| group(row) == (reads, clients));
+            .filter(|row| group(row) == (kind, clients));
         let scale = rows
             .clone()
             .map(|row| figure(&row.ranges).max)
@@ -104,7 +121,9 @@ fn charts(results: &Results, figure: fn(&Ranges) -> Range) -> String {
             bar(row, figure(&row.ranges), scale, index % COLOURS)
         });
         let plural = if clients == 1 { "" } else { "s" };
-        format!("<figure><figcaption>{clients} client{plural}</figcaption>\n{bars}</figure>\n")
+        format!(
+            "<figure><figcaption>{kind:?}, {clients} client{plural}</figcaption>\n{bars}</figure>\n"
+        )
     };
     format!("<div class=\"charts\">\n{}</div>", each(groups, chart))
 }

@@ -1,0 +1,134 @@
+//! Several protocols in one run, and their message delays.
+
+use quorate::three_phase_commit::ThreePhaseCommit;
+use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate_models::replication::atlas::ROWS;
+use quorate_models::{atomic_commit, paxos};
+
+use super::{Site, number};
+
+#[test]
+fn all_protocols_share_one_table_that_explains_their_operations() {
+    let (output, _) = Site::new().run("--protocol all,raft --rounds 2");
+    assert!(
+        output.lines().all(|line| line.chars().count() <= 80),
+        "{output}"
+    );
+    let (table, notes) = output.split_once("\n\n").unwrap();
+    let rows = Vec::from_iter(
+        table
+            .lines()
+            .map(|line| Vec::from_iter(line.split_whitespace())),
+    );
+    assert_eq!(
+        rows[0].join(" "),
+        "protocol operation clients ops/s range p50 ms p99 ms msgs syncs"
+    );
+    let names = Vec::from_iter(rows[2..].iter().map(|row| row[..2].join(" ")));
+    let expected = [
+        "Raft put",
+        "Raft get",
+        "Paxos write",
+        "Paxos read",
+        "2PC transfer",
+        "2PC balance",
+    ];
+    assert_eq!(names, expected);
+    for name in expected {
+        assert!(notes.contains(&format!("\n{name}: ")), "{notes}");
+    }
+    assert!(notes.contains("Disk limit: a sync takes"), "{notes}");
+    for write in rows[2..].iter().step_by(2) {
+        let [messages, syncs] = [7, 8].map(|column| write[column].parse::<f64>().unwrap());
+        assert!(messages >= 2.0 && syncs >= 1.0, "{output}");
+    }
+}
+
+/// The message delays that the models count, adjusted to the view of a client.
+fn delays_of_models() -> [(&'static str, &'static str, usize); 8] {
+    // The models count until the participants decide. The client gets its response one delay
+    // earlier, and the ledger first needs a round trip to execute the transaction.
+    let transfer = |commit: usize| 2 + commit - 1;
+    let two = atomic_commit::cost::costs("2pc", || TwoPhaseCommit::new(2).unwrap());
+    let three = atomic_commit::cost::costs("3pc", || ThreePhaseCommit::new(2).unwrap());
+    // The atlas has a client at a follower, which needs a round trip to the leader.
+    let log = ROWS
+        .iter()
+        .find(|row| row.name == "a log by consensus (Raft)");
+    let at_follower = log.unwrap().delays();
+    [
+        ("raft", "put", at_follower.write - 2),
+        ("raft", "get", at_follower.read - 2),
+        (
+            "paxos",
+            "write",
+            paxos::cost::costs("paxos", 3)[0].cost.delays,
+        ),
+        ("paxos", "read", 0),
+        ("two-phase-commit", "transfer", transfer(two[0].cost.delays)),
+        ("two-phase-commit", "balance", 0),
+        (
+            "three-phase-commit",
+            "transfer",
+            transfer(three[0].cost.delays),
+        ),
+        ("three-phase-commit", "balance", 0),
+    ]
+}
+
+#[test]
+fn an_operation_takes_at_least_the_message_delays_that_the_models_count() {
+    let rows = Site::new().rows("--protocol raft,paxos,2pc,3pc --delay-ms 20 --rounds 1");
+    let expected = delays_of_models();
+    assert_eq!(rows.len(), expected.len());
+    for (row, (protocol, work, delays)) in rows.iter().zip(expected) {
+        assert_eq!([&row["protocol"], &row["work"]], [protocol, work]);
+        assert_eq!(row["message_delays"], delays, "{row}");
+        assert!(
+            number(&row["p50_milliseconds"]) >= 20.0 * delays as f64,
+            "{row}"
+        );
+    }
+}
+
+#[test]
+fn the_median_of_two_rounds_lies_halfway_between_them() {
+    for row in Site::new().rows("--protocol crdt --nodes 1 --rounds 2") {
+        assert_eq!(row["rounds"], 2);
+        for figure in [
+            "operations_per_second",
+            "p50_milliseconds",
+            "p99_milliseconds",
+        ] {
+            let range = &row[format!("{figure}_range")];
+            let (min, max) = (number(&range["min"]), number(&range["max"]));
+            assert!(0.0 < min && min <= max, "{row}");
+            assert!(
+                (number(&row[figure]) - min.midpoint(max)).abs() < 1e-6,
+                "{row}"
+            );
+        }
+    }
+}
+
+#[test]
+fn flags_that_make_no_sense_are_refused_with_their_cause() {
+    let site = Site::new();
+    for (flags, status, cause) in [
+        ("--protocol raft,zab", 2, "invalid value 'zab'"),
+        ("--rounds 0", 2, "--rounds"),
+        ("--rate 0", 2, "--rate"),
+        ("--read-percent 101", 2, "--read-percent"),
+        ("--skew NaN", 2, "from 0 to 10"),
+        ("--delay-ms 5000", 2, "0.1 to 200 milliseconds"),
+        ("--snapshots --report r", 2, "cannot be used with"),
+        ("--snapshots --config c", 2, "cannot be used with"),
+        ("--config c --delay-ms 1", 2, "cannot be used with"),
+        ("--identity reader", 2, "--config"),
+        ("--protocol all --history h", 1, "records one cluster"),
+        ("--protocol all --nodes 1", 1, "at least one shard"),
+        ("--protocol all --quorums 2,2", 1, "applies to quorum"),
+    ] {
+        site.refuses(flags, status, cause);
+    }
+}
