@@ -9,6 +9,7 @@
 //!
 //! The allocator counts the peak memory while a history is read and checked.
 
+use std::cell::LazyCell;
 use std::fmt::Write as _;
 use std::fs;
 use std::hint::black_box;
@@ -154,23 +155,37 @@ fn large(criterion: &mut Criterion) {
     group.sample_size(10);
     group.throughput(Throughput::Elements(OPERATIONS as u64));
     for (name, is_wrong) in [("linearizable", false), ("a violation near the end", true)] {
-        let text = file(Format::JsonLines, OPERATIONS, is_wrong);
-        measure(&mut group, name, &text, !is_wrong);
+        let text = || file(Format::JsonLines, OPERATIONS, is_wrong);
+        measure(&mut group, name, text, !is_wrong);
     }
     group.finish();
 }
 
-/// Prints the peak memory, and measures the time.
-fn measure(group: &mut BenchmarkGroup<'_, WallTime>, name: &str, text: &str, holds: bool) {
+/// Prints the peak memory, and measures the time. The text is built only if the benchmark runs.
+fn measure(
+    group: &mut BenchmarkGroup<'_, WallTime>,
+    name: &str,
+    text: impl FnOnce() -> String,
+    holds: bool,
+) {
+    let text = LazyCell::new(|| {
+        let text = text();
+        print_memory(name, &text, holds);
+        text
+    });
+    group.bench_function(name, |bencher| {
+        let text = text.as_bytes();
+        bencher.iter(|| black_box(judged(black_box(text))));
+    });
+}
+
+fn print_memory(name: &str, text: &str, holds: bool) {
     ALLOCATOR.reset_peak_usage();
     let before = ALLOCATOR.current_usage();
     assert_eq!(judged(text.as_bytes()), holds);
     let peak = (ALLOCATOR.peak_usage() - before) >> 20;
     let megabytes = text.len() / 1_000_000;
     println!("{name}: {megabytes} MB of text, peak memory {peak} MiB");
-    group.bench_function(name, |bencher| {
-        bencher.iter(|| black_box(judged(black_box(text.as_bytes()))));
-    });
 }
 
 fn formats(criterion: &mut Criterion) {
@@ -180,7 +195,7 @@ fn formats(criterion: &mut Criterion) {
     for format in [JsonLines, JsonArray, Edn, Table, Log] {
         for operations in [OPERATIONS / 10, OPERATIONS] {
             let name = format!("{format:?}, {operations} operations");
-            measure(&mut group, &name, &file(format, operations, false), true);
+            measure(&mut group, &name, || file(format, operations, false), true);
         }
     }
     group.finish();
@@ -199,7 +214,7 @@ fn set(criterion: &mut Criterion) {
         }
         let elements = (first_read..ADDS).join(" ");
         text += &format!("0 :invoke :read nil\n0 :ok :read [{elements}]\n");
-        measure(&mut group, name, &text, first_read == 0);
+        measure(&mut group, name, || text, first_read == 0);
     }
     group.finish();
 }

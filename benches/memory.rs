@@ -4,6 +4,8 @@
 //! that the rest is what the checker keeps: at most 40 bytes a state (64 with 128-bit fingerprints), and 8 a
 //! step where there are claims about fair runs. The sizes differ by little steps, so that one of them
 //! meets the tables just grown. A part that is larger than allowed ends the benchmark with an error.
+//!
+//! Criterion's filter and `--list` apply. The limits take the place of a baseline, so its other flags have no effect.
 
 use std::process::ExitCode;
 
@@ -16,6 +18,7 @@ use stateright::Model;
 
 #[path = "checking/actors.rs"]
 mod actors;
+mod selection;
 
 #[global_allocator]
 static ALLOCATOR: PeakAlloc = PeakAlloc;
@@ -72,6 +75,15 @@ fn measure(depth: u64, is_liveness: bool, bits: FingerprintBits) -> (usize, Expl
     (ALLOCATOR.peak_usage() - before, exploration)
 }
 
+/// Whether to measure this benchmark. With `--list`, prints its name instead.
+fn runs(name: &str) -> bool {
+    let matches = selection::matches(name);
+    if matches && selection::is_listing() {
+        println!("{name}: benchmark");
+    }
+    matches && !selection::is_listing()
+}
+
 fn main() -> ExitCode {
     let mut table = Table::new();
     table.load_style(presets::UTF8_FULL_CONDENSED).set_header([
@@ -94,6 +106,9 @@ fn main() -> ExitCode {
         (FingerprintBits::Bits128, 64.0),
     ] {
         for (claims, is_liveness) in [("safety", false), ("liveness", true)] {
+            if !runs(&format!("memory/{} bits, {claims}", bits.number())) {
+                continue;
+            }
             // The worst of sizes that grow by a fiftieth each.
             let sizes = (0..10).map(|step| 2_000 * (100 + 2 * step) / 100);
             let measured = sizes.map(|depth| {
@@ -122,8 +137,13 @@ fn main() -> ExitCode {
             is_within &= bytes <= allowed;
         }
     }
-    println!("{table}");
+    if !table.is_empty() {
+        println!("{table}");
+    }
     for (name, search) in actors::SEARCHES {
+        if !runs(&format!("memory/paxos register, {name}")) {
+            continue;
+        }
         let before = ALLOCATOR.current_usage();
         ALLOCATOR.reset_peak_usage();
         let (states, peak) = (search(), ALLOCATOR.peak_usage() - before);

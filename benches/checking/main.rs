@@ -12,6 +12,7 @@
 //!
 //! All searches share one allocator: the system's.
 
+use std::cell::LazyCell;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::hint::black_box;
@@ -39,6 +40,8 @@ use stateright::Model as StaterightModel;
 
 mod actors;
 mod gray_lamport;
+#[path = "../selection.rs"]
+mod selection;
 
 use gray_lamport::TwoPhase;
 
@@ -69,9 +72,21 @@ fn over_states<M: StaterightModel>(property: &Property<M>) -> bool {
 /// Quorate's search for a type of model.
 type Explore<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Exploration<M>;
 
+/// Prints the size of a state space, and returns the number of its states.
+fn count<M: StaterightModel>(name: &str, exploration: &Exploration<M>) -> usize {
+    let (unique, kept) = (exploration.progress.unique, exploration.memory);
+    println!(
+        "{name}: {unique} states, {} bytes each; {} steps, {} bytes each",
+        kept.states / unique,
+        exploration.steps,
+        kept.steps / exploration.steps.max(1),
+    );
+    unique
+}
+
 /// Times each search of one model with these numbers of threads.
 fn searches<M>(
-    group: &mut BenchmarkGroup<'_, WallTime>,
+    (group, group_name): (&mut BenchmarkGroup<'_, WallTime>, &str),
     name: &str,
     threads: &[usize],
     explore: Explore<M>,
@@ -86,17 +101,22 @@ fn searches<M>(
         properties,
         fairness,
     } = build();
-    let exploration = explore(&model, &properties, &fairness, &Options::default());
-    let unique = exploration.progress.unique;
-    let kept = exploration.memory;
-    println!(
-        "{name}: {unique} states, {} bytes each; {} steps, {} bytes each",
-        kept.states / unique,
-        exploration.steps,
-        kept.steps / exploration.steps.max(1),
-    );
-    drop(exploration);
-    group.throughput(Throughput::Elements(unique as u64));
+    let unique = LazyCell::new(|| {
+        count(
+            name,
+            &explore(&model, &properties, &fairness, &Options::default()),
+        )
+    });
+    // Criterion needs the throughput in advance, but only a search that runs is worth a count.
+    let mut bench = |which: &str, threads: usize, search: &dyn Fn() -> usize| {
+        let id = format!("{name}, {which}");
+        if !selection::is_listing() && selection::matches(&format!("{group_name}/{id}/{threads}")) {
+            group.throughput(Throughput::Elements(*unique as u64));
+        }
+        group.bench_function(BenchmarkId::new(id, threads), |bencher| {
+            bencher.iter(|| assert_eq!(search(), *unique));
+        });
+    };
     let is_safety = |property: &&Property<M>| !property.condition.is_liveness();
     let is_over_states = |property: &&Property<M>| over_states(property);
     let states: Vec<_> = properties.iter().filter(is_over_states).cloned().collect();
@@ -107,13 +127,11 @@ fn searches<M>(
             ..Options::default()
         };
         let mut quorate = |which: &str, properties: &[Property<M>]| {
-            let id = BenchmarkId::new(format!("{name}, {which}"), threads);
-            group.bench_function(id, |bencher| {
-                bencher.iter(|| {
-                    let model = black_box(build().model);
-                    let exploration = explore(&model, properties, &fairness, &options);
-                    assert_eq!(exploration.progress.unique, unique);
-                });
+            bench(which, threads, &|| {
+                let model = black_box(build().model);
+                explore(&model, properties, &fairness, &options)
+                    .progress
+                    .unique
             });
         };
         quorate("quorate, state properties", &states);
@@ -127,13 +145,10 @@ fn searches<M>(
             ("stateright-bfs", StaterightSearch::BreadthFirst),
             ("stateright-dfs", StaterightSearch::DepthFirst),
         ] {
-            let id = BenchmarkId::new(format!("{name}, {which}"), threads);
-            group.bench_function(id, |bencher| {
-                bencher.iter(|| {
-                    let model = build().model;
-                    let exploration = check_with_stateright(model, &states, search, &options);
-                    assert_eq!(exploration.progress.unique, unique);
-                });
+            bench(which, threads, &|| {
+                check_with_stateright(build().model, &states, search, &options)
+                    .progress
+                    .unique
             });
         }
     }
@@ -173,18 +188,23 @@ fn group<'a>(criterion: &'a mut Criterion, name: &str) -> BenchmarkGroup<'a, Wal
 }
 
 fn small(criterion: &mut Criterion) {
-    let mut group = group(criterion, "two-phase-commit");
+    let name = "two-phase-commit";
+    let mut group = group(criterion, name);
     let two_crashes = instance("two-crashes");
-    searches(&mut group, "two-crashes", &[1, 2], system::explore, || {
-        system(&two_crashes)
-    });
+    searches(
+        (&mut group, name),
+        "two-crashes",
+        &[1, 2],
+        system::explore,
+        || system(&two_crashes),
+    );
     tlc(&mut group);
     let any_order = Parameters {
         requests: RequestOrder::Any,
         ..Parameters::default()
     };
     searches(
-        &mut group,
+        (&mut group, name),
         "any order in System",
         &[2],
         system::explore,
@@ -194,25 +214,34 @@ fn small(criterion: &mut Criterion) {
         framework: Framework::ActorModel,
         ..any_order
     };
-    searches(&mut group, "any order in ActorModel", &[2], explore, || {
-        actors(&in_actor_model)
-    });
+    searches(
+        (&mut group, name),
+        "any order in ActorModel",
+        &[2],
+        explore,
+        || actors(&in_actor_model),
+    );
     group.finish();
 }
 
 fn large(criterion: &mut Criterion) {
-    let mut group = group(criterion, "large");
+    let name = "large";
+    let mut group = group(criterion, name);
     let large = instance("large");
     searches(
-        &mut group,
+        (&mut group, name),
         "two-phase-commit large",
         &[2],
         system::explore,
         || system(&large),
     );
-    searches(&mut group, "Gray and Lamport, 8", &[2], explore, || {
-        gray_lamport(8)
-    });
+    searches(
+        (&mut group, name),
+        "Gray and Lamport, 8",
+        &[2],
+        explore,
+        || gray_lamport(8),
+    );
     group.finish();
 }
 

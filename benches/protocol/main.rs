@@ -1,10 +1,20 @@
 //! How fast the protocols are by themselves: messages by function call, one thread, no disk.
 
-use criterion::{criterion_group, criterion_main};
+use std::time::Duration;
+
+use criterion::{Criterion, criterion_group, criterion_main};
 
 mod paxos;
 mod raft;
 mod replicas;
+mod two_phase_commit;
 
-criterion_group!(benches, paxos::decrees, raft::commands);
+criterion_group! {
+    name = benches;
+    // An iteration takes microseconds, so these times suffice. Flags override them.
+    config = Criterion::default()
+        .warm_up_time(Duration::from_secs(1))
+        .measurement_time(Duration::from_secs(2));
+    targets = paxos::decrees, raft::commands, two_phase_commit::transactions
+}
 criterion_main!(benches);
