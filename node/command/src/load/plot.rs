@@ -40,9 +40,11 @@ pub fn plot_to_string(measured: &[Measured], title: &str) -> Result<String, Box<
 fn draw(measured: &[Measured], title: &str, svg: SVGBackend<'_>) -> Result<(), Box<dyn Error>> {
     let range = |values: &mut dyn Iterator<Item = f64>| {
         let values: Vec<f64> = values.filter(|value| *value > 0.0).collect();
-        let least = values.iter().copied().reduce(f64::min);
-        let most = values.iter().copied().reduce(f64::max);
-        Some(least? / 1.5..most? * 1.5)
+        let least = values.iter().copied().reduce(f64::min)?;
+        let most = values.iter().copied().reduce(f64::max)?;
+        // A logarithmic axis gets labels only if it contains a power of ten.
+        let margin = (10.0 * least / most).sqrt().max(1.5);
+        Some(least / margin..most * margin)
     };
     let nothing = "nothing was measured";
     let throughput = range(&mut measured.iter().map(|point| point.operations_per_second));
