@@ -40,10 +40,10 @@ fn recycled_space_is_used_again_and_its_old_records_never_return() {
     // This record must not keep the space after it from being recycled.
     store.write(batch(TWO, [1])).unwrap();
     for round in 0..60 {
-        // Frames of equal length put old headers where new ones are expected.
-        let numbers = round..round + 1 + round / 40;
-        for _ in 0..5 {
-            store.write(batch(ONE, 0..20)).unwrap();
+        // Short frames of several lengths often end where an old one begins.
+        let numbers = round..round + 1;
+        for _ in 0..10 {
+            store.write(batch(ONE, 0..round % 3)).unwrap();
         }
         store.write(replacement(numbers.clone())).unwrap();
         let (reopened, _) = killed(&drive).open(&identity()).unwrap();
@@ -187,6 +187,20 @@ fn conversions_keep_all_records_and_opening_converts_nothing() {
         assert_eq!(formats(Store::add_log_file(path, 8192)), (2, 4));
     }
     append(path, 4);
+}
+
+#[test]
+fn the_records_that_fill_reserved_places_survive_a_downgrade() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = Store::create(directory.path(), &identity(), 0).unwrap();
+    let mut filled = batch(ONE, [9]);
+    filled.reserve(ONE, 1);
+    filled.extend(batch(ONE, [1]));
+    (filled.fill::<TwoPhaseCommit>(ONE, &[record(0)], |_| None)).unwrap();
+    store.write(filled).unwrap();
+    drop(store);
+    Store::remove_log_file(directory.path()).unwrap();
+    append(directory.path(), 2);
 }
 
 #[test]

@@ -220,8 +220,13 @@ fn that_a_write_was_interrupted_is_reported() {
 /// A store that was closed, and its records.
 fn closed(disk: Drive) -> (Drive, [Vec<Record>; 2]) {
     write_history(&disk);
-    disk.open(&identity()).unwrap().0.close().unwrap();
-    (disk, history().1.pop().expect("there are states"))
+    // The history ends with a replacement, which leaves little in a log file.
+    let (mut store, _) = disk.open(&identity()).unwrap();
+    store.write(batch(ONE, 1000..1300)).unwrap();
+    store.close().unwrap();
+    let mut records = history().1.pop().expect("there are states");
+    records[0].extend((1000..1300).map(record));
+    (disk, records)
 }
 
 /// Opens files that are not what was written: they must be refused, or say the same.

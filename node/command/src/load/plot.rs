@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::fs;
 use std::path::Path;
 
 use plotters::prelude::{
     ChartBuilder, Circle, IntoDrawingArea, IntoLogRange, LineSeries, PathElement, SVGBackend,
+    SeriesLabelPosition,
 };
 use plotters::style::{Color, Palette, Palette99, WHITE};
 
@@ -21,11 +23,28 @@ const SIZE: (u32, u32) = (960, 600);
 ///
 /// If the file cannot be written, or nothing was measured.
 pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<dyn Error>> {
+    Ok(fs::write(file, plot_to_string(measured, title)?)?)
+}
+
+/// The picture of [`plot`], as an `<svg>` element.
+///
+/// # Errors
+///
+/// If nothing was measured.
+pub fn plot_to_string(measured: &[Measured], title: &str) -> Result<String, Box<dyn Error>> {
+    let mut svg = String::new();
+    draw(measured, title, SVGBackend::with_string(&mut svg, SIZE))?;
+    Ok(svg)
+}
+
+fn draw(measured: &[Measured], title: &str, svg: SVGBackend<'_>) -> Result<(), Box<dyn Error>> {
     let range = |values: &mut dyn Iterator<Item = f64>| {
         let values: Vec<f64> = values.filter(|value| *value > 0.0).collect();
-        let least = values.iter().copied().reduce(f64::min);
-        let most = values.iter().copied().reduce(f64::max);
-        Some(least? / 1.5..most? * 1.5)
+        let least = values.iter().copied().reduce(f64::min)?;
+        let most = values.iter().copied().reduce(f64::max)?;
+        // A logarithmic axis gets labels only if it contains a power of ten.
+        let margin = (10.0 * least / most).sqrt().max(1.5);
+        Some(least / margin..most * margin)
     };
     let nothing = "nothing was measured";
     let throughput = range(&mut measured.iter().map(|point| point.operations_per_second));
@@ -38,7 +57,7 @@ pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<d
         line.push(point);
     }
 
-    let area = SVGBackend::new(file, SIZE).into_drawing_area();
+    let area = svg.into_drawing_area();
     area.fill(&WHITE)?;
     let mut chart = ChartBuilder::on(&area)
         .caption(title, ("sans-serif", 20))
@@ -51,6 +70,7 @@ pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<d
         )?;
     chart
         .configure_mesh()
+        .label_style(("sans-serif", 16))
         .x_desc("throughput (operations per second)")
         .y_desc("latency (ms): median (thick) and 99th percentile (thin)")
         .draw()?;
@@ -72,6 +92,9 @@ pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<d
     }
     chart
         .configure_series_labels()
+        // By Little's law, a closed loop cannot have both a low throughput and a low latency.
+        .position(SeriesLabelPosition::LowerLeft)
+        .label_font(("sans-serif", 16))
         .background_style(WHITE.mix(0.8))
         .draw()?;
     area.present()?;
