@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::Path;
 
-use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate::two_phase_commit::{Record, TwoPhaseCommit};
 use quorate_node::storage::{
-    Batch, Disk, Error, FILE_NAME, ForgetfulDisk, LOG_FILE_NAME, MARK_FILE_NAME, Store, Survives,
+    Batch, Blobs, Disk, Error, FILE_NAME, ForgetfulDisk, LOG_FILE_NAME, MARK_FILE_NAME, Store,
+    Survives,
 };
 
 use crate::drive::Drive;
@@ -109,6 +110,25 @@ fn damage_to_the_last_commit_of_the_tables_loses_no_batch_in_new_space() {
         }
     }
     assert!(opened > 0, "redb has rolled no commit back");
+}
+
+#[test]
+fn a_disk_error_while_shrinking_loses_no_later_write() {
+    for operations in 0.. {
+        let drive = Drive::with_log();
+        let mut store = drive.create(&identity(), 4096).unwrap();
+        store.write(batch(ONE, [1])).unwrap();
+        let before = drive.tables.operations();
+        drive.tables.fail_after(operations);
+        Blobs::<Record>::new(&store, Vec::new(), |_, _| {}).shrink();
+        let has_failed = drive.tables.operations() - before > operations;
+        let acknowledged = 1 + u64::from(store.write(batch(ONE, [2])).is_ok());
+        let (_, recovery) = killed(&drive).open(&identity()).unwrap();
+        assert!(recovery.records >= acknowledged, "after {operations}");
+        if !has_failed {
+            break;
+        }
+    }
 }
 
 #[test]

@@ -57,6 +57,8 @@ struct State {
     /// Its `synced` is the current end of the log.
     layout: Layout,
     summary: Summary,
+    /// Whether a change of the layout has failed. A restart may then find either layout.
+    has_failed: bool,
 }
 
 /// One thread may append while others read and recycle.
@@ -131,7 +133,11 @@ impl Log {
             integrity,
             reading: Mutex::default(),
             resizing: Mutex::default(),
-            state: Mutex::new(State { layout, summary }),
+            state: Mutex::new(State {
+                layout,
+                summary,
+                has_failed: false,
+            }),
         }
     }
 
@@ -153,15 +159,23 @@ impl Log {
         }
     }
 
+    fn layout(&self) -> Result<Layout, Error> {
+        let state = lock(&self.state);
+        match state.has_failed {
+            true => Err(Error::Stopped),
+            false => Ok(state.layout.clone()),
+        }
+    }
+
     /// Appends one frame, and syncs it.
     pub(super) fn append(&self, database: &Database, entries: Vec<Entry>) -> Result<(), Error> {
         // Recycling does not move the positions from the end of the log to its limit.
-        let mut layout = lock(&self.state).layout.clone();
+        let mut layout = self.layout()?;
         let frame = frame::encode(layout.salt, layout.synced, &entries)?;
         let positions = layout.synced..layout.synced + frame.len() as u64;
         if positions.end > layout.segments.limit() {
             self.grow(database, positions.end)?;
-            layout = lock(&self.state).layout.clone();
+            layout = self.layout()?;
         }
         let mut rest = &frame[..];
         for offsets in layout.segments.locate(positions.clone()) {
@@ -207,11 +221,12 @@ impl Log {
         change: impl FnOnce(&WriteTransaction, &mut Segments) -> Result<(), Error>,
     ) -> Result<(), Error> {
         let _resizing = lock(&self.resizing);
-        let mut layout = lock(&self.state).layout.clone();
-        tables::commit_twice(database, |transaction| {
+        let mut layout = self.layout()?;
+        let committed = tables::commit_twice(database, |transaction| {
             change(transaction, &mut layout.segments)?;
             tables::put(transaction, LOG_KEY, &layout)
-        })?;
+        });
+        committed.inspect_err(|_| lock(&self.state).has_failed = true)?;
         lock(&self.state).layout.segments = layout.segments;
         Ok(())
     }
