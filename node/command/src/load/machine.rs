@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display};
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, Seek, Write};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ const BYTES: usize = 4096;
 pub struct Disk {
     /// The kind of file system, as the system names it.
     pub file_system: String,
-    /// How often 4 KiB at the end of a file can be written and synced, one after the other.
+    /// How often 4 KiB of preallocated space can be written and synced, one after the other.
     pub syncs_per_second: f64,
 }
 
@@ -38,6 +38,10 @@ impl Disk {
         }
         let path = directory.join("sync");
         let mut file = File::create(&path)?;
+        // Like a node's log file. Appending is slower, so it would be no limit.
+        (0..SYNCS).try_for_each(|_| file.write_all(&[0; BYTES]))?;
+        file.sync_all()?;
+        file.rewind()?;
         let begin = Instant::now();
         for _ in 0..SYNCS {
             file.write_all(&[0; BYTES])?;
