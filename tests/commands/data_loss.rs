@@ -161,6 +161,7 @@ fn a_node_refuses_to_start_after_damage_to_its_last_commit() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn a_checkpoint_that_reads_a_damaged_record_stops_the_node() {
     let cluster = Cluster::made(&["--protocol", "paxos", "--nodes", "1"]);
     let mut node = cluster.start(0);

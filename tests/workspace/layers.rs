@@ -54,7 +54,7 @@ fn forbidden_paths(path: &Path, allowed: &[&str]) -> Vec<String> {
     let is_forbidden = |line: &&str| {
         let mut paths = line.split("crate::").skip(1);
         !line.starts_with("//")
-            && paths.any(|path| !allowed.contains(&path.split([':', ';']).next().unwrap()))
+            && paths.any(|path| !allowed.contains(&path.split([':', ';', ')']).next().unwrap()))
     };
     let text = fs::read_to_string(path).unwrap();
     let lines = text.lines().take_while(|line| *line != "mod tests {");

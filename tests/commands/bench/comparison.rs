@@ -77,6 +77,7 @@ fn delays_of_models() -> [(&'static str, &'static str, usize); 8] {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn an_operation_takes_at_least_the_message_delays_that_the_models_count() {
     let rows = Site::new().rows("--protocol raft,paxos,2pc,3pc --delay-ms 20 --rounds 1");
     let expected = delays_of_models();
@@ -92,6 +93,7 @@ fn an_operation_takes_at_least_the_message_delays_that_the_models_count() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_median_of_two_rounds_lies_halfway_between_them() {
     for row in Site::new().rows("--protocol crdt --nodes 1 --rounds 2") {
         assert_eq!(row["rounds"], 2);

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::{Site, json_lines, number};
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn a_run_is_compared_with_a_saved_baseline_and_warns_of_other_conditions() {
     let site = Site::new();
     let rows = site.rows("--nodes 1 --rounds 1 --save-baseline base");

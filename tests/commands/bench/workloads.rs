@@ -46,6 +46,7 @@ async fn an_open_loop_counts_the_time_that_an_operation_waits_for_a_client() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn a_rate_that_the_cluster_cannot_reach_causes_a_warning() {
     let (_, errors) = Site::new().run("--nodes 1 --rate 1000000000");
     assert!(
@@ -92,6 +93,7 @@ fn a_skewed_load_of_reads_first_writes_every_key_and_then_reads_mostly_the_first
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn each_service_runs_a_mix_on_a_hot_key() {
     let flags = "--read-percent 50 --skew 10 --clients 8 --rounds 1";
     let rows = Site::new().rows(&format!(

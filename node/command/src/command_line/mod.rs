@@ -252,7 +252,7 @@ enum Command {
         #[command(flatten)]
         cluster: recover::Replacement,
     },
-    /// Convert a stopped node's store to the faster format 4, or back.
+    /// Convert a stopped node's store to format 4, or back.
     ///
     /// New stores have format 4, which releases up to 20210d0 refuse.
     ///
