@@ -86,9 +86,18 @@ fn rescue_stranded(run: &Run, healed: ProcessSet) {
             .get(&node)
             .is_none_or(|it| it.address(other) == roster.address(other))
     };
+    // A node does not dial a member unless it knows that the member has joined.
+    let has_missed_join = |node: ProcessId, peer: ProcessId| {
+        let own = monitor.rosters.get(&node);
+        node != peer && roster.disk(peer).is_some() && own.is_some_and(|it| it.disk(peer).is_none())
+    };
     for node in healed.iter() {
-        let can_tell =
-            |peer: ProcessId| knows(node, peer) && knows(peer, peer) && knows(peer, node);
+        let can_tell = |peer: ProcessId| {
+            knows(node, peer)
+                && knows(peer, peer)
+                && knows(peer, node)
+                && !has_missed_join(node, peer)
+        };
         if !healed.iter().any(can_tell) {
             tracing::warn!("node {} is restarted with a current roster file", node.0);
             count(Event::Stranded);
