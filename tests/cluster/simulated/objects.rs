@@ -18,6 +18,9 @@ use crate::objects::{BUGS, Bug, Faulty, Kind, Start, exercise, run_at};
 struct SimulatedNodes {
     cluster: Rc<Cluster>,
     has_ended: Cell<bool>,
+    /// Whether a node also restarts in each round. A round's registers are new, so a clock that
+    /// restarts between rounds does no harm.
+    restarts_in_rounds: bool,
 }
 
 impl Faulty for SimulatedNodes {
@@ -38,7 +41,13 @@ impl Faulty for SimulatedNodes {
         };
         let clients = async {
             while !self.has_ended.get() {
-                work().await;
+                let restart = async {
+                    if self.restarts_in_rounds {
+                        sleep(Duration::from_millis(fastrand::u64(50..250))).await;
+                        harness::kill(fastrand::u16(..self.cluster.addresses.len() as u16));
+                    }
+                };
+                join(work(), restart).await;
                 sleep(Duration::from_millis(500)).await;
             }
         };
@@ -47,7 +56,7 @@ impl Faulty for SimulatedNodes {
     }
 }
 
-fn run(seed: u64, kind: Kind, bug: Bug) -> Result<String, Failure> {
+fn run(seed: u64, kind: Kind, bug: Bug, restarts_in_rounds: bool) -> Result<String, Failure> {
     // The plans of the ledger never destroy a node's data.
     let plan = Plan::new(seed, Protocol::TwoPhaseCommit);
     let (sender, receiver) = std::sync::mpsc::channel();
@@ -65,7 +74,17 @@ fn run(seed: u64, kind: Kind, bug: Bug) -> Result<String, Failure> {
             })
         });
         let has_ended = Cell::new(false);
-        sender.send(exercise(kind, SimulatedNodes { cluster, has_ended }).await)
+        sender.send(
+            exercise(
+                kind,
+                SimulatedNodes {
+                    cluster,
+                    has_ended,
+                    restarts_in_rounds,
+                },
+            )
+            .await,
+        )
     });
     match outcome.violations.is_empty() {
         true => receiver.recv().unwrap(),
@@ -81,13 +100,14 @@ pub fn trials() -> impl Iterator<Item = Trial> {
         Trial::test(
             format!("the simulation finds {bug:?} in objects of kind {kind:?}"),
             move || {
+                let restarts_in_rounds = bug == Bug::ClockRestarts;
                 let seed = first_seed(|seed| {
-                    let failure = run(seed, kind, bug).err()?;
+                    let failure = run(seed, kind, bug, restarts_in_rounds).err()?;
                     bug.violations(kind)
                         .contains(&failure.violation?)
                         .then(|| failure.to_string())
                 })?;
-                Ok(run(seed, kind, Bug::None).map(drop)?)
+                Ok(run(seed, kind, Bug::None, restarts_in_rounds).map(drop)?)
             },
         )
     })
