@@ -62,8 +62,8 @@ pub fn read(store: &Store) -> [Vec<Record>; 2] {
 /// What is written, a batch at a time, and what is read back when so many batches are.
 fn history() -> (Vec<Batch>, Vec<[Vec<Record>; 2]>) {
     let mut replaced = Batch::new();
-    let anew = replaced.replace::<TwoPhaseCommit>(ONE, &durable([5, 6]));
-    anew.expect("it can be encoded");
+    let replacement = replaced.replace::<TwoPhaseCommit>(ONE, &durable([5, 6]));
+    replacement.expect("it can be encoded");
     replaced.extend(batch(TWO, [13]));
     let mut both = batch(ONE, [4]);
     both.extend(batch(TWO, [11, 12]));
@@ -451,8 +451,8 @@ fn room_that_is_set_aside_is_neither_given_back_nor_more_taken_while_there_is_en
                 assert_length(round);
             }
             let mut replaced = Batch::new();
-            let anew = replaced.replace::<TwoPhaseCommit>(TWO, &durable([round]));
-            anew.expect("it can be encoded");
+            let replacement = replaced.replace::<TwoPhaseCommit>(TWO, &durable([round]));
+            replacement.expect("it can be encoded");
             store.write(replaced).expect("there is room");
             for number in 0..20 {
                 store.write(batch(ONE, [number])).expect("there is room");
@@ -631,13 +631,17 @@ fn a_log_that_is_replaced_has_the_fewest_records_of_the_same_fold() {
         store.write(all).expect("there is room");
         let long = store.bytes(ONE).expect("it can be read");
         // What stands before it in the same batch is replaced, too; another's is not.
-        let mut anew = batch(ONE, 200..300);
-        anew.extend(batch(TWO, [11]));
-        let bytes = anew.bytes();
-        anew.replace::<TwoPhaseCommit>(ONE, &written)
+        let mut replacement = batch(ONE, 200..300);
+        replacement.extend(batch(TWO, [11]));
+        let bytes = replacement.bytes();
+        replacement
+            .replace::<TwoPhaseCommit>(ONE, &written)
             .expect("it can be encoded");
-        assert!(anew.bytes() < bytes, "what is replaced is not written");
-        store.write(anew).expect("there is room");
+        assert!(
+            replacement.bytes() < bytes,
+            "what is replaced is not written"
+        );
+        store.write(replacement).expect("there is room");
         assert_eq!(read(&store)[1], [record(11)]);
         assert_eq!(read(&store)[0], [last]);
         // Numbers go on, so that what comes behind is in order.
