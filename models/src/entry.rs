@@ -6,6 +6,7 @@ pub use quorate_system::entry::*;
 
 use crate::framework::Framework;
 use crate::mutant::{Mutant, Mutated};
+use crate::system::Environment;
 
 /// The mutants, for lists.
 pub fn summaries<R: Copy, P: Protocol>(
@@ -49,4 +50,25 @@ where
         Some(mutant) => mutant.bug.put_into(&protocol),
         None => Mutated::of(protocol(None)),
     }
+}
+
+/// The assumption of a model whose liveness needs a synchronous system.
+pub(crate) const ACCURATE: &str = "--timers accurate";
+
+/// The choices of `--liveness` for a protocol that needs partial synchrony, with its `own` flags.
+/// The first has short FIFO links, because liveness needs every state.
+pub(crate) fn liveness_choices(
+    environment: &Environment,
+    symmetry: bool,
+    own: &str,
+) -> Vec<String> {
+    let symmetry = if symmetry { "--symmetry false" } else { "" };
+    let links = match environment.link_max {
+        0 => "--network fifo --link-max 1",
+        _ => "",
+    };
+    let choice = |links| {
+        format!("--stabilises true --timers campaigns-asynchronous {own} {symmetry} {links}")
+    };
+    vec![choice(links), choice("")]
 }

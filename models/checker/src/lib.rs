@@ -123,6 +123,8 @@ pub use search::stateright_engine::{StaterightSearch, check_with_stateright};
 pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
 #[doc(hidden)]
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
+#[doc(hidden)]
+pub use {reports::facts, search::memory_limit::MemoryLimit};
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {

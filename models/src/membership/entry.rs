@@ -8,7 +8,7 @@ use quorate_checker::presentation::Presentation;
 use super::model;
 use super::mutants::{Bug, MUTANTS};
 use super::parameters::{Parameters, instances};
-use crate::entry::{in_system, mutant, summaries};
+use crate::entry::{in_system, liveness_choices, mutant, summaries};
 use crate::framework::Framework;
 
 /// The models of Raft's membership changes.
@@ -45,6 +45,14 @@ impl Family for MembershipEntry {
 
     fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
         of(parameters.clone(), None)
+    }
+
+    fn liveness_assumptions(parameters: &Parameters) -> Vec<String> {
+        liveness_choices(
+            &parameters.environment,
+            false,
+            "--terms-left 5 --heartbeats true",
+        )
     }
 
     fn mutants() -> Vec<MutantSummary> {

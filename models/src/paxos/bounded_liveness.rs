@@ -5,11 +5,11 @@
 //! of them is what one ballot brings. `specs/Paxos.tla` has the same claims.
 
 use quorate::paxos::State;
-use quorate_checker::{Condition, Fairness, Property};
+use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
 
 use super::Model;
 use super::application::Clients;
-use super::liveness::{waiting_process, waits};
+use super::liveness::{progress, waiting_process, waits};
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
 use crate::system::scoped::without_network;
@@ -82,6 +82,27 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
         fairness.push(System::recoveries());
     }
     fairness
+}
+
+/// Reserves ballots for the time after stabilisation, and adds the property of progress under
+/// partial synchrony. The model has all ballots, and `unstable` has those for the time before.
+pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
+    let clients = Clients(unstable.clone());
+    (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));
+    checked.model.liveness_begins_at_stabilisation();
+    let is_at_bound = |model: &Model<P>, state: &SystemState<P, Clients>| {
+        let mut live = state.live();
+        live.any(|(id, it)| model.application().is_out_of_ballots(id, it))
+            || model.is_held_up(state)
+    };
+    (checked.properties).push(progress(unstable).bounded(is_at_bound));
+    checked.fairness = fairness(unstable);
+    for assumption in &mut checked.fairness {
+        // Accurate timers fire only when the system is idle, so one can disable another repeatedly.
+        if assumption.name == Model::<P>::timers().name {
+            assumption.strength = Strength::Strong;
+        }
+    }
 }
 
 /// Whether a proposer that crashes again and again is left with a ballot.

@@ -13,7 +13,7 @@ use serde::Serialize;
 
 use super::abstraction::Mapping;
 use super::ballots::ballots;
-use super::bounded_liveness::ALL_LEARN;
+use super::bounded_liveness::{ALL_LEARN, reserve_ballots};
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::Unbounded;
 use super::mutants::{MUTANTS, unmutated};
@@ -22,7 +22,9 @@ use super::properties::{AnyPaxos, CHOSEN_ONCE, PROMISES_GROW};
 use super::{Model, model, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::cost;
-use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
+use crate::entry::{
+    in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, mutant, summaries,
+};
 use crate::framework::Framework;
 use crate::refinable::{HasAbstraction, Refinable, Refinement, Restarts};
 use crate::system::Timers;
@@ -124,6 +126,9 @@ pub(crate) struct Added {
     /// Before stabilisation, retry only while fewer distinct ballots are stored or in flight (0: no limit)
     #[arg(long, value_name = "COUNT")]
     live_ballots: u8,
+    /// Additional ballots allowed after the system stabilises
+    #[arg(long, value_name = "COUNT")]
+    ballots_left: u8,
 }
 
 impl HasAbstraction for PaxosEntry {
@@ -150,6 +155,7 @@ impl HasAbstraction for PaxosEntry {
             refinement,
             restarts,
             live_ballots,
+            ballots_left,
         } = &parameters.added;
         let environment = &parameters.environment;
         let is_unstable = environment.stabilises && environment.timers != Timers::Accurate;
@@ -160,10 +166,30 @@ impl HasAbstraction for PaxosEntry {
                     .into(),
             );
         }
-        let has_liveness = parameters.is_unbounded() || parameters.proposers == 1;
+        let is_bounded_system =
+            !parameters.is_unbounded() && parameters.framework == Framework::System;
+        if *ballots_left > 0 && !(is_unstable && is_bounded_system) {
+            return Err(
+                "--ballots-left needs --stabilises, --ballots 1 or more, and --framework system"
+                    .into(),
+            );
+        }
+        let has_liveness =
+            parameters.is_unbounded() || parameters.proposers == 1 || *ballots_left > 0;
         restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
         refinement.validate(parameters.framework, parameters.symmetry)?;
         refinement.validate_quorums(parameters.acceptors, parameters.is_unbounded())
+    }
+
+    fn refined_assumptions(parameters: &Refinable<Self>) -> Vec<String> {
+        let proposers = u64::from(parameters.proposers);
+        // After stabilisation, each proposer may need several rounds to pass the highest ballot.
+        let (ballots, left) = (parameters.ballots.max(proposers), 4 * proposers);
+        let own = match parameters.is_unbounded() {
+            true => "--inquiries true".to_owned(),
+            false => format!("--ballots {ballots} --ballots-left {left} --inquiries true"),
+        };
+        liveness_choices(&parameters.environment, parameters.symmetry, &own)
     }
 
     fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
@@ -202,10 +228,17 @@ where
     }
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
-        let mut checked = model(&parameters, protocol(&parameters));
+        let mut all = parameters.released.clone();
+        all.ballots = all
+            .ballots
+            .saturating_add(parameters.added.ballots_left.into());
+        let mut checked = model(&all, protocol(&all));
+        if parameters.added.ballots_left > 0 {
+            reserve_ballots(&mut checked, &parameters);
+        }
         parameters.added.restarts.apply(&mut checked.model);
         if parameters.added.refinement.refinement {
-            refine(&mut checked, Box::new(Mapping::new(&parameters)));
+            refine(&mut checked, Box::new(Mapping::new(&all)));
         }
         checked
     })

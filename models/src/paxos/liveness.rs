@@ -39,11 +39,7 @@ pub const PROGRESS_OF_LEADER: &str =
 
 /// The claims that apply under these parameters.
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
-    let environment = &parameters.environment;
-    let cases = usize::from(parameters.proposers + parameters.learners);
-    let goal =
-        |model: &Model<P>, state: &ModelState<P>, case| !waits(state, waiting_process(model, case));
-    let mut properties = vec![
+    let properties = [
         Property::holds(AGREEMENT, scoped::views(All, agree)),
         Property::holds(VALIDITY, scoped::views(All, is_valid)),
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
@@ -52,7 +48,17 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
             "a value is learned",
             scoped::views(Any, |_: &Model<P>, view| !view.chosen.is_empty()),
         ),
+        progress(parameters),
     ];
+    properties.map(on_classes).into()
+}
+
+/// The liveness property that the timers of these parameters allow.
+pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P>> {
+    let environment = &parameters.environment;
+    let cases = usize::from(parameters.proposers + parameters.learners);
+    let goal =
+        |model: &Model<P>, state: &ModelState<P>, case| !waits(state, waiting_process(model, case));
     if !environment.stabilises && environment.timers != Timers::Accurate {
         let decides = Condition::leads_to(
             cases,
@@ -66,9 +72,9 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
             expected: parameters.proposers == 1,
             ..Property::holds(LIVELOCK, decides)
         };
-        properties.push(without_network(livelock).bounded(Model::is_held_up));
+        without_network(livelock).bounded(Model::is_held_up)
     } else if environment.campaigns == Campaigns::InTurn {
-        properties.push(without_network(Property::holds(
+        without_network(Property::holds(
             PROGRESS,
             Condition::leads_to(
                 cases,
@@ -80,9 +86,9 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
                 },
                 goal,
             ),
-        )));
+        ))
     } else {
-        properties.push(without_network(Property::holds(
+        without_network(Property::holds(
             PROGRESS_OF_LEADER,
             Condition::leads_to(
                 cases,
@@ -100,9 +106,8 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
                     !leads(state) || !follows(model, state, process) || !waits(state, process)
                 },
             ),
-        )));
+        ))
     }
-    properties.into_iter().map(on_classes).collect()
 }
 
 /// The fairness assumptions of these claims.

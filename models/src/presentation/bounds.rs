@@ -31,7 +31,7 @@ const PROCESSES: [Count; 4] = [
     ("members", "member", "members"),
 ];
 
-const OTHER: [Count; 10] = [
+const OTHER: [Count; 11] = [
     ("learners", "learner", "learners"),
     ("writers", "writer", "writers"),
     ("readers", "reader", "readers"),
@@ -45,6 +45,11 @@ const OTHER: [Count; 10] = [
         "terms_left",
         "more term after faults end",
         "more terms after faults end",
+    ),
+    (
+        "ballots_left",
+        "more ballot after faults end",
+        "more ballots after faults end",
     ),
 ];
 

@@ -38,6 +38,7 @@ pub(crate) fn title(name: &str) -> &str {
 fn with(headlines: Vec<Headline>) -> Presentation {
     let mut presentation = Presentation::default();
     presentation.titles = TITLES.as_str();
+    presentation.reasons = include_str!("reasons.txt");
     presentation.headlines = headlines;
     presentation.bounds = bounds::of_instance;
     presentation.largest_bounds = Some(bounds::briefly);

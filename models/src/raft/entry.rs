@@ -20,7 +20,9 @@ use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
 use super::{Model, batches, model, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants};
-use crate::entry::{in_actor_system, in_quotient, in_system_or_orbits, mutant, summaries};
+use crate::entry::{
+    in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, mutant, summaries,
+};
 use crate::framework::Framework;
 use crate::refinable::{HasAbstraction, Refinable, Refinement, Restarts};
 use crate::system::refinement::refine;
@@ -195,6 +197,15 @@ impl HasAbstraction for RaftEntry {
         restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
         refinement.validate(parameters.framework, parameters.symmetry)?;
         refinement.validate_quorums(parameters.servers, parameters.is_unbounded())
+    }
+
+    fn refined_assumptions(parameters: &Refinable<Self>) -> Vec<String> {
+        // Each server may campaign once in vain.
+        let own = format!(
+            "--terms-left {} --heartbeats true",
+            parameters.servers.saturating_add(1)
+        );
+        liveness_choices(&parameters.environment, parameters.symmetry, &own)
     }
 
     fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {

@@ -30,6 +30,9 @@ pub(crate) trait HasAbstraction: Family<Parameters: Default> + Sized {
     /// Refuses the parameters that conflict with the added ones.
     fn validate_added(parameters: &Refinable<Self>) -> Result<(), String>;
 
+    /// [`Family::liveness_assumptions`], with the added flags.
+    fn refined_assumptions(parameters: &Refinable<Self>) -> Vec<String>;
+
     fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel>;
 
     fn refined_mutant(
@@ -73,6 +76,10 @@ impl<F: HasAbstraction> Family for Refined<F> {
 
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
         F::refined_model(parameters.clone())
+    }
+
+    fn liveness_assumptions(parameters: &Self::Parameters) -> Vec<String> {
+        F::refined_assumptions(parameters)
     }
 
     fn tables(checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {

@@ -13,7 +13,7 @@ use super::object::Object;
 use super::scenario::Scenario;
 use super::{Replicated, atlas_table, claims};
 use crate::adversary::Attack;
-use crate::entry::in_system;
+use crate::entry::{ACCURATE, in_system};
 
 pub use super::interface::{ModelParameters, Replication, Visitor};
 
@@ -108,6 +108,10 @@ impl<R: Replication> Family for ReplicationEntry<R> {
         let scenario = parameters.scenario().clone();
         let shown = R::show(parameters, None, ToCheck(scenario));
         shown.expect("the right protocol can be had with all parameters")
+    }
+
+    fn liveness_assumptions(_: &R::Parameters) -> Vec<String> {
+        vec![ACCURATE.to_owned()]
     }
 
     const TABULATES_REFUTED: bool = true;

@@ -17,7 +17,7 @@ use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::cost;
-use crate::entry::{in_actor_system, in_system, mutant, summaries};
+use crate::entry::{ACCURATE, in_actor_system, in_system, mutant, summaries};
 use crate::framework::Framework;
 use crate::mutant::Mutated;
 
@@ -87,6 +87,10 @@ impl Family for ThreePhaseCommitEntry {
             ],
         };
         vec![cost::table(&costs(Self::NAME, three)), comparison.table()]
+    }
+
+    fn liveness_assumptions(_: &Parameters) -> Vec<String> {
+        vec![ACCURATE.to_owned()]
     }
 
     fn mutants() -> Vec<MutantSummary> {

@@ -111,6 +111,11 @@ impl HasAbstraction for TwoPhaseCommitEntry {
             .validate(parameters.framework, parameters.symmetry)
     }
 
+    fn refined_assumptions(_: &Refinable<Self>) -> Vec<String> {
+        let choices = ["--symmetry false", "--symmetry false --timers asynchronous"];
+        choices.map(str::to_owned).into()
+    }
+
     fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
         of(parameters, unmutated)
     }

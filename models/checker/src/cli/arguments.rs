@@ -10,8 +10,8 @@ use itertools::Itertools;
 use super::line::{CommandLine, Format};
 use super::shard::Shard;
 use super::syntax::{
-    ALLOWED_HOSTS, DEEP, FAIL_FAST, SEARCH, SHARD, STATERIGHT, STATES_MAX, STATES_MAX_FLAG, SWARM,
-    command, has_flag, is_refused, search_flags,
+    ALLOWED_HOSTS, DEEP, FAIL_FAST, LIVENESS, SEARCH, SHARD, STATERIGHT, STATES_MAX,
+    STATES_MAX_FLAG, SWARM, command, has_flag, is_refused, search_flags,
 };
 use crate::families::entry::{Entry, Subject, find};
 use crate::reports::listed::UsageError;
@@ -100,6 +100,12 @@ pub fn fails_fast(matches: &ArgMatches) -> bool {
 /// The value of `--search`.
 pub fn search(matches: &ArgMatches) -> Search {
     given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
+}
+
+/// Whether `--liveness` is given, before or after the model's name.
+pub fn wants_liveness(check: &ArgMatches) -> bool {
+    let after = check.subcommand().map(|(_, flags)| flags);
+    (std::iter::once(check).chain(after)).any(|flags| given(flags, LIVENESS) == Some(&true))
 }
 
 /// Whether `--deep` is given.

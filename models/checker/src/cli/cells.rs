@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering;
 
 use serde::Deserialize;
 
+use super::interrupt;
 use super::layout::{count, counted, paragraph, print};
 use super::line::{CommandLine, Format};
 use super::output::Printer;
@@ -17,6 +18,7 @@ use super::progress::{self, Watch};
 use super::{json, lanes, syntax};
 use crate::reports::listed::UsageError;
 use crate::reports::report::{CheckReport, Engine, Outcome};
+use crate::search::memory_limit::MemoryLimit;
 use crate::search::{FingerprintBits, Settings};
 
 /// The default limit on the states of a cell, with which `--deep` takes a night.
@@ -93,6 +95,9 @@ impl Cells {
             settings.options.threads,
             check,
             |(what, cell, checked)| {
+                if interrupt::is_set() {
+                    return ControlFlow::Break(());
+                }
                 match (&mut all, checked) {
                     (Ok(all), Ok(checked)) => {
                         progress::print_between(|| all.add(line, (&what, cell), checked, format))
@@ -148,6 +153,7 @@ impl Cells {
         }
         self.states += states;
         self.cut_short += usize::from(is_cut_short);
+        interrupt::note(outcome);
         self.outcomes.push(outcome);
     }
 
@@ -195,6 +201,8 @@ fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Opt
     {
         return None;
     }
+    // The processes share a container's memory.
+    let memory_max = (options.memory_max).min(MemoryLimit::share(usize::MAX, options.threads));
     let mut command = Command::new(std::env::current_exe().ok()?);
     command
         .args(["--format=json", "--threads=1"])
@@ -203,7 +211,7 @@ fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Opt
             syntax::STATES_MAX_FLAG,
             settings.states_max
         ))
-        .arg(format!("--memory={}", options.memory_max >> 20))
+        .arg(format!("--memory={}", (memory_max >> 20).max(1)))
         .args(
             options
                 .time_max

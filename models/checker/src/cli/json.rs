@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::layout::print;
+use super::output::why_expected;
 use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{
@@ -30,9 +31,11 @@ struct Titled<'a, T> {
     #[serde(flatten)]
     named: &'a T,
     title: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    why_expected: Option<String>,
 }
 
-/// The fields of [`CheckReport`], in their order.
+/// The fields of [`CheckReport`] in their order, and those that were added.
 #[derive(Serialize)]
 struct Check<'a> {
     model: &'a str,
@@ -54,6 +57,7 @@ struct Check<'a> {
     properties: Vec<Titled<'a, PropertyReport>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     unchecked: &'a [&'a str],
+    liveness_checked: bool,
     #[serde(flatten)]
     seeds: Option<Seeds>,
 }
@@ -78,10 +82,12 @@ fn titled<'a>(
     let fairness = report.fairness.iter().map(|named| Titled {
         named,
         title: presentation.title(named.name),
+        why_expected: None,
     });
     let properties = report.properties.iter().map(|named| Titled {
         named,
         title: presentation.title(named.name),
+        why_expected: why_expected(presentation, report, named),
     });
     Check {
         model: report.model,
@@ -98,6 +104,7 @@ fn titled<'a>(
         seconds: report.seconds,
         properties: properties.collect(),
         unchecked: &report.unchecked,
+        liveness_checked: report.decides_liveness(),
         seeds,
     }
 }

@@ -20,16 +20,19 @@ use crate::reports::report::{Engine, Outcome};
 use crate::reports::shown::Colours;
 use crate::search::limits::Limits;
 
+mod advice;
 mod arguments;
 mod cells;
 mod completions;
 mod coverage;
 mod export;
+mod interrupt;
 mod json;
 mod lanes;
 mod layout;
 mod line;
 mod list;
+mod liveness;
 mod merge;
 pub(crate) mod model_check;
 mod output;
@@ -85,7 +88,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
     let (session, format) = (Session::new(line, matches), arguments::format(matches));
     arguments::refuse_misplaced(matches)?;
     match matches.subcommand() {
-        None | Some(("check" | "mutants" | "simulate", _)) => session::stop_when_interrupted(),
+        None | Some(("check" | "mutants" | "simulate", _)) => interrupt::listen(),
         Some((command, _)) => arguments::refuse_search_flags(line, matches, command)?,
     }
     match matches.subcommand() {
@@ -97,6 +100,10 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
             let engine: Engine = arguments::last_given(check, "engine")
                 .copied()
                 .unwrap_or_default();
+            if arguments::wants_liveness(check) && engine != Engine::Quorate {
+                let why = "--liveness needs the default engine: omit --engine";
+                return Err(UsageError(why.to_owned()));
+            }
             let plan = Plan::of_command(line, check)?.in_tier(matches)?;
             session.check(
                 &plan.with_properties(&arguments::properties(check), engine)?,
@@ -124,7 +131,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
         Some((syntax::MERGE, flags)) if !line.adds(syntax::MERGE) => merge::run(flags, format),
         Some((syntax::EXPORT, _)) if !line.adds(syntax::EXPORT) => export::run(line, matches),
         Some((syntax::REPORT, _)) if !line.adds(syntax::REPORT) => {
-            session::stop_when_interrupted();
+            interrupt::listen();
             site::run(line, matches)
         }
         Some((syntax::COVERAGE, flags)) if syntax::offers_coverage(line) => {

@@ -10,6 +10,7 @@ use crate::families::entry::Entry;
 use crate::families::selection::Selection;
 use crate::families::swarm;
 use crate::properties::Strength;
+use crate::reports::facts;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{
     AddedTable, Cell, CheckReport, MutantReport, Outcome, PropertyReport,
@@ -131,16 +132,23 @@ impl<'a> Printer<'a> {
             };
             let title = self.presentation.title(property.name);
             let verdict = shown.words().to_string();
-            table.row([&verdict, kind(property), &format!("{title} [{instances}]")]);
+            let why = why_expected(&self.presentation, first, property);
+            let why = why.map_or(String::new(), |why| format!("\n{why}"));
+            table.row([
+                &verdict,
+                kind(property),
+                &format!("{title} [{instances}]{why}"),
+            ]);
         }
         print(&format!("Properties of {}:\n{table}\n", self.entry.name()));
     }
 
     /// The fairness assumptions of the liveness properties.
     pub fn fairness(&self, reports: &[CheckReport]) {
-        let sets = reports.iter().map(|report| &report.fairness).unique();
+        let live = || reports.iter().filter(|report| report.has_liveness());
+        let sets = live().map(|report| &report.fairness).unique();
         for set in sets.filter(|set| !set.is_empty()) {
-            let sharing = reports.iter().filter(|report| report.fairness == *set);
+            let sharing = live().filter(|report| report.fairness == *set);
             let scope = match reports.len() {
                 1 => String::new(),
                 _ => format!(" in {}", sharing.map(|report| &report.instance).join(", ")),
@@ -190,7 +198,8 @@ impl<'a> Printer<'a> {
         }
         for property in &report.properties {
             let is_unexpected = report.outcome_of(property) == Outcome::NotAsExpected;
-            if is_unexpected || has_evidence(property) && is_wanted(property) {
+            let is_explained = has_evidence(property) || property.holds == Some(false);
+            if is_unexpected || is_explained && is_wanted(property) {
                 self.finding(report, property);
             }
         }
@@ -200,6 +209,7 @@ impl<'a> Printer<'a> {
         let title = self.presentation.title(property.name);
         let verdict = Shown::of(report, property).words();
         paragraph(&format!("{title}: {verdict}"));
+        indented(why_expected(&self.presentation, report, property).as_slice());
         indented(&evidence(property));
         if let Some(address) = &property.address {
             self.link(&report.arguments(), address);
@@ -271,7 +281,6 @@ impl<'a> Printer<'a> {
             (_, None) => format!("undecided in {instance}: the search did not finish"),
         };
         paragraph(&format!("{title}: {result}"));
-        indented(&report.reason);
         match (&report.counterexample, &report.panic) {
             (Some(run), _) => indented(&run.narrated()),
             (None, Some(panic)) => indented(&panic.lines()),
@@ -280,6 +289,7 @@ impl<'a> Printer<'a> {
             }
             (None, None) => {}
         }
+        indented(&report.reason);
         if let Some(address) = &report.address {
             let changed = flags.map(|flags| format!(" --instance {instance} {flags}"));
             let changed = changed.unwrap_or_default();
@@ -311,10 +321,26 @@ pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
     }
 }
 
+/// The sentence on why a property is violated, if that is expected.
+pub fn why_expected(
+    presentation: &Presentation,
+    report: &CheckReport,
+    property: &PropertyReport,
+) -> Option<String> {
+    (Shown::of(report, property) == Shown::ViolatedAsExpected).then(|| {
+        let reason = presentation.reason(report.model, property.name);
+        reason.unwrap_or_else(|| "The model declares that this property fails.".to_owned())
+    })
+}
+
 /// The counterexample of a property, and the reason for its verdict.
 pub fn evidence(property: &PropertyReport) -> Vec<String> {
     let mut lines = match &property.counterexample {
         Some(run) if property.expected => run.narrated(),
+        Some(run) if property.reason.is_empty() => {
+            let state = facts::listed("Final state:", [run.final_state()]);
+            [run.actions(), state].concat()
+        }
         Some(run) => run.actions(),
         None if property.reason.is_empty() => vec![explanation(property).to_owned()],
         None => Vec::new(),
@@ -367,6 +393,7 @@ fn explanation(property: &PropertyReport) -> &'static str {
         (Some(true), true, _) => "The property is vacuously true: its trigger never occurs.",
         (Some(true), false, "sometimes" | "some step") => "This event should be unreachable.",
         (Some(true), false, _) => "A violation was expected, but there is none.",
+        _ if !property.expected => "No run reaches this event.",
         _ => "This event is unreachable. The instance is too small, or the protocol has a bug.",
     }
 }

@@ -7,6 +7,7 @@ use itertools::Itertools;
 
 use super::arguments;
 use super::line::CommandLine;
+use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find, no_flags};
 use crate::families::features::{Matrix, declared};
 use crate::families::instances::DEFAULT;
@@ -30,6 +31,8 @@ pub struct Plan<'a> {
     pub instances: Vec<Planned<'a>>,
     /// Whether it has all default instances of its models, with all their properties.
     pub is_whole: bool,
+    /// The flags that `--liveness` has added.
+    pub assumed: Option<FlagList>,
 }
 
 impl<'a> Plan<'a> {
@@ -59,6 +62,7 @@ impl<'a> Plan<'a> {
             _ => Ok(Self {
                 instances,
                 is_whole: name.is_none(),
+                assumed: None,
             }),
         }
     }
@@ -66,7 +70,13 @@ impl<'a> Plan<'a> {
     /// The plan of a `check` command. Its flags may come before or after the model's name.
     pub fn of_command(line: &CommandLine, check: &'a ArgMatches) -> Result<Self, UsageError> {
         let name = arguments::last_given::<String>(check, "instance").map(String::as_str);
+        let wants_liveness = arguments::wants_liveness(check);
         Ok(match check.subcommand() {
+            None if wants_liveness => {
+                let why = "--liveness needs a model; without it, `check` covers liveness in the \
+                           default instances";
+                return Err(UsageError(why.to_owned()));
+            }
             None => {
                 let mut models = line.models.to_vec();
                 for name in check.get_many::<String>("except").into_iter().flatten() {
@@ -77,21 +87,38 @@ impl<'a> Plan<'a> {
             }
             Some((model, flags)) => {
                 let entry = find(line.models, model)?;
-                let changed = arguments::has_parameters(entry, flags).then_some(DEFAULT);
-                match name.or(changed) {
+                let is_changed = wants_liveness || arguments::has_parameters(entry, flags);
+                match name.or(is_changed.then_some(DEFAULT)) {
                     None => Self::of_models(&[entry], None)?,
-                    Some(instance) => Self {
-                        instances: vec![Planned {
-                            entry,
-                            instance: instance.to_owned(),
-                            flags: flags.clone(),
-                            properties: None,
-                            is_cell: false,
-                        }],
-                        is_whole: false,
-                    },
+                    Some(instance) => Self::of_instance(entry, instance, flags, wants_liveness)?,
                 }
             }
+        })
+    }
+
+    fn of_instance(
+        entry: &'a dyn Entry,
+        instance: &str,
+        flags: &ArgMatches,
+        wants_liveness: bool,
+    ) -> Result<Self, UsageError> {
+        let assumed = wants_liveness.then(|| for_liveness(entry, instance, flags));
+        let assumed = assumed.transpose()?;
+        let flags = match &assumed {
+            Some(added) => FlagList::given(entry, flags).with(added).parsed(entry)?,
+            None => flags.clone(),
+        };
+        let planned = Planned {
+            entry,
+            instance: instance.to_owned(),
+            flags,
+            properties: None,
+            is_cell: false,
+        };
+        Ok(Self {
+            instances: vec![planned],
+            is_whole: false,
+            assumed,
         })
     }
 
@@ -101,7 +128,8 @@ impl<'a> Plan<'a> {
             return Ok(self);
         }
         if !self.is_whole {
-            let why = "--deep chooses the instances: omit --instance and all parameters";
+            let why =
+                "--deep chooses the instances: omit --instance, --liveness and all parameters";
             return Err(UsageError(why.to_owned()));
         }
         let by_model = self

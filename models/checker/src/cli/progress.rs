@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{HumanCount, MultiProgress, ProgressBar, ProgressStyle};
 
+use super::interrupt;
 use crate::properties::Progress;
 
 /// How often a plain line is written.
@@ -31,6 +32,7 @@ pub struct Watch {
     what: String,
     bar: Option<ProgressBar>,
     last_line: Mutex<Instant>,
+    samples: Mutex<Vec<Progress>>,
 }
 
 impl Watch {
@@ -48,11 +50,15 @@ impl Watch {
             what,
             bar,
             last_line: Mutex::new(Instant::now()),
+            samples: Mutex::default(),
         }
     }
 
     /// Shows how far the search has come.
     pub fn report(&self, progress: &Progress) {
+        if let Ok(mut samples) = self.samples.lock() {
+            samples.push(*progress);
+        }
         let rate = progress.unique as f64 / progress.elapsed.as_secs_f64().max(f64::MIN_POSITIVE);
         let line = format!(
             "{} states, {} per second, frontier {}, depth {}",
@@ -61,6 +67,7 @@ impl Watch {
             HumanCount(progress.frontier as u64),
             progress.depth
         );
+        interrupt::note_progress(format!("{}: {line}", self.what));
         if let Some(bar) = &self.bar {
             bar.set_message(line);
         } else if let Ok(mut last) = self.last_line.lock()
@@ -71,11 +78,12 @@ impl Watch {
         }
     }
 
-    /// Removes the search's line.
-    pub fn finish(self) {
+    /// Removes the search's line, and returns its reports.
+    pub fn finish(self) -> Vec<Progress> {
         if let Some(bar) = self.bar {
             bar.finish_and_clear();
             BARS.remove(&bar);
         }
+        self.samples.into_inner().unwrap_or_default()
     }
 }

@@ -2,15 +2,17 @@
 
 use std::io::{IsTerminal, stderr};
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::ArgMatches;
 use itertools::Itertools;
 
+use super::advice::Undecided;
 use super::cells::Cells;
 use super::json::{self, Seeds};
-use super::layout::print;
+use super::layout::{paragraph, print};
 use super::line::{CommandLine, Format};
 use super::output::{self, Printer};
 use super::part::Part;
@@ -19,7 +21,7 @@ use super::progress::{self, Watch};
 use super::shard::Work;
 use super::swarm::ShortSwarm;
 use super::verdict::NOTHING_CHECKED;
-use super::{arguments, lanes, summary};
+use super::{arguments, interrupt, lanes, liveness, summary};
 use crate::families::entry::{ActorMutant, Entry, Subject, find};
 use crate::families::swarm;
 use crate::properties::Progress;
@@ -29,21 +31,6 @@ use crate::search::{FingerprintBits, Options, Search, Settings, Walks};
 
 /// The most instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
-
-/// Whether Ctrl-C was pressed.
-static INTERRUPT: AtomicBool = AtomicBool::new(false);
-
-/// The first Ctrl-C stops the searches, which still report. The second ends the program.
-pub fn stop_when_interrupted() {
-    let stop = || {
-        if INTERRUPT.swap(true, Ordering::Relaxed) {
-            std::process::exit(i32::from(Outcome::NotExhausted.exit_code()));
-        }
-    };
-    if let Err(error) = ctrlc::set_handler(stop) {
-        eprintln!("warning: Ctrl-C will end the program without a report: {error}");
-    }
-}
 
 /// How this run of the program searches and reports.
 pub struct Session<'a> {
@@ -57,6 +44,8 @@ pub struct Session<'a> {
     caches_properties: bool,
     fails_fast: bool,
     is_verbose: bool,
+    /// The index and the progress of the first instance that is undecided.
+    undecided: OnceLock<(usize, Vec<Progress>)>,
 }
 
 impl<'a> Session<'a> {
@@ -72,6 +61,7 @@ impl<'a> Session<'a> {
             caches_properties: !matches.get_flag("no-property-cache"),
             fails_fast: arguments::fails_fast(matches),
             is_verbose: matches.get_flag("verbose"),
+            undecided: OnceLock::new(),
         }
     }
 
@@ -80,6 +70,8 @@ impl<'a> Session<'a> {
         let start = Instant::now();
         let part = self.begin(Work::Instances, plan.instances.len() as u64);
         let instances = part.deal(&plan.instances);
+        interrupt::begin("instance", instances.len());
+        self.print_assumed(plan);
         let (written, cells) = instances.split_at(instances.partition_point(|it| !it.is_cell));
         let models = written.iter().map(|planned| planned.entry);
         let models = models
@@ -96,7 +88,10 @@ impl<'a> Session<'a> {
             let next = written
                 .get(reports.len())
                 .map(|planned| planned.entry.name());
-            if prints_early && next != reports.last().map(|report| report.model) {
+            if prints_early
+                && !interrupt::is_set()
+                && next != reports.last().map(|report| report.model)
+            {
                 let checked = by_model(&models, reports);
                 let (entry, reports) = checked[printed];
                 self.print_model(entry, reports, true, false);
@@ -105,7 +100,8 @@ impl<'a> Session<'a> {
             }
         })?;
         let mut outcomes: Vec<Outcome> = reports.iter().map(CheckReport::outcome).collect();
-        let cells = match self.fails_fast && outcomes.contains(&Outcome::NotAsExpected) {
+        let has_failed = outcomes.contains(&Outcome::NotAsExpected);
+        let cells = match self.fails_fast && has_failed || interrupt::is_set() {
             true => Cells::default(),
             false => Cells::check(self.line, cells, &self.settings(&|_| ()), self.format)?,
         };
@@ -115,7 +111,8 @@ impl<'a> Session<'a> {
         // The summary and the additional tables describe all default instances and properties.
         let is_whole = plan.is_whole && skipped == 0 && part.shard().is_none();
         let mut tables = Vec::new();
-        for &(entry, reports) in checked.iter().filter(|_| is_whole) {
+        let goes_on = |_: &&(&dyn Entry, _)| is_whole && !interrupt::is_set();
+        for &(entry, reports) in checked.iter().filter(goes_on) {
             let replaces_properties = checked.len() == 1 && entry.tabulates_refuted();
             if self.format == Format::Json || self.is_verbose || replaces_properties {
                 tables.extend(self.tables(entry, reports));
@@ -127,7 +124,7 @@ impl<'a> Session<'a> {
         let walks = is_default_run && engine == Engine::Quorate;
         for &(entry, _) in checked
             .iter()
-            .filter(|(entry, _)| walks && !entry.swarm().is_empty())
+            .filter(|(entry, _)| walks && !entry.swarm().is_empty() && !interrupt::is_set())
         {
             let watch = Watch::start(format!("swarm of {}", entry.name()));
             let swarm = ShortSwarm::run(
@@ -137,6 +134,18 @@ impl<'a> Session<'a> {
             );
             watch.finish();
             swarms.push(swarm?);
+        }
+        if interrupt::is_set() && instances.len() > 1 {
+            for &(entry, reports) in checked[printed..]
+                .iter()
+                .filter(|_| self.format == Format::Table)
+            {
+                let failed = reports
+                    .iter()
+                    .filter(|it| it.outcome() == Outcome::NotAsExpected);
+                failed.for_each(|report| Printer::new(self.line, entry).violations(report));
+            }
+            return Ok(self.interrupted());
         }
         if self.format == Format::Json {
             swarms.iter().for_each(ShortSwarm::print_json);
@@ -166,6 +175,20 @@ impl<'a> Session<'a> {
             if !outcomes.is_empty() || part.shard().is_none() {
                 let walked = worst(swarms.iter().map(ShortSwarm::outcome));
                 summary::totals(&reports, walked, &cells, start.elapsed(), part.shard());
+                if !(is_whole && summary::shows_liveness(&checked)) {
+                    paragraph(&liveness::of_run(plan, &reports));
+                }
+            }
+            if let Some((index, samples)) = self.undecided.get() {
+                let undecided = Undecided {
+                    line: self.line,
+                    matches: self.matches,
+                    planned: written[*index],
+                    report: &reports[*index],
+                    is_alone: instances.len() == 1,
+                    samples,
+                };
+                undecided.print();
             }
         }
         part.end(outcomes.iter().copied());
@@ -174,6 +197,29 @@ impl<'a> Session<'a> {
         let outcomes = outcomes.into_iter();
         let walked = swarms.iter().map(ShortSwarm::outcome);
         Ok(worst(outcomes.chain(incomplete).chain(walked)))
+    }
+
+    /// Ends a run of several searches after Ctrl-C. A shard's report stays without its end, so that
+    /// `merge` refuses it.
+    pub fn interrupted(&self) -> Outcome {
+        self.remark(&interrupt::sentence());
+        interrupt::outcome()
+    }
+
+    /// Prints a sentence for people, which must not appear among JSON objects.
+    fn remark(&self, text: &str) {
+        match self.format {
+            Format::Table => paragraph(text),
+            Format::Json => eprintln!("{text}"),
+        }
+    }
+
+    fn print_assumed(&self, plan: &Plan<'_>) {
+        match plan.assumed.as_ref().map(|flags| flags.words().join(" ")) {
+            Some(none) if none.is_empty() => self.remark("--liveness needs no further flag."),
+            Some(flags) => self.remark(&format!("--liveness adds {flags}")),
+            None => {}
+        }
     }
 
     fn begin(&self, work: Work, total: u64) -> Part {
@@ -242,15 +288,17 @@ impl<'a> Session<'a> {
                 settings.states_max = usize::MAX;
             }
             let report = planned.check(engine, settings);
-            watch.finish();
-            (what, planned.entry, report)
+            (what, planned.entry, report, watch.finish())
         };
         let (mut reports, mut error) = (Vec::new(), None);
-        lanes::in_order(count, lanes, check, |(what, entry, report)| {
+        lanes::in_order(count, lanes, check, |(what, entry, report, samples)| {
             let Ok(report) = report.map_err(|why| error = Some(why)) else {
                 return ControlFlow::Break(());
             };
-            let stops = self.fails_fast && report.outcome() == Outcome::NotAsExpected;
+            let stops = self.stops_after(report.outcome());
+            if report.outcome() == Outcome::NotExhausted && !report.properties.is_empty() {
+                self.undecided.get_or_init(|| (reports.len(), samples));
+            }
             progress::print_between(|| {
                 if is_logged {
                     eprintln!("{what}: {}", output::search_line(&report));
@@ -267,6 +315,12 @@ impl<'a> Session<'a> {
             }
         });
         error.map_or(Ok(reports), Err)
+    }
+
+    /// Counts a search that has ended, and decides whether the run ends with it.
+    pub fn stops_after(&self, outcome: Outcome) -> bool {
+        interrupt::note(outcome);
+        interrupt::is_set() || self.fails_fast && outcome == Outcome::NotAsExpected
     }
 
     /// Looks for a mutant in its own instance.
@@ -339,7 +393,9 @@ impl<'a> Session<'a> {
         }
         let part = self.begin(Work::Mutants, runnable.len() as u64);
         let mut reports = Vec::new();
-        for (entry, name, moved) in part.deal(runnable) {
+        let runnable = part.deal(runnable);
+        interrupt::begin("mutant", runnable.len());
+        for (entry, name, moved) in runnable {
             let report = match &moved {
                 None => self.check_mutant(entry, name)?,
                 Some((moved, flags)) => self.watch_mutant(entry, name, &|settings| {
@@ -351,11 +407,14 @@ impl<'a> Session<'a> {
                 Format::Json => json::mutant(&entry.presentation(), &report, None),
                 Format::Table => Printer::new(self.line, entry).mutant(&report, flags),
             }
-            let stops = self.fails_fast && report.outcome() == Outcome::NotAsExpected;
+            let stops = self.stops_after(report.outcome());
             reports.push(report);
             if stops {
                 break;
             }
+        }
+        if interrupt::is_set() && mutant.is_none() {
+            return Ok(self.interrupted());
         }
         if self.format == Format::Table && mutant.is_none() {
             output::mutants(&reports);
@@ -472,7 +531,7 @@ impl<'a> Session<'a> {
             threads: self.threads,
             memory_max: self.memory_max,
             time_max: self.time_max,
-            interrupt: Some(&INTERRUPT),
+            interrupt: Some(&interrupt::FLAG),
             fingerprint_bits: self.fingerprint_bits,
             stop_at: None,
             walks: None,

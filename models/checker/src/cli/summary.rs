@@ -12,7 +12,7 @@ use super::shard::Shard;
 use super::verdict::{NOTHING_CHECKED, Shown, kind};
 use crate::families::entry::Entry;
 use crate::reports::presentation::{Headline, Presentation};
-use crate::reports::report::{CheckReport, Engine, Outcome, WHEN_DECIDED};
+use crate::reports::report::{CheckReport, Outcome, WHEN_DECIDED};
 
 /// The summary is laid out for this many columns, also on a wider terminal.
 const WIDTH_MAX: usize = 80;
@@ -131,6 +131,16 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     }
 }
 
+/// Whether the summary of several models has a line on liveness.
+pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
+    let has_line = |&(entry, reports): &Checked<'_>| {
+        let headlines = entry.presentation().headlines.into_iter();
+        let mut judged = headlines.filter_map(|it| Judged::of(it, reports));
+        !is_brief(entry) && judged.any(|it| it.kind == "liveness")
+    };
+    checked.len() > 1 && checked.iter().any(has_line)
+}
+
 /// Explains the marks of the summary.
 pub fn legend(all: &[&dyn Entry]) {
     match (all.iter()).any(|entry| entry.presentation().largest_bounds.is_some()) {
@@ -219,7 +229,7 @@ fn trouble(reports: &[CheckReport]) -> Option<String> {
     (!text.is_empty()).then_some(text)
 }
 
-/// Prints the last lines of a run: the totals, the result, and the kinds of properties it skipped.
+/// Prints the last lines of a run: the totals and the result.
 /// `walked` is the outcome of the swarms.
 pub fn totals(
     reports: &[CheckReport],
@@ -286,20 +296,6 @@ pub fn totals(
     if (reports.iter()).any(|report| report.exhausted && report.stopped.is_some()) {
         paragraph("The verdicts cover only the states within the model's boundary.");
     }
-    // A run says nothing about an instance that skips liveness if others of its model check it.
-    let checks_liveness = |model: &str| {
-        let own = reports.iter().filter(|report| report.model == model);
-        (own.flat_map(|report| &report.properties)).any(|it| kind(it) == "liveness")
-    };
-    let skipping = reports.iter().filter(|report| !report.unchecked.is_empty());
-    let skipping = skipping.filter(|report| !checks_liveness(report.model));
-    let notes = skipping.map(|report| match report.engine {
-        Engine::Quorate => "Liveness was not checked, because symmetry reduction skips it.",
-        Engine::StaterightBfs | Engine::StaterightDfs => {
-            "Liveness, step properties and reductions were not checked by this engine."
-        }
-    });
-    notes.unique().for_each(paragraph);
 }
 
 #[cfg(test)]

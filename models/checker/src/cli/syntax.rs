@@ -27,6 +27,7 @@ pub const DEEP: &str = "deep-tier";
 pub const STATES_MAX: &str = "states-of-search";
 pub const STATES_MAX_FLAG: &str = "stop-at-states";
 pub const SEARCH: &str = "kind-of-search";
+pub const LIVENESS: &str = "with-liveness";
 pub const SHARD: &str = "shard-of-run";
 pub const ALLOWED_HOSTS: &str = "allowed-hosts";
 pub const STATERIGHT: &str = "stateright-page";
@@ -90,6 +91,10 @@ pub fn search_flags() -> [Arg; 11] {
             .value_parser(value_parser!(NonZeroU16)),
         flag("memory")
             .help("Stop a search when resident memory has grown by this many MiB")
+            .long_help(
+                "Stop a search when resident memory has grown by this many MiB. On Linux, a \
+                 search also stops near the limit of ulimit, a container or the machine",
+            )
             .value_name("MIB")
             .value_parser(value_parser!(NonZeroU64))
             .default_value("8192"),
@@ -221,7 +226,7 @@ fn mutants(line: &CommandLine) -> Command {
 
 fn check(line: &CommandLine) -> Command {
     let check = Command::new("check").about("Check all models, one model, or one instance");
-    let flags = [property_argument(), engine_argument()];
+    let flags = [liveness_argument(), property_argument(), engine_argument()];
     with_checked_models(line, check.args(&flags), &flags)
 }
 
@@ -388,6 +393,13 @@ fn instance_argument() -> Arg {
         .long("instance")
         .value_name("NAME")
         .help("Use this instance; `list MODEL` prints their names")
+}
+
+fn liveness_argument() -> Arg {
+    Arg::new(LIVENESS)
+        .long("liveness")
+        .help("Add the assumptions that a check of liveness needs, and print them")
+        .action(ArgAction::SetTrue)
 }
 
 fn property_argument() -> Arg {

@@ -41,13 +41,15 @@ pub enum Shown {
 }
 
 impl Shown {
-    /// An unfinished search never shows "holds".
+    /// An unfinished search shows "holds" only for a reachability property that has its witness.
     pub fn of(report: &CheckReport, property: &PropertyReport) -> Self {
         match (property.holds, property.expected) {
             (Some(false), true) => Self::Violated,
             (Some(false), false) => Self::ViolatedAsExpected,
             (None, _) => Self::Undecided,
-            (Some(true), _) if !report.is_complete() => Self::Undecided,
+            (Some(true), _) if !report.is_complete() && kind(property) != "reachability" => {
+                Self::Undecided
+            }
             (Some(true), _) if property.vacuous => Self::Vacuous,
             (Some(true), true) => Self::Holds,
             (Some(true), false) => Self::HoldsUnexpectedly,

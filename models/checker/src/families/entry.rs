@@ -83,6 +83,11 @@ pub trait Entry: Sync {
         )))
     }
 
+    /// See [`Family::liveness_assumptions`](crate::entry::Family::liveness_assumptions).
+    fn liveness_assumptions(&self, _instance: &str, _flags: &ArgMatches) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Adds a flag for each parameter to a command.
     fn flags(&self, command: Command) -> Command;
 

@@ -42,6 +42,13 @@ pub trait Family: Sync {
     /// The model with these parameters, which are valid.
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
 
+    /// The flags that `check --liveness` may add, for parameters that may still be invalid. Every
+    /// flag needs a value. The check takes the first choice with which the model has a liveness
+    /// property, and adds nothing if it has one already. The user's flags take precedence.
+    fn liveness_assumptions(_parameters: &Self::Parameters) -> Vec<String> {
+        Vec::new()
+    }
+
     /// The mutants: wrong models that a check must find.
     fn mutants() -> Vec<MutantSummary> {
         Vec::new()
@@ -129,6 +136,16 @@ fn choose<F: Family>(
     name: &str,
     flags: &ArgMatches,
 ) -> Result<Chosen<F::Parameters>, UsageError> {
+    let chosen = choose_unvalidated(family, name, flags)?;
+    F::validate(&chosen.parameters).map_err(UsageError)?;
+    Ok(chosen)
+}
+
+fn choose_unvalidated<F: Family>(
+    family: &F,
+    name: &str,
+    flags: &ArgMatches,
+) -> Result<Chosen<F::Parameters>, UsageError> {
     let (instance, generated) = match instance(F::NAME, name, F::instances()) {
         Ok(written) => (written, None),
         Err(unknown) => {
@@ -137,7 +154,6 @@ fn choose<F: Family>(
         }
     };
     let parameters = with_flags(instance.parameters.clone(), flags)?;
-    F::validate(&parameters).map_err(UsageError)?;
     Ok(Chosen {
         instance,
         parameters,
@@ -274,6 +290,11 @@ impl<F: Family> Entry for F {
 
     fn model_with(&self, flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         Ok(F::model(&default_with(self, flags)?))
+    }
+
+    fn liveness_assumptions(&self, instance: &str, flags: &ArgMatches) -> Vec<String> {
+        let chosen = choose_unvalidated(self, instance, flags);
+        chosen.map_or(Vec::new(), |it| F::liveness_assumptions(&it.parameters))
     }
 
     fn flags(&self, command: Command) -> Command {

@@ -1,5 +1,6 @@
 //! Named instances and mutants of a model, and the function that checks one: [`request::run`].
 
+pub(crate) mod assumptions;
 pub mod check;
 pub(crate) mod entry;
 pub(crate) mod family;

@@ -72,7 +72,7 @@ pub struct Report {
     /// The verdicts and counts.
     pub check: CheckReport,
     end: End,
-    /// The length of the counterexample to the target. Its description may repeat the cycle.
+    /// The length of the counterexample to the target.
     steps: Option<usize>,
     walks_taken: Option<u64>,
 }

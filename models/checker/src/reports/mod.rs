@@ -5,6 +5,7 @@ pub(crate) mod address;
 mod changes;
 pub(crate) mod claims;
 pub(crate) mod exhibit;
+pub mod facts;
 pub(crate) mod listed;
 pub(crate) mod opened;
 pub mod presentation;

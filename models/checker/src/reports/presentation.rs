@@ -1,5 +1,6 @@
 //! How a model's results are shown to people: titles, bounds and headline properties.
 
+use itertools::Itertools;
 use serde_json::Value;
 
 /// The texts with which the command line and the Explorer present a model.
@@ -25,6 +26,10 @@ pub struct Presentation {
     /// Titles of properties and fairness assumptions. Each name is on a line of its own, and its
     /// title is on the next line, indented. Lines that begin with `#` are comments.
     pub titles: &'static str,
+    /// One sentence on why each expected violation occurs, in the format of `titles`. A sentence
+    /// may span several indented lines. Its key is `MODEL: PROPERTY`, or else `PROPERTY`, or else
+    /// `MODEL`.
+    pub reasons: &'static str,
     /// The properties in the summary. A model with at most one gets a single line.
     pub headlines: Vec<Headline>,
     /// A property that several models share. The summary gives it one line after the last of
@@ -46,6 +51,7 @@ impl Default for Presentation {
             heading: None,
             alias: None,
             titles: "",
+            reasons: "",
             headlines: Vec::new(),
             shared: None,
             bounds: all_parameters,
@@ -61,6 +67,18 @@ impl Presentation {
         let mut lines = self.titles.lines().skip_while(|line| *line != name);
         let title = lines.nth(1).filter(|line| line.starts_with(' '));
         title.map_or(name, str::trim)
+    }
+
+    /// Why a violation of a model's property is expected: see [`reasons`](Self::reasons).
+    pub fn reason(&self, model: &str, property: &str) -> Option<String> {
+        let below = |key: &str| {
+            let lines = self.reasons.lines().skip_while(|line| *line != key).skip(1);
+            let lines = lines.take_while(|line| line.starts_with(' '));
+            Some(lines.map(str::trim).join(" ")).filter(|text| !text.is_empty())
+        };
+        [&format!("{model}: {property}"), property, model]
+            .into_iter()
+            .find_map(below)
     }
 }
 

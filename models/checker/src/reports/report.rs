@@ -9,6 +9,7 @@ use stateright::Model;
 
 use super::address::{DEFAULT_ADDRESS, address_of_run};
 use super::changes::changed_fields;
+use super::facts;
 use super::listed::Named;
 use super::words::words;
 use crate::properties::validate::steps;
@@ -28,6 +29,19 @@ const TUPLES: &str = " tuples";
 /// The two reasons for stopping that the user asks for. The second is followed by the bound.
 pub(crate) const WHEN_DECIDED: &str = "when every property was decided";
 pub(crate) const AT_DEPTH: &str = "at the depth bound of ";
+
+pub(crate) const AT_STATES_MAX: &str = "at the limit on states";
+
+/// Whether a [`PropertyReport::kind`] is one of fair runs.
+pub(crate) fn is_liveness(kind: &str) -> bool {
+    [
+        "eventually",
+        "leads to",
+        "infinitely often",
+        "eventually always",
+    ]
+    .contains(&kind)
+}
 
 /// The result of checking one instance of one model.
 #[derive(Clone, Debug, Serialize)]
@@ -149,10 +163,18 @@ impl RunReport {
     /// The run for people, line by line: the actions, what came of each, and the state at the end.
     pub fn narrated(&self) -> Vec<String> {
         let mut lines = self.lines(true);
-        lines.push("Final state:".to_owned());
-        let last = self.steps.last().map_or(&self.initial, |step| &step.state);
-        lines.extend(last.iter().map(|line| format!("     {line}")));
+        lines.extend(facts::listed("Final state:", [self.final_state()]));
         lines
+    }
+
+    /// The state after so many steps.
+    pub(crate) fn state(&self, steps: usize) -> &[String] {
+        let last = steps.checked_sub(1);
+        last.map_or(&self.initial, |last| &self.steps[last].state)
+    }
+
+    pub(crate) fn final_state(&self) -> &[String] {
+        self.state(self.steps.len())
     }
 
     fn lines(&self, with_events: bool) -> Vec<String> {
@@ -167,11 +189,26 @@ impl RunReport {
                 (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
             lines.extend(events.map(|event| format!("       {event}")));
         }
-        if self.cycle == Some(self.steps.len()) {
-            let nothing = "     The run stutters forever: no fair action is enabled.";
-            lines.push(nothing.to_owned());
-        }
+        lines.extend(
+            self.cycle
+                .map(|begins| format!("     {}", self.end(begins))),
+        );
         lines
+    }
+
+    /// The end of an infinite run, whose cycle begins after so many steps.
+    fn end(&self, begins: usize) -> String {
+        let start = match begins {
+            _ if begins >= self.steps.len() => {
+                return "The run stutters forever: no fair action is enabled.".to_owned();
+            }
+            0 => "the initial state".to_owned(),
+            _ => format!("the state after step {begins}"),
+        };
+        match self.state(begins) == self.final_state() {
+            true => format!("The run is back in {start}."),
+            false => format!("The run is back in {start}, up to renumbering or symmetry."),
+        }
     }
 }
 
@@ -239,7 +276,7 @@ pub struct PropertyReport {
     pub vacuous: bool,
     /// A run that shows that it does not.
     pub counterexample: Option<RunReport>,
-    /// Why it does not, where a run does not say it.
+    /// The facts that break it, or why it is undecided.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
     /// Where the counterexample opens when the Explorer serves this instance at its default address.
@@ -380,6 +417,16 @@ impl CheckReport {
         self.properties.iter().any(|verdict| verdict.name == MERGED)
     }
 
+    pub(crate) fn has_liveness(&self) -> bool {
+        self.properties.iter().any(|it| is_liveness(it.kind))
+    }
+
+    /// Whether it has liveness properties, and none of them is undecided.
+    pub(crate) fn decides_liveness(&self) -> bool {
+        let is_open = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_none();
+        self.has_liveness() && !self.properties.iter().any(is_open)
+    }
+
     /// Whether the search did all that was asked: it exhausted the states, reached its depth bound,
     /// or decided every property.
     pub(crate) fn is_complete(&self) -> bool {
@@ -391,7 +438,7 @@ impl CheckReport {
     /// Names the limit on states as the reason for stopping, which a search reports as memory.
     pub(crate) fn note_states_max(&mut self, states_max: usize) {
         if self.states.unique > states_max && self.stopped == End::Memory.stopped() {
-            self.stopped = Some("at the limit on states".to_owned());
+            self.stopped = Some(AT_STATES_MAX.to_owned());
         }
     }
 
@@ -485,6 +532,9 @@ where
         let to_bound = (verdict.witness.as_ref()).filter(|_| verdict.answer == Answer::Undecided);
         let reason =
             to_bound.map(|run| [vec![TO_BOUND.to_owned()], describe(model, run).actions()]);
+        let counterexample = run.map(|run| describe(model, run));
+        let facts = run.zip(counterexample.as_ref());
+        let facts = facts.map(|(run, it)| facts::of(model, &verdict.property.condition, run, it));
         PropertyReport {
             name: verdict.property.name,
             kind: verdict.property.condition.kind(),
@@ -495,8 +545,8 @@ where
                 Answer::Undecided => None,
             },
             vacuous: verdict.is_vacuous,
-            counterexample: run.map(|run| describe(model, run)),
-            reason: reason.unwrap_or_default().concat(),
+            counterexample,
+            reason: facts.unwrap_or_else(|| reason.unwrap_or_default().concat()),
             address: run
                 .or(to_bound)
                 .map(|run| address_of_run(DEFAULT_ADDRESS, model, run)),

@@ -1,6 +1,8 @@
 //! A model with Quorate's claims about its states, as Stateright's checkers and its Explorer evaluate them.
 
 use std::fmt::{self, Debug};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use stateright::{Model, Path, Property as TheirProperty};
 
@@ -19,6 +21,8 @@ pub struct AsStateright<M: Model> {
     /// The claims about states.
     claims: Vec<Property<M>>,
     purpose: Purpose,
+    /// Once this is true, no state has an action, so that a search ends.
+    pub(super) is_stopped: Arc<AtomicBool>,
 }
 
 /// The part of Stateright that the model is given to.
@@ -70,6 +74,7 @@ impl<M: Model> AsStateright<M> {
             model,
             claims,
             purpose,
+            is_stopped: Arc::default(),
         }
     }
 
@@ -119,6 +124,7 @@ where
 
     fn actions(&self, state: &M::State, actions: &mut Vec<M::Action>) {
         match self.purpose {
+            Purpose::Search if self.is_stopped.load(Ordering::Relaxed) => {}
             Purpose::Search => self.model.actions(state, actions),
             Purpose::Explore => offered(&self.model, state, actions),
         }

@@ -44,7 +44,10 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
             bits,
             comparison: settings.comparison,
             count: AtomicUsize::new(0),
-            memory: MemoryLimit::starting_now(settings.options.memory_max / MEMORY_DIVISOR),
+            memory: MemoryLimit::starting_now(MemoryLimit::share(
+                settings.options.memory_max,
+                MEMORY_DIVISOR,
+            )),
             trusts_hash: match settings.comparison {
                 Comparison::Never => true.into(),
                 _ if type_name::<S>().contains("::ActorModelState<") => false.into(),

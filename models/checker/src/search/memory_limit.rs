@@ -3,14 +3,17 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
+use super::ceilings::Ceilings;
+
 /// The shortest time between two readings of the resident memory, which cost a system call each.
 const READ_EVERY_MICROS: u64 = 2_000;
 
-/// A limit on how much the resident memory of the process may grow during one search.
+/// A limit on how much the resident memory of the process may grow during one search. It is also
+/// exceeded when the process nears a limit that the operating system enforces.
 ///
 /// Memory that was resident before does not count: earlier searches leave interned values behind.
 #[derive(Debug)]
-pub(crate) struct MemoryLimit {
+pub struct MemoryLimit {
     bytes_max: usize,
     resident_before: usize,
     start: Instant,
@@ -19,10 +22,11 @@ pub(crate) struct MemoryLimit {
 }
 
 impl MemoryLimit {
+    /// Measures the growth from this moment.
     pub fn starting_now(bytes_max: usize) -> Self {
         Self {
             bytes_max,
-            resident_before: resident(),
+            resident_before: usage().0,
             start: Instant::now(),
             due: AtomicU64::new(0),
         }
@@ -39,10 +43,25 @@ impl MemoryLimit {
             return false;
         }
         self.due.store(now + READ_EVERY_MICROS, Ordering::Relaxed);
-        resident().saturating_sub(self.resident_before) > self.bytes_max
+        let (resident, mapped) = usage();
+        let grown = resident.saturating_sub(self.resident_before);
+        grown > self.bytes_max || Ceilings::of_process().is_near(resident, mapped, grown)
+    }
+
+    /// The operating system's limit, in words, if it stops a search before `bytes_max` does.
+    pub fn of_system(bytes_max: usize) -> Option<String> {
+        let lowest = Ceilings::of_process().lowest();
+        (lowest.filter(|ceiling| ceiling.usable() < bytes_max)).map(|it| it.to_string())
+    }
+
+    /// A share of `bytes_max`, or of the operating system's limit if that is lower.
+    pub(crate) fn share(bytes_max: usize, divisor: usize) -> usize {
+        let lowest = Ceilings::of_process().lowest();
+        bytes_max.min(lowest.map_or(usize::MAX, |ceiling| ceiling.usable())) / divisor
     }
 }
 
-fn resident() -> usize {
-    memory_stats::memory_stats().map_or(0, |memory| memory.physical_mem)
+/// The resident bytes of the process, and the size of its address space.
+fn usage() -> (usize, usize) {
+    memory_stats::memory_stats().map_or((0, 0), |it| (it.physical_mem, it.virtual_mem))
 }

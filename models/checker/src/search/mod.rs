@@ -11,6 +11,7 @@
 
 pub(crate) mod actors;
 pub(crate) mod as_stateright;
+mod ceilings;
 mod components;
 pub(crate) mod distinct;
 pub(crate) mod erased;

@@ -3,21 +3,22 @@
 use std::collections::HashMap;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use stateright::{Checker, Model};
 
-use super::Options;
 use super::as_stateright::AsStateright;
 use super::explore::panic_message;
-use super::memory_limit::MemoryLimit;
+use super::monitor::Monitor;
+use super::{Options, Settings};
 use crate::properties::{
     Condition, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
 };
 
-/// How often the memory is looked at.
+/// How often the limits are checked.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 /// A search of Stateright's.
@@ -32,9 +33,8 @@ pub enum StaterightSearch {
 /// Visits every reachable state with one of Stateright's checkers. The model has no boundary. There are
 /// verdicts only on properties over states, and what is reported as a witness need not be shortest.
 ///
-/// Stateright's searches cannot be interrupted: one that runs into the memory limit is reported as not
-/// exhausted, and left behind. Nor do they keep where they are: of a model that panics, only the message is known,
-/// and no claim is decided.
+/// A search that a limit or an interruption stops is not exhausted. Stateright does not record where
+/// a model panics, so only the message is known then, and no property is decided.
 ///
 /// # Panics
 ///
@@ -79,7 +79,8 @@ where
         let _ = over.send(joined.err());
     };
     std::thread::spawn(join);
-    let memory = MemoryLimit::starting_now(options.memory_max);
+    let settings = Settings::from(options.clone());
+    let monitor = Monitor::start(&settings);
     let mut end = End::Exhausted;
     let mut panic = None;
     loop {
@@ -94,11 +95,12 @@ where
                 break;
             }
             Ok(None) | Err(RecvTimeoutError::Disconnected) => break,
-            Err(RecvTimeoutError::Timeout) if memory.is_exceeded(0) => {
-                end = End::Memory;
-                break;
+            Err(RecvTimeoutError::Timeout) => {
+                if let Some(limit) = monitor.limit(0, 0) {
+                    end = limit;
+                    break;
+                }
             }
-            Err(RecvTimeoutError::Timeout) => {}
         }
     }
     let progress = Progress {
@@ -113,6 +115,8 @@ where
         End::Panicked => HashMap::new(),
         _ => checker.discoveries(),
     };
+    // The paths above need the model's actions, so the workers are stopped only now.
+    (checker.model().is_stopped).store(true, Ordering::Relaxed);
     let over_states = properties.iter().filter(|property| {
         matches!(
             property.condition,

@@ -5,6 +5,7 @@ use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use quorate_checker::MemoryLimit;
 use quorate_checker::cli::{Format, paragraph, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
@@ -114,6 +115,8 @@ pub(super) fn run(
     work: impl FnOnce(&Output) + Send + 'static,
 ) -> Result<Outcome, UsageError> {
     let (start, resident_before) = (Instant::now(), resident_mebibytes());
+    let bytes_max = usize::try_from(limits.mebibytes.saturating_mul(1 << 20)).unwrap_or(usize::MAX);
+    let memory = MemoryLimit::starting_now(bytes_max);
     let (sender, messages) = mpsc::sync_channel(256);
     let worker = thread::Builder::new().stack_size(STACK);
     let worker = worker.spawn(move || work(&Output(sender)));
@@ -145,8 +148,12 @@ pub(super) fn run(
         let mebibytes = resident_mebibytes().saturating_sub(resident_before);
         let limit = match limits.seconds {
             Some(limit) if seconds >= limit => format!("time limit of {limit} s"),
-            _ if mebibytes > limits.mebibytes => {
-                format!("memory limit of {} MiB", limits.mebibytes)
+            _ if memory.is_exceeded(0) => {
+                let own = || format!("{} MiB", limits.mebibytes);
+                format!(
+                    "memory limit of {}",
+                    MemoryLimit::of_system(bytes_max).unwrap_or_else(own)
+                )
             }
             _ => {
                 if status.last_output.elapsed() >= SILENCE.max(start.elapsed() / 4) {

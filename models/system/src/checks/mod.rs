@@ -4,6 +4,7 @@ mod actor_checks;
 pub mod adversary;
 pub mod cost;
 pub mod entry;
+mod facts;
 pub(crate) mod protocol_check;
 pub(crate) mod subject;
 mod subsumed;

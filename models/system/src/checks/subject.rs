@@ -230,6 +230,13 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         bits
     }
 
+    fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool {
+        let mut typed = self.model.system().typed(state);
+        (typed.processes).retain(|process| processes.contains(&process.id.index()));
+        let state = M::state_of(typed.clone(), || typed);
+        is_witness(&self.properties[property], self.model, &state)
+    }
+
     fn sentence(&self, action: ids::Action) -> String {
         let system = self.model.system();
         system.sentence(&system.action(action))

@@ -14,18 +14,16 @@ use quorate_checker::report::{Engine, PropertyReport, RunReport};
 use quorate_checker::request::{Report, Request, run, run_model, walk_or};
 use quorate_checker::{Claimed, Exploration, Options, Run, Search, Settings};
 
+use super::facts;
 use super::subject::{Searchable, Typed, explore_ids};
 use super::subsumed::{self, Notes};
-use crate::ids::model::{IdModel, Reduction, Subject, claimed, describe_turns};
+use crate::ids::model::{IdModel, Subject, claimed, describe_turns};
 use crate::ids::signs::are_shown_together;
 use crate::ids::stepper::search;
 use crate::ids::subsumption::Mode;
 use crate::ids::subsumption::admission::{Declined, admit};
 use crate::model::shown::Processes;
 use crate::reductions::reduction::{self, Forgetful, INTERCHANGEABLE, KIND, SPENT};
-
-/// How many turns are shown of a cycle of classes.
-const TURNS: usize = 3;
 
 const SHORTENED: &str =
     "This run was shortened by removing steps. --search full finds a shortest one.";
@@ -83,10 +81,7 @@ pub(super) fn found(subject: &dyn Subject, options: &Options<'_>) -> Found {
 pub(crate) struct SystemModel(pub Box<dyn Fn() -> Box<dyn Built>>);
 
 fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
-    match model.model.0.reduction() {
-        Reduction::None => describe_turns(model, run, 1),
-        _ => describe_turns(model, run, TURNS),
-    }
+    describe_turns(model, run, 1)
 }
 
 /// [`run`] with a search on ids. `inspect` sees the result before the report is made.
@@ -97,7 +92,7 @@ fn run_on_ids<'a>(
     inspect: &mut dyn FnMut(&Exploration<IdModel<'a>>),
 ) -> Report {
     let parts @ (model, properties, fairness) = claimed.parts();
-    let mut notes = None;
+    let (mut notes, mut last_states) = (None, Vec::new());
     let mut report = run(request, parts, describe, |settings| {
         let searched = walk_or(parts, settings, || {
             match mode.map(|mode| subsumed::explore(model, properties, mode, settings)) {
@@ -115,12 +110,21 @@ fn run_on_ids<'a>(
             search(model, properties, fairness, settings)
         });
         inspect(&searched.0);
+        for verdict in &searched.0.verdicts {
+            let last = verdict.counterexample().map(|run| run.last().ids.clone());
+            last_states.extend(last.map(|state| (verdict.property.name, state)));
+        }
         searched
     });
+    for verdict in &mut report.check.properties {
+        if let Some((name, state)) = last_states.iter().find(|it| it.0 == verdict.name) {
+            (verdict.reason).extend(facts::of_invariant(model.model.0, name, state));
+        }
+    }
     if let Some(Notes { tuples, shortened }) = notes {
         let verdicts = report.check.properties.iter_mut();
         for verdict in verdicts.filter(|verdict| shortened.contains(&verdict.name)) {
-            verdict.reason.push(SHORTENED.to_owned());
+            verdict.reason.insert(0, SHORTENED.to_owned());
         }
         (report.check).note_subsumption(tuples, mode == Some(Mode::Merging));
     }

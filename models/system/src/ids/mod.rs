@@ -165,7 +165,7 @@ pub trait Code {
     fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
 
     /// See [`crate::renumbering::bound_unstable_campaigns`].
-    fn allows_unstable_campaign(&self, state: &[Id]) -> bool;
+    fn allows_unstable_campaign(&self, state: &[Id], process: ProcessId) -> bool;
 
     /// [`crate::Application::is_recorded`].
     fn is_recorded(&self, message: Id) -> bool;

@@ -46,6 +46,10 @@ pub trait Subject: Sync {
     /// Sets a bit for each of these properties of which a step is a witness. There are at most 64.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
+    /// Whether a state is a witness of a property if it has only these processes. The property's
+    /// scope must allow that.
+    fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
+
     fn sentence(&self, action: Action) -> String;
 
     /// The sentences of a step: its action, and then its events.

@@ -96,11 +96,10 @@ impl IdSystem<'_> {
             timers.retain(|set| !self.kind(*set).campaigns() || Some(set.owner) == turn);
         } else if self.tables.has_one_campaigner {
             timers.retain(|set| set.owner == ProcessId(0) || !self.kind(*set).campaigns());
-        } else if self.tables.environment.stabilises
-            && timers.iter().any(|set| self.kind(*set).campaigns())
-            && !self.code.allows_unstable_campaign(state)
-        {
-            timers.retain(|set| !self.kind(*set).campaigns());
+        } else if self.tables.environment.stabilises {
+            timers.retain(|set| {
+                !self.kind(*set).campaigns() || self.code.allows_unstable_campaign(state, set.owner)
+            });
         }
         for set in &timers {
             actions.push(Action::Timeout(set.owner, set.timer.id));

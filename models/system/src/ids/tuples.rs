@@ -74,4 +74,15 @@ impl<'a> IdSystem<'a> {
         }
         state
     }
+
+    /// Each message in flight, with the state that has no other message.
+    pub fn with_single_messages(&self, state: &[Id]) -> Vec<(Message, State)> {
+        let mut empty = State::from_slice(state);
+        parts_mut(&mut empty).1.fill(self.tables.intern_outbox(&[]));
+        let outboxes = parts(state).1.iter();
+        let messages = outboxes.flat_map(|outbox| self.outbox(*outbox).in_flight.to_vec());
+        messages
+            .map(|it| (it, self.joined(&empty, &[it.id])))
+            .collect()
+    }
 }

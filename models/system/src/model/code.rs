@@ -101,8 +101,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
         }
     }
 
-    fn allows_unstable_campaign(&self, state: &[Id]) -> bool {
-        (self.unstable_campaigns.as_ref()).is_none_or(|allows| allows(self, state))
+    fn allows_unstable_campaign(&self, state: &[Id], process: ProcessId) -> bool {
+        (self.unstable_campaigns.as_ref()).is_none_or(|allows| allows(self, state, process))
     }
 
     fn is_recorded(&self, message: Id) -> bool {

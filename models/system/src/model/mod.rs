@@ -96,7 +96,7 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) permuting: Option<Permuting<P, A>>,
     /// Set by [`crate::renumbering::quotient`].
     pub(crate) numbering: Option<QuotientBy<P, A>>,
-    /// Set by [`crate::renumbering::bound_unstable_campaigns`].
+    /// Set by [`Self::bound_unstable_campaigns`], or by [`crate::renumbering::bound_unstable_campaigns`].
     pub(crate) unstable_campaigns: Option<Guard<P, A>>,
     /// Set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
@@ -105,7 +105,7 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
 }
 
-type Guard<P, A> = Box<dyn Fn(&System<P, A>, &[Id]) -> bool + Send + Sync>;
+type Guard<P, A> = Box<dyn Fn(&System<P, A>, &[Id], ProcessId) -> bool + Send + Sync>;
 
 type MoreRequests<P, V> =
     Box<dyn Fn(&V, &mut Vec<(ProcessId, <P as Protocol>::Request)>) + Send + Sync>;
@@ -181,6 +181,21 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// It checks the declaration in each of them, and reports a panic if it is false.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
+    }
+
+    /// Before stabilisation, lets a process's campaign timer fire only if `allows` accepts its
+    /// state. That reserves ballots or terms for the campaigns after stabilisation.
+    pub fn bound_unstable_campaigns(
+        &mut self,
+        allows: impl Fn(ProcessId, &P::State) -> bool + Send + Sync + 'static,
+    ) {
+        self.unstable_campaigns = Some(Box::new(move |system, state, id| {
+            let process = system
+                .stores
+                .processes
+                .get(ids::state::parts(state).0[id.index()]);
+            process.state().is_some_and(|knows| allows(id, knows))
+        }));
     }
 
     /// Changes the requests that the application may make in each view. Call it before a search.

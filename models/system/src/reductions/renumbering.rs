@@ -40,7 +40,7 @@ pub fn bound_unstable_campaigns<P: Protocol + 'static, A: Application<P> + 'stat
     allows: impl Fn(&[Number]) -> bool + Send + Sync + 'static,
 ) {
     let (numbering, _) = classes.model.numbering.expect("the system has a numbering");
-    classes.model.unstable_campaigns = Some(Box::new(move |typed, state| {
+    classes.model.unstable_campaigns = Some(Box::new(move |typed, state, _| {
         let (system, code) = (&typed.on_ids(), &Numbered(typed, numbering));
         let numbers = Renumberer { system, code }.numbers(state);
         allows(&typed.tables.numbers.sets.get(numbers).numbers)

@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use super::{Merged, escaped};
 use crate::cli::layout::{self, counted};
+use crate::cli::liveness;
 use crate::cli::shard::Work;
 use crate::cli::verdict::Shown;
 use crate::reports::report::{Outcome, RunReport, StepReport};
@@ -26,6 +27,8 @@ pub struct Report {
     properties: Vec<Property>,
     #[serde(default)]
     unchecked: Vec<String>,
+    #[serde(default)]
+    liveness_checked: bool,
     #[serde(default)]
     reason: Vec<String>,
 }
@@ -54,6 +57,8 @@ struct Property {
 
 #[derive(Deserialize)]
 struct Run {
+    #[serde(default)]
+    initial: Vec<String>,
     steps: Vec<Step>,
     cycle: Option<usize>,
 }
@@ -61,6 +66,8 @@ struct Run {
 #[derive(Deserialize)]
 struct Step {
     action: String,
+    #[serde(default)]
+    state: Vec<String>,
 }
 
 impl Run {
@@ -68,10 +75,10 @@ impl Run {
         let steps = self.steps.iter().map(|step| StepReport {
             action: step.action.clone(),
             events: Vec::new(),
-            state: Vec::new(),
+            state: step.state.clone(),
         });
         let run = RunReport {
-            initial: Vec::new(),
+            initial: self.initial.clone(),
             steps: steps.collect(),
             cycle: self.cycle,
         };
@@ -93,6 +100,16 @@ pub fn print(merged: &Merged) {
     let is_partial = |report: &Report| !report.unchecked.is_empty();
     if work == Work::Instances && merged.searches.iter().any(|it| is_partial(&it.report)) {
         paragraph("Some properties were not checked, because of --symmetry or --engine.");
+    }
+    if work != Work::Mutants {
+        let decided = merged
+            .searches
+            .iter()
+            .filter(|it| it.report.liveness_checked);
+        paragraph(&liveness::counted_line(
+            decided.count(),
+            merged.searches.len(),
+        ));
     }
 }
 

@@ -11,7 +11,7 @@ use super::line::{CommandLine, Format};
 use super::plan::Plan;
 use super::session::Session;
 use super::syntax::REPORT;
-use super::{arguments, json};
+use super::{arguments, interrupt, json};
 use crate::explorer::recording::{RecordedPage, shared_files};
 use crate::families::entry::{Entry, find};
 use crate::families::selection::Selection;
@@ -38,14 +38,19 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     let mut directory = Directory::open(path)?;
     let session = Session::new(line, all);
     let instances: Vec<_> = plan.instances.iter().collect();
+    interrupt::begin("instance", instances.len());
     let reports = session.check_instances(&instances, Engine::default(), &mut |_| ())?;
     let mut outcomes: Vec<Outcome> = reports.iter().map(CheckReport::outcome).collect();
     let mut models = Vec::new();
     for reports in reports.chunk_by(|one, next| one.model == next.model) {
         let entry = find(line.models, reports[0].model)?;
-        let mutants = entry.mutants().into_iter().filter(|_| with_mutants);
+        let mutants =
+            (entry.mutants().into_iter()).filter(|_| with_mutants && !interrupt::is_set());
         let mutants = mutants.map(|mutant| session.check_mutant(entry, mutant.mutant));
         let mutants: Vec<MutantReport> = mutants.try_collect()?;
+        if interrupt::is_set() {
+            return Ok(session.interrupted());
+        }
         outcomes.extend(mutants.iter().map(MutantReport::outcome));
         let writer = Writer {
             folder: directory.unique_name("", entry.name()),

@@ -4,7 +4,8 @@ use itertools::Itertools;
 
 use super::html::{Html, document, element, link, list, table};
 use crate::cli::layout::{count, counted};
-use crate::cli::output::{evidence, search_line};
+use crate::cli::liveness;
+use crate::cli::output::{evidence, search_line, why_expected};
 use crate::cli::summary::Judged;
 use crate::cli::verdict::{Shown, kind, rank};
 use crate::families::entry::Entry;
@@ -94,6 +95,10 @@ pub fn summary(models: &[ModelPages<'_>], outcome: Outcome, is_whole: bool) -> S
         element(
             "p",
             format!("{all}. Each verdict applies within its instance's bounds."),
+        ),
+        element(
+            "p",
+            liveness::line(models.iter().flat_map(|model| model.reports)),
         ),
     ];
     let tours = models
@@ -223,6 +228,7 @@ pub fn instance(
     let lines = purpose.into_iter().chain([
         format!("Bounds: {}.", (presentation.bounds)(&report.parameters)),
         format!("Search: {}.", search_line(report)),
+        liveness::line([report]),
     ]);
     let back = link(super::INDEX, &format!("All instances of {}", report.model));
     let mut body = vec![element(
@@ -240,7 +246,13 @@ pub fn instance(
     let rows = properties.map(|(property, trace)| {
         let shown = verdict(Shown::of(report, property));
         let title = presentation.title(property.name).into();
-        let evidence = evidence_cell(report, property, trace.as_ref());
+        let why = text_lines(Vec::from_iter(why_expected(
+            &presentation,
+            report,
+            property,
+        )));
+        let evidence = [why, evidence_cell(report, property, trace.as_ref())];
+        let evidence = evidence.into_iter().collect();
         vec![shown, kind(property).into(), title, evidence]
     });
     let unchecked = report.unchecked.iter().map(|name| {
@@ -257,7 +269,7 @@ pub fn instance(
         element("h2", "Verdicts"),
         table(&headings, rows.chain(unchecked)),
     ]);
-    if !report.fairness.is_empty() {
+    if report.has_liveness() && !report.fairness.is_empty() {
         let assumptions = report.fairness.iter().map(|it| {
             let strength = if it.strength == Strength::Weak {
                 "weak"

@@ -14,6 +14,9 @@ use crate::search::segmented::BitSet;
 use crate::search::stepper::Plane;
 use crate::search::visited::Number;
 
+/// An interrupted search with more states than this leaves liveness undecided, so that it ends soon.
+const INTERRUPTED_STATES_MAX: usize = 50_000;
+
 /// The results of a search, by the numbers of states.
 pub(super) struct Searched {
     pub explored: Explored,
@@ -85,11 +88,15 @@ impl Search<'_> {
         let planes: usize = explored.planes.iter().map(BitSet::bytes).sum();
         let kept = explored.parents.bytes() + places + planes;
         // Deciding claims about fair runs takes the memory that the table has free.
-        let packed = match self.planes.is_empty() {
+        let is_skipped = end == End::Interrupted && explored.parents.len() > INTERRUPTED_STATES_MAX;
+        let packed = match self.planes.is_empty() || is_skipped {
             true => table,
             false => self.visited.pack(),
         };
-        let (mut findings, analysis_peak) = self.decide_all(&explored, end);
+        let (mut findings, analysis_peak) = match is_skipped {
+            true => Default::default(),
+            false => self.decide_all(&explored, end),
+        };
         let decisions = self.claims.iter().enumerate().map(|(index, claim)| {
             let cases = (0..claim.cases).map(|case| findings.remove(&(index, case)));
             claim.temporal.map(|_| Decision::of(cases))

@@ -222,7 +222,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             }
         }
         self.count();
-        search.frontier.fetch_sub(numbers.len(), Ordering::Relaxed);
+        search.expanded.fetch_add(numbers.len(), Ordering::Relaxed);
     }
 
     /// Marks a state's planes and generates its successors. Returns `false` if the model panicked.

@@ -198,7 +198,7 @@ struct Search<'a> {
     generated: AtomicUsize,
     cut: AtomicUsize,
     depth: AtomicUsize,
-    frontier: AtomicUsize,
+    expanded: AtomicUsize,
     /// Why the search stopped before its end, if it did.
     stopped: OnceLock<End>,
     /// The first panic of the model's code: on its level, of the state with the lowest number.
@@ -259,7 +259,7 @@ impl<'a> Search<'a> {
             generated: AtomicUsize::new(0),
             cut: AtomicUsize::new(0),
             depth: AtomicUsize::new(0),
-            frontier: AtomicUsize::new(0),
+            expanded: AtomicUsize::new(0),
             stopped: OnceLock::new(),
             caught: Mutex::default(),
             caught_at: AtomicU32::new(Number::MAX),
@@ -329,7 +329,6 @@ impl<'a> Search<'a> {
         let mut level = self.settle(explored, Vec::new());
         loop {
             let states = model.advance();
-            self.frontier.store(states, Ordering::Relaxed);
             if states > 0 {
                 self.depth.fetch_add(1, Ordering::Relaxed);
             }
@@ -475,11 +474,12 @@ impl<'a> Search<'a> {
     }
 
     fn progress(&self) -> Progress {
+        let unique = self.unique.load(Ordering::Relaxed);
         Progress {
-            unique: self.unique.load(Ordering::Relaxed),
+            unique,
             generated: self.generated.load(Ordering::Relaxed),
             depth: self.depth.load(Ordering::Relaxed),
-            frontier: self.frontier.load(Ordering::Relaxed),
+            frontier: unique.saturating_sub(self.expanded.load(Ordering::Relaxed)),
             elapsed: self.monitor.elapsed(),
         }
     }

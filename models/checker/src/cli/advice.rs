@@ -1,0 +1,268 @@
+//! The end of an undecided run: how the search was growing, and the commands that would help.
+
+use clap::{ArgMatches, Command, ValueEnum};
+use itertools::Itertools;
+use serde_json::Value;
+
+use super::arguments;
+use super::layout::{count, paragraph, print};
+use super::line::CommandLine;
+use super::plan::Planned;
+use crate::families::assumptions::FlagList;
+use crate::families::entry::{Subject, no_flags};
+use crate::families::features::Declaration;
+use crate::families::instances::DEFAULT;
+use crate::properties::{End, Progress};
+use crate::reports::report::{AT_STATES_MAX, CheckReport, Engine};
+use crate::search::Settings;
+use crate::search::memory_limit::MemoryLimit;
+
+/// The most bounds that are offered for lowering.
+const BOUNDS_MAX: usize = 2;
+
+/// The factor by which a command raises a limit.
+const MORE: usize = 4;
+
+/// An undecided search, with its reports of progress.
+pub struct Undecided<'a> {
+    pub line: &'a CommandLine,
+    pub matches: &'a ArgMatches,
+    pub planned: &'a Planned<'a>,
+    pub report: &'a CheckReport,
+    /// Whether the run has no other instance.
+    pub is_alone: bool,
+    pub samples: &'a [Progress],
+}
+
+impl Undecided<'_> {
+    pub fn print(&self) {
+        let report = self.report;
+        let name = match self.is_alone {
+            true => String::new(),
+            false => format!(" of {} {}", report.model, report.instance),
+        };
+        if report.is_complete() {
+            return paragraph(&format!(
+                "The search{name} finished, but a bound of the model leaves a property open. \
+                 Raise that bound: `{} check {} --help` lists them.",
+                self.line.name, report.model
+            ));
+        }
+        let growth = growth(report.states.unique, report.seconds, self.samples);
+        paragraph(&format!("\nThe search{name} {growth}"));
+        let limit = MemoryLimit::of_system(arguments::memory_max(self.matches));
+        if let Some(limit) = limit.filter(|_| report.stopped == End::Memory.stopped()) {
+            paragraph(&format!("This process may use only {limit}."));
+        }
+        let choices = [
+            ("Raise the limit", Vec::from_iter(self.with_higher_limit())),
+            ("Reduce the states, for safety only", self.reduced()),
+            ("Lower a bound", self.smaller()),
+            ("Take random walks, which prove nothing", vec![self.walks()]),
+        ];
+        for (heading, commands) in choices.iter().filter(|(_, all)| !all.is_empty()) {
+            print(&format!("{heading}:\n  {}", commands.join("\n  ")));
+        }
+    }
+
+    fn given(&self) -> FlagList {
+        FlagList::given(self.planned.entry, &self.planned.flags)
+    }
+
+    /// A command on the same instance, with these parameters, and then these flags of its own.
+    fn command(&self, verb: &str, flags: &FlagList, own: &str) -> String {
+        let (entry, instance) = (self.planned.entry, &self.planned.instance);
+        let mut words = vec![verb.to_owned(), entry.name().to_owned()];
+        // Without any flag, `check` would take all instances.
+        if instance != DEFAULT || flags.0.is_empty() && entry.instances().len() > 1 {
+            words.extend(["--instance".to_owned(), instance.clone()]);
+        }
+        words.extend(flags.words());
+        for name in self
+            .planned
+            .properties
+            .iter()
+            .flatten()
+            .filter(|_| verb == "check")
+        {
+            words.extend(["--property".to_owned(), (*name).to_owned()]);
+        }
+        let words = words.iter().map(|word| quoted(word)).join(" ");
+        format!("{} {words} {own}", self.line.name)
+            .trim_end()
+            .to_owned()
+    }
+
+    /// The command that checks the instance with other flags, if they are valid.
+    fn changed(&self, flags: &str) -> Option<String> {
+        let (entry, flags) = (self.planned.entry, FlagList::of_text(flags));
+        let flags = self.given().with(&flags);
+        let subject = Subject::Instance(&self.planned.instance);
+        entry.open(subject, &flags.parsed(entry).ok()?).ok()?;
+        Some(self.command("check", &flags, ""))
+    }
+
+    fn with_higher_limit(&self) -> Option<String> {
+        let stopped = self.report.stopped.clone();
+        let flag = if stopped == End::Time.stopped() {
+            format!("--time {}", self.report.seconds.ceil() as usize * MORE)
+        } else if stopped == End::Memory.stopped() {
+            let bytes = arguments::memory_max(self.matches).saturating_mul(2);
+            MemoryLimit::of_system(bytes)
+                .is_none()
+                .then(|| format!("--memory {}", bytes >> 20))?
+        } else if stopped.as_deref() == Some(AT_STATES_MAX) {
+            format!("--stop-at-states {}", self.report.states.unique * MORE)
+        } else {
+            return None;
+        };
+        let search = arguments::search(self.matches).to_possible_value()?;
+        let engine = self.report.engine.to_possible_value()?;
+        let kept = match (search.get_name(), engine.get_name()) {
+            ("auto", "quorate") => String::new(),
+            (search, "quorate") => format!(" --search {search}"),
+            (_, engine) => format!(" --engine {engine}"),
+        };
+        Some(self.command("check", &self.given(), &(flag + &kept)))
+    }
+
+    fn reduced(&self) -> Vec<String> {
+        let (entry, report) = (self.planned.entry, self.report);
+        let symmetry = Declaration::of(entry).symmetry_flags().collect_vec();
+        let is_on = |(flag, value): &(&str, &str)| {
+            report.parameters[flag.trim_start_matches('-')].to_string() == *value
+        };
+        let flags = symmetry
+            .iter()
+            .map(|(flag, value)| format!("{flag} {value}"));
+        let symmetric = (!symmetry.iter().all(is_on)).then(|| self.changed(&{ flags }.join(" ")));
+        let search = match report.tuples() {
+            Some(_) => (!report.is_merged()).then_some("--search merging"),
+            None => self.allows_subsumption().then_some("--search subsumption"),
+        };
+        let search = search.map(|flag| self.command("check", &self.given(), flag));
+        symmetric.flatten().into_iter().chain(search).collect()
+    }
+
+    fn allows_subsumption(&self) -> bool {
+        let entry = self.planned.entry;
+        let mut listed = entry.instances().into_iter();
+        let own = listed.find(|it| it.instance == self.planned.instance);
+        let flags = FlagList::of_text(&own.map(|it| it.flags).unwrap_or_default());
+        let model = entry.model_with(&flags.with(&self.given()).words().join(" "));
+        self.report.engine == Engine::Quorate
+            && model.is_ok_and(|model| model.allows_subsumption(&Settings::default()))
+    }
+
+    /// Lowers one number at a time. Those that exceed the default instance's come first.
+    fn smaller(&self) -> Vec<String> {
+        let entry = self.planned.entry;
+        let usual = entry.parameters(Subject::Instance(DEFAULT), &no_flags(entry));
+        let usual = usual.unwrap_or_default();
+        let all = self.report.parameters.as_object().into_iter().flatten();
+        let numbers = all.filter_map(|(name, value)| Some((name, Value::as_u64(value)?)));
+        let is_raised = |name: &str, value| usual[name].as_u64().is_some_and(|it| it < value);
+        // Other numbers, such as the capacity of a link, describe the model's behaviour.
+        let is_described = |name: &str, value: u64| {
+            let mut lower = self.report.parameters.clone();
+            lower[name] = (value - 1).into();
+            let presentation = entry.presentation();
+            let describe = |it: &Value| match presentation.largest_bounds {
+                Some(describe) => describe(&[it]),
+                None => (presentation.bounds)(it),
+            };
+            describe(&lower) != describe(&self.report.parameters)
+        };
+        let mut lowered = numbers
+            .filter(|(name, value)| *value > 1 || is_raised(name, *value))
+            .filter(|(name, value)| is_described(name, *value))
+            .sorted_by_key(|(name, value)| (!is_raised(name, *value), std::cmp::Reverse(*value)))
+            .map(|(name, value)| format!("--{} {}", name.replace('_', "-"), value - 1))
+            .collect_vec();
+        let flags = entry.flags(Command::new(entry.name()));
+        if flags.get_arguments().any(|it| it.get_id() == "depth") {
+            lowered = vec![format!(
+                "--depth {}",
+                self.report.states.depth.saturating_sub(2)
+            )];
+        }
+        let valid = lowered.iter().filter_map(|flag| self.changed(flag));
+        valid.take(BOUNDS_MAX).collect()
+    }
+
+    fn walks(&self) -> String {
+        self.command("simulate", &self.given(), "")
+    }
+}
+
+/// The recent rate of a search, and whether its frontier was growing.
+fn growth(states: usize, seconds: f64, samples: &[Progress]) -> String {
+    let last = samples.last();
+    let halfway = last.and_then(|last| samples.iter().rfind(|it| it.elapsed <= last.elapsed / 2));
+    let rate = |states: usize, seconds: f64| {
+        let rate = count((states as f64 / seconds.max(1e-3)) as usize);
+        format!("was still finding {rate} states per second")
+    };
+    let Some((halfway, last)) = halfway.zip(last) else {
+        return format!("{}.", rate(states, seconds));
+    };
+    let (trend, outlook) = match last.frontier < halfway.frontier {
+        true => ("shrank", "so it may finish with a higher limit"),
+        false => ("grew", "so most states are probably still ahead"),
+    };
+    format!(
+        "{}. In its second half, the frontier {trend} from {} to {} states, {outlook}.",
+        rate(
+            last.unique.saturating_sub(halfway.unique),
+            (last.elapsed - halfway.elapsed).as_secs_f64()
+        ),
+        count(halfway.frontier),
+        count(last.frontier),
+    )
+}
+
+/// A word as a POSIX shell reads it back.
+fn quoted(word: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "+,-./:=_".contains(c);
+    match !word.is_empty() && word.chars().all(is_plain) {
+        true => word.to_owned(),
+        false => format!("'{}'", word.replace('\'', r"'\''")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn the_rate_and_the_trend_are_those_of_the_second_half() {
+        let at = |seconds, unique, frontier| Progress {
+            unique,
+            frontier,
+            elapsed: Duration::from_secs(seconds),
+            ..Progress::default()
+        };
+        let of = |last| {
+            growth(
+                0,
+                0.0,
+                &[at(1, 10, 1), at(2, 9000, 500), at(4, 12_000, last)],
+            )
+        };
+        assert!(of(900).contains("1,500 states per second"), "{}", of(900));
+        assert!(of(900).contains("grew from 500 to 900") && of(900).contains("still ahead"));
+        assert!(of(70).contains("shrank from 500 to 70") && of(70).contains("may finish"));
+        assert_eq!(
+            growth(50, 0.5, &[]),
+            "was still finding 100 states per second."
+        );
+    }
+
+    #[test]
+    fn a_value_that_a_shell_would_interpret_is_quoted() {
+        assert_eq!(quoted("0:wx,rx/1:+xa"), "0:wx,rx/1:+xa");
+        assert_eq!(quoted("it's $HOME"), r"'it'\''s $HOME'");
+    }
+}

@@ -1,0 +1,91 @@
+//! Ctrl-C: it stops the searches, which still report, and ends the program within a second.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use super::layout::{count, counted};
+use crate::reports::report::Outcome;
+
+/// The time that a run has for its own report. A large search may need longer to number or to
+/// free its states.
+const GRACE: Duration = Duration::from_millis(700);
+
+/// Whether Ctrl-C was pressed.
+pub static FLAG: AtomicBool = AtomicBool::new(false);
+
+/// The searches of this run.
+struct Tally {
+    noun: &'static str,
+    total: usize,
+    finished: usize,
+    failed: usize,
+    /// The latest line of progress.
+    progress: String,
+}
+
+fn tally() -> MutexGuard<'static, Tally> {
+    static TALLY: Mutex<Tally> = Mutex::new(Tally {
+        noun: "search",
+        total: 1,
+        finished: 0,
+        failed: 0,
+        progress: String::new(),
+    });
+    TALLY.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+pub fn is_set() -> bool {
+    FLAG.load(Ordering::Relaxed)
+}
+
+/// Installs the handler.
+pub fn listen() {
+    let stop = || {
+        FLAG.store(true, Ordering::Relaxed);
+        std::thread::sleep(GRACE);
+        let progress = tally().progress.clone();
+        eprintln!("\n{progress}\n{}", sentence());
+        std::process::exit(i32::from(outcome().exit_code()));
+    };
+    if let Err(error) = ctrlc::set_handler(stop) {
+        eprintln!("warning: Ctrl-C will end the program without a report: {error}");
+    }
+}
+
+/// Starts to count so many searches, each of an instance or a mutant.
+pub fn begin(noun: &'static str, total: usize) {
+    let mut tally = tally();
+    (tally.noun, tally.total, tally.finished) = (noun, total, 0);
+}
+
+/// Keeps a line of progress, for a search that cannot report in time.
+pub fn note_progress(line: String) {
+    tally().progress = line;
+}
+
+/// Counts a search that has ended.
+pub fn note(outcome: Outcome) {
+    let mut tally = tally();
+    tally.finished += usize::from(outcome != Outcome::NotExhausted);
+    tally.failed += usize::from(outcome == Outcome::NotAsExpected);
+}
+
+/// The outcome of an interrupted run, which never passes.
+pub fn outcome() -> Outcome {
+    match tally().failed {
+        0 => Outcome::NotExhausted,
+        _ => Outcome::NotAsExpected,
+    }
+}
+
+/// The report of an interrupted run.
+pub fn sentence() -> String {
+    let tally = tally();
+    let (finished, total) = (count(tally.finished), counted(tally.total, tally.noun));
+    let failed = match tally.failed {
+        0 => "none failed".to_owned(),
+        failed => format!("{} FAILED", count(failed)),
+    };
+    format!("Interrupted: {finished} of {total} decided, {failed}.")
+}

@@ -1,0 +1,53 @@
+//! The line of a report that says whether liveness was checked.
+
+use super::layout::{count, counted};
+use super::plan::Plan;
+use crate::families::assumptions::for_liveness;
+use crate::reports::report::{CheckReport, Engine};
+
+/// The line for so many instances, of which `decided` have a verdict on liveness.
+pub fn counted_line(decided: usize, instances: usize) -> String {
+    match (decided, instances) {
+        (0, _) => "Liveness was not checked.".to_owned(),
+        (_, 1) => "Liveness was checked.".to_owned(),
+        _ => format!(
+            "Liveness was checked in {} of {}.",
+            count(decided),
+            counted(instances, "instance")
+        ),
+    }
+}
+
+/// The line for reports. If none has a liveness property, it says why.
+pub fn line<'a>(reports: impl IntoIterator<Item = &'a CheckReport>) -> String {
+    let reports = Vec::from_iter(reports);
+    let any = |is_true: fn(&CheckReport) -> bool| reports.iter().any(|it| is_true(it));
+    let decided = reports.iter().filter(|it| it.decides_liveness()).count();
+    let text = if decided > 0 {
+        return counted_line(decided, reports.len());
+    } else if any(CheckReport::has_liveness) {
+        "Liveness is undecided."
+    } else if any(|report| report.engine != Engine::Quorate) {
+        "Liveness was not checked by this engine, and neither were steps or reductions."
+    } else if any(|report| !report.unchecked.is_empty()) {
+        "Liveness was not checked, because symmetry reduction skips it."
+    } else {
+        return counted_line(0, reports.len());
+    };
+    text.to_owned()
+}
+
+/// [`line`] for a run, with the flag that would check liveness if there is one.
+pub fn of_run(plan: &Plan<'_>, reports: &[CheckReport]) -> String {
+    let next = match (&plan.instances[..], reports) {
+        (_, [report, ..]) if report.engine != Engine::Quorate => "",
+        _ if reports.iter().any(CheckReport::has_liveness) => "",
+        ([first, ..], _) if first.properties.is_some() => " --property selects no such property.",
+        ([only], _) => match for_liveness(only.entry, &only.instance, &only.flags) {
+            Ok(_) => " Add --liveness to check it.",
+            Err(_) => " These parameters have no liveness property.",
+        },
+        _ => "",
+    };
+    format!("{}{next}", line(reports))
+}

@@ -1,0 +1,110 @@
+//! The flags that `--liveness` adds to a check, and a check's flags as text.
+
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Command};
+use itertools::Itertools;
+
+use super::entry::{Entry, Subject};
+use crate::reports::listed::UsageError;
+use crate::reports::report::is_liveness;
+
+/// Flags of a model's parameters: each long name, with its value if it takes one.
+#[derive(Clone, Debug, Default)]
+pub struct FlagList(pub Vec<(String, Option<String>)>);
+
+impl FlagList {
+    /// The parameters that a command line gives.
+    pub fn given(entry: &dyn Entry, flags: &ArgMatches) -> Self {
+        let mut list = Vec::new();
+        for flag in entry.flags(Command::new(entry.name())).get_arguments() {
+            let id = flag.get_id().as_str();
+            let (Some(long), Some(ValueSource::CommandLine)) =
+                (flag.get_long(), flags.value_source(id))
+            else {
+                continue;
+            };
+            let takes_value = flag.get_action().takes_values();
+            list.extend(flags.get_raw(id).into_iter().flatten().map(|value| {
+                let value = takes_value.then(|| value.to_string_lossy().into_owned());
+                (long.to_owned(), value)
+            }));
+        }
+        Self(list)
+    }
+
+    /// Reads text such as `--crashes 1 --disk buffered`, in which every flag has a value.
+    pub fn of_text(text: &str) -> Self {
+        let pairs = text.split_whitespace().tuples();
+        let flag = |(name, value): (&str, &str)| {
+            let name = name.trim_start_matches('-');
+            (name.to_owned(), Some(value.to_owned()))
+        };
+        Self(pairs.map(flag).collect())
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.0.iter().any(|(own, _)| own == name)
+    }
+
+    /// The flags that `other` does not give.
+    pub fn without(&self, other: &Self) -> Self {
+        let kept = self.0.iter().filter(|(name, _)| !other.has(name));
+        Self(kept.cloned().collect())
+    }
+
+    /// Adds flags, which replace those of the same name.
+    pub fn with(&self, other: &Self) -> Self {
+        Self([self.without(other).0, other.0.clone()].concat())
+    }
+
+    pub fn words(&self) -> Vec<String> {
+        let words = self.0.iter().cloned();
+        let words = words.flat_map(|(name, value)| [Some(format!("--{name}")), value]);
+        words.flatten().collect()
+    }
+
+    pub fn parsed(&self, entry: &dyn Entry) -> Result<ArgMatches, UsageError> {
+        let parser = entry.flags(Command::new(entry.name()).no_binary_name(true));
+        let parsed = parser.try_get_matches_from(self.words());
+        parsed.map_err(|error| UsageError(error.to_string()))
+    }
+}
+
+/// The flags to add so that an instance has a liveness property. They never replace a given flag.
+///
+/// # Errors
+///
+/// If the model has no such property, or none with the given flags.
+pub fn for_liveness(
+    entry: &dyn Entry,
+    instance: &str,
+    flags: &ArgMatches,
+) -> Result<FlagList, UsageError> {
+    let given = FlagList::given(entry, flags);
+    let has_liveness = |added: &FlagList| {
+        let flags = added.with(&given).parsed(entry)?;
+        let opened = entry.open(Subject::Instance(instance), &flags)?;
+        Ok((opened.exhibit.claims().iter()).any(|it| is_liveness(it.kind)))
+    };
+    let choices = entry.liveness_assumptions(instance, flags);
+    let choices = choices.iter().map(|it| FlagList::of_text(it)).collect_vec();
+    let mut last: Result<bool, UsageError> = Ok(false);
+    for choice in [&FlagList::default()].into_iter().chain(&choices) {
+        let added = choice.without(&given);
+        last = has_liveness(&added);
+        if matches!(last, Ok(true)) {
+            return Ok(added);
+        }
+    }
+    let model = entry.name();
+    Err(UsageError(match (last, choices.last()) {
+        (Err(error), None) => return Err(error),
+        (Ok(_), None) => format!("{model} has no liveness property with these parameters"),
+        (last, Some(needed)) => format!(
+            "{model} has no liveness property with these parameters{}\n\
+             --liveness adds these flags, unless you give them: {}",
+            last.err().map_or(String::new(), |why| format!(": {why}")),
+            needed.words().join(" "),
+        ),
+    }))
+}

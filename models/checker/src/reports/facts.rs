@@ -1,0 +1,97 @@
+//! The end of a counterexample: the parts of its states that break the property.
+//!
+//! This module is public for `quorate-system`, and may change in any release.
+
+use itertools::Itertools;
+use stateright::Model;
+
+use super::report::RunReport;
+use crate::properties::{Condition, Run};
+
+/// The heading of the messages in flight, in a state's lines.
+const NETWORK: &str = "network ";
+
+/// Splits a state into its parts, such as processes. An indented line continues a part.
+pub fn parts(state: &[String]) -> impl Iterator<Item = &[String]> {
+    state.chunk_by(|_, next| next.starts_with(' '))
+}
+
+/// A heading, and below it these parts of a state.
+pub fn listed<'a>(heading: &str, parts: impl IntoIterator<Item = &'a [String]>) -> Vec<String> {
+    let lines = parts.into_iter().flatten();
+    let lines = lines.map(|line| format!("     {line}"));
+    std::iter::once(heading.to_owned()).chain(lines).collect()
+}
+
+fn without_network(state: &[String]) -> impl Iterator<Item = &[String]> {
+    parts(state).filter(|part| !part[0].starts_with(NETWORK))
+}
+
+/// The facts of a counterexample. An invariant has none here, because only its model knows which
+/// parts of the final state it reads.
+pub(super) fn of<M: Model>(
+    model: &M,
+    condition: &Condition<M>,
+    run: &Run<M>,
+    report: &RunReport,
+) -> Vec<String> {
+    let states = run.states().collect_vec();
+    let is_goal = |at: usize, case| condition.is_goal(model, states[at], case);
+    let begins = run.cycle.unwrap_or_default();
+    let sentence = match condition {
+        Condition::Always(_) | Condition::Sometimes(_) | Condition::SomeStep(_) => {
+            return Vec::new();
+        }
+        Condition::EveryStep(_) => return of_last_step(report),
+        Condition::Eventually(_) => "The goal is never reached".to_owned(),
+        Condition::EventuallyAlways(_) => "The goal is false infinitely often".to_owned(),
+        Condition::InfinitelyOften(_) => "The goal is never reached again".to_owned(),
+        Condition::LeadsTo { cases, .. } => {
+            let pending = (0..*cases).filter_map(|case| {
+                let open = (0..states.len()).rev().take_while(|at| !is_goal(*at, case));
+                let open = open.collect_vec();
+                let is_forever = open.last().is_some_and(|first| *first <= begins);
+                let mut triggers = open.into_iter().rev().filter(|_| is_forever);
+                triggers.find(|at| condition.is_trigger(model, states[*at], case))
+            });
+            match pending.min() {
+                None | Some(0) => "The goal is due from the start, but never reached".to_owned(),
+                Some(step) => format!("The goal is due from step {step}, but never reached"),
+            }
+        }
+    };
+    of_cycle(&sentence, report, begins)
+}
+
+/// The parts that stay the same in the cycle.
+fn of_cycle(sentence: &str, report: &RunReport, begins: usize) -> Vec<String> {
+    let is_constant = |part: &&[String]| {
+        (begins..report.steps.len()).all(|at| parts(report.state(at)).contains(part))
+    };
+    let constant = without_network(report.final_state()).filter(is_constant);
+    match &constant.collect_vec()[..] {
+        [] => vec![format!("{sentence}.")],
+        some => listed(&format!("{sentence}. Forever:"), some.iter().copied()),
+    }
+}
+
+/// The parts that the last step changes.
+fn of_last_step(report: &RunReport) -> Vec<String> {
+    let Some(last) = report.steps.len().checked_sub(1) else {
+        return Vec::new();
+    };
+    let (before, after) = (report.state(last), report.final_state());
+    let only = |one, other| {
+        let own = without_network(one).filter(|part| !parts(other).contains(part));
+        own.collect_vec()
+    };
+    let sentence = format!("Step {} breaks the property", last + 1);
+    match (only(before, after), only(after, before)) {
+        (old, new) if old.is_empty() || new.is_empty() => vec![format!("{sentence}.")],
+        (old, new) => [
+            listed(&format!("{sentence}. Before it:"), old),
+            listed("After it:", new),
+        ]
+        .concat(),
+    }
+}

@@ -1,0 +1,157 @@
+//! The limits on memory that Linux enforces, by failing an allocation or by killing the process.
+
+use std::fmt;
+use std::path::Path;
+use std::sync::LazyLock;
+
+/// One limit, and its origin.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub struct Ceiling {
+    bytes: usize,
+    origin: &'static str,
+}
+
+impl Ceiling {
+    /// The bytes that a search may fill. The rest is for its last level, and for the report.
+    pub fn usable(self) -> usize {
+        self.bytes / 3 * 2
+    }
+}
+
+impl fmt::Display for Ceiling {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} MiB ({})", self.bytes >> 20, self.origin)
+    }
+}
+
+/// The limits of a process. Other systems than Linux have none.
+#[derive(Debug, Default, PartialEq)]
+pub struct Ceilings {
+    resident: Option<Ceiling>,
+    address_space: Option<Ceiling>,
+}
+
+impl Ceilings {
+    pub fn of_process() -> &'static Self {
+        static READ: LazyLock<Ceilings> =
+            LazyLock::new(|| Ceilings::read(&|path| std::fs::read_to_string(path).ok()));
+        &READ
+    }
+
+    fn read(file: &dyn Fn(&Path) -> Option<String>) -> Self {
+        let field = |path: &str, name: &str| -> Option<usize> {
+            let text = file(Path::new(path))?;
+            let rest = text.lines().find_map(|line| line.strip_prefix(name))?;
+            rest.split_whitespace().next()?.parse().ok()
+        };
+        let ceiling = |bytes: Option<usize>, origin| {
+            Some(Ceiling {
+                bytes: bytes?,
+                origin,
+            })
+        };
+        let kibibytes = |name| field("/proc/meminfo", name);
+        let machine = kibibytes("MemTotal:")
+            .map(|ram| (ram + kibibytes("SwapTotal:").unwrap_or(0)).saturating_mul(1 << 10));
+        let resident = [
+            ceiling(machine, "the machine's memory"),
+            ceiling(of_control_groups(file), "the container's limit"),
+        ];
+        let address_space = [
+            ceiling(field("/proc/self/limits", "Max address space"), "ulimit -v"),
+            ceiling(field("/proc/self/limits", "Max data size"), "ulimit -d"),
+        ];
+        Self {
+            resident: resident.into_iter().flatten().min(),
+            address_space: address_space.into_iter().flatten().min(),
+        }
+    }
+
+    pub fn lowest(&self) -> Option<Ceiling> {
+        self.resident.into_iter().chain(self.address_space).min()
+    }
+
+    /// Whether a search that has grown by so many bytes must stop. The allocator maps far more than
+    /// it uses, so the address space needs a reserve in proportion to the search instead.
+    pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {
+        self.resident.is_some_and(|it| resident > it.usable())
+            || (self.address_space).is_some_and(|it| mapped.saturating_add(grown) > it.bytes)
+    }
+}
+
+/// The lowest limit of the process's control group and its ancestors, in cgroup version 1 or 2.
+/// A container may see its own group at the root, which is the last ancestor.
+fn of_control_groups(file: &dyn Fn(&Path) -> Option<String>) -> Option<usize> {
+    let groups = file(Path::new("/proc/self/cgroup"))?;
+    let limit = |line: &str| {
+        let (controllers, group) = line.split_once(':')?.1.split_once(':')?;
+        let (root, name) = match controllers {
+            "" => ("/sys/fs/cgroup", "memory.max"),
+            _ if controllers.split(',').any(|it| it == "memory") => {
+                ("/sys/fs/cgroup/memory", "memory.limit_in_bytes")
+            }
+            _ => return None,
+        };
+        let groups = Path::new(group.trim_start_matches('/')).ancestors();
+        let texts = groups.filter_map(|group| file(&Path::new(root).join(group).join(name)));
+        texts.filter_map(|text| text.trim().parse().ok()).min()
+    };
+    groups.lines().filter_map(limit).min()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lowest(files: &[(&str, &str)]) -> Option<String> {
+        let machine = [(
+            "/proc/meminfo",
+            "MemTotal: 3145728 kB\nSwapTotal: 1048576 kB\n",
+        )];
+        let read = |path: &Path| {
+            let mut files = files.iter().chain(&machine);
+            let found = files.find(|(name, _)| Path::new(name) == path);
+            found.map(|(_, text)| (*text).to_owned())
+        };
+        Ceilings::read(&read).lowest().map(|it| it.to_string())
+    }
+
+    #[test]
+    fn the_lowest_limit_of_a_control_group_and_its_ancestors_applies() {
+        let nested = lowest(&[
+            ("/proc/self/cgroup", "0::/pod/box\n"),
+            ("/sys/fs/cgroup/pod/box/memory.max", "max\n"),
+            ("/sys/fs/cgroup/pod/memory.max", "536870912\n"),
+            ("/sys/fs/cgroup/memory.max", "1073741824\n"),
+        ]);
+        assert_eq!(nested.unwrap(), "512 MiB (the container's limit)");
+        let first_version = lowest(&[
+            ("/proc/self/cgroup", "5:cpu:/\n4:memory:/docker/1f\n"),
+            ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n"),
+        ]);
+        assert_eq!(first_version.unwrap(), "256 MiB (the container's limit)");
+    }
+
+    #[test]
+    fn the_soft_resource_limit_applies_and_otherwise_memory_with_swap() {
+        let limits =
+            |soft| format!("Max data size unlimited unlimited\nMax address space {soft} 9");
+        let of = |soft| lowest(&[("/proc/self/limits", &limits(soft))]).unwrap();
+        assert_eq!(of("512000000"), "488 MiB (ulimit -v)");
+        assert_eq!(of("unlimited"), "4096 MiB (the machine's memory)");
+        assert_eq!(Ceilings::read(&|_| None), Ceilings::default());
+    }
+
+    #[test]
+    fn a_search_stops_at_two_thirds_of_a_limit_on_resident_memory() {
+        let resident = Some(Ceiling {
+            bytes: 300,
+            origin: "",
+        });
+        let ceilings = Ceilings {
+            resident,
+            address_space: None,
+        };
+        assert!(!ceilings.is_near(200, 9000, 0) && ceilings.is_near(201, 0, 0));
+    }
+}
