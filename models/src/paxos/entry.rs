@@ -182,14 +182,33 @@ impl HasAbstraction for PaxosEntry {
     }
 
     fn refined_assumptions(parameters: &Refinable<Self>) -> Vec<String> {
+        let environment = &parameters.environment;
+        let has_faults = [
+            environment.crashes,
+            environment.drops,
+            environment.partitions,
+        ] != [0; 3];
+        let inquiries = if has_faults { "--inquiries true" } else { "" };
+        let choices = |own: &str| {
+            liveness_choices(
+                environment,
+                parameters.symmetry,
+                &format!("{own} {inquiries}"),
+            )
+        };
+        // Unbounded ballots have fewer states, but need few proposers and short links.
+        let mut all = choices("--ballots 0 --live-ballots 3");
         let proposers = u64::from(parameters.proposers);
         // After stabilisation, each proposer may need several rounds to pass the highest ballot.
         let (ballots, left) = (parameters.ballots.max(proposers), 4 * proposers);
-        let own = match parameters.is_unbounded() {
-            true => "--inquiries true".to_owned(),
-            false => format!("--ballots {ballots} --ballots-left {left} --inquiries true"),
-        };
-        liveness_choices(&parameters.environment, parameters.symmetry, &own)
+        let mut bounded = format!("--ballots {ballots} --ballots-left {left}");
+        // While every learner is down, proposers learn no decision and use up any bound.
+        let down = u16::from(environment.crashes.min(environment.down_max));
+        if down >= parameters.learners {
+            bounded += &format!(" --learners {}", down + 1);
+        }
+        all.extend(choices(&bounded));
+        all
     }
 
     fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {

@@ -1,5 +1,6 @@
 //! What the models of all replicated objects have in common on the command line.
 
+use itertools::Itertools;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_flags};
@@ -10,6 +11,7 @@ use quorate_checker::report::{AddedTable, CheckReport};
 use super::cut::ToAttack;
 use super::delays::{Delays, ToCount};
 use super::object::Object;
+use super::promise::Promise;
 use super::scenario::Scenario;
 use super::{Replicated, atlas_table, claims};
 use crate::adversary::Attack;
@@ -110,8 +112,14 @@ impl<R: Replication> Family for ReplicationEntry<R> {
         shown.expect("the right protocol can be had with all parameters")
     }
 
-    fn liveness_assumptions(_: &R::Parameters) -> Vec<String> {
-        vec![ACCURATE.to_owned()]
+    fn liveness_assumptions(parameters: &R::Parameters) -> Vec<String> {
+        let Scenario {
+            keeps, environment, ..
+        } = parameters.scenario();
+        let is_cut = environment.partitions > 0 && !environment.heals;
+        let added = [Promise::Available, Promise::Convergent];
+        let keeps = keeps.iter().chain(added.iter().filter(|_| !is_cut));
+        vec![format!("{ACCURATE} --keeps {}", keeps.unique().join(","))]
     }
 
     const TABULATES_REFUTED: bool = true;

@@ -7,6 +7,7 @@ use std::process::{Command, Output, Stdio};
 use serde_json::Value;
 
 mod actors;
+mod answers;
 mod combinations;
 mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
@@ -16,6 +17,7 @@ mod reports;
 mod searches;
 mod serving;
 mod sharing;
+mod stopping;
 
 fn models(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_quorate-models"))
@@ -532,33 +534,6 @@ fn a_search_out_of_time_is_not_exhausted_and_says_how_far_it_came() {
             .any(undecided)
     );
     assert_refused(&["check", "--time", "0"], &["--time"]);
-}
-
-#[cfg(unix)]
-#[test]
-fn ctrl_c_stops_a_search_which_still_reports() {
-    let mut checker = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
-        .args(ENDLESS)
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .expect("the checker starts");
-    // Its first line says that the search is under way.
-    let mut progress = BufReader::new(checker.stderr.take().expect("it is piped"));
-    let mut line = String::new();
-    progress.read_line(&mut line).expect("it writes lines");
-    assert!(line.contains("states"), "{line}");
-    let interrupt = Command::new("kill")
-        .args(["-INT", &checker.id().to_string()])
-        .status();
-    assert!(interrupt.expect("kill starts").success());
-    let mut rest = String::new();
-    progress.read_to_string(&mut rest).expect("it ends");
-    let output = checker.wait_with_output().expect("the checker ends");
-    assert_eq!(code(&output), 3);
-    let report = json_lines(&output).remove(0);
-    assert_eq!(report["exhausted"], false);
-    assert_eq!(report["stopped"], "when it was interrupted");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::process::Command;
 use quorate_models::catalogue::MODELS;
 
 /// Standard output and standard error, in the order in which they were written.
-fn interleaved(arguments: &str) -> (Option<i32>, String) {
+pub fn interleaved(arguments: &str) -> (Option<i32>, String) {
     let (mut reader, writer) = std::io::pipe().unwrap();
     let mut child = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
         .args(arguments.split_whitespace())

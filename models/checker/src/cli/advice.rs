@@ -44,7 +44,7 @@ impl Undecided<'_> {
         if report.is_complete() {
             return paragraph(&format!(
                 "The search{name} finished, but a bound of the model leaves a property open. \
-                 Raise that bound: `{} check {} --help` lists them.",
+                 A higher bound may decide it: `{} check {} --help` lists the bounds.",
                 self.line.name, report.model
             ));
         }

@@ -1,0 +1,244 @@
+//! Reports that say what was checked, why a verdict is as it is, and what to do next.
+
+use quorate_checker::entry::{Subject, no_flags};
+use quorate_models::catalogue::MODELS;
+
+use super::searches::interleaved;
+use super::{assert_refused, json_lines, models};
+
+#[track_caller]
+fn report(arguments: &str, status: i32) -> String {
+    let (code, text) = interleaved(arguments);
+    assert_eq!(code, Some(status), "{text}");
+    text
+}
+
+/// The lines between a heading and the link to the Explorer, without their padding.
+fn after(text: &str, heading: &str) -> Vec<String> {
+    let rest = text.split_once(heading).expect(text).1.lines().skip(1);
+    let lines = rest.take_while(|line| !line.contains("Explore:"));
+    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    lines.map(words).collect()
+}
+
+#[test]
+fn a_check_under_partial_synchrony_says_that_it_skipped_liveness_and_names_the_flag() {
+    let check = "check paxos --acceptors 1 --proposers 2 --stabilises";
+    let text = report(check, 0);
+    assert!(text.ends_with("Liveness was not checked. Add --liveness to check it.\n"));
+    let text = report(&format!("{check} --liveness"), 0);
+    assert!(
+        text.starts_with("--liveness adds --timers campaigns-asynchronous --ballots 0 "),
+        "{text}"
+    );
+    assert!(text.contains("Liveness assumes fairness of:"), "{text}");
+    assert!(text.ends_with("Liveness was checked.\n"), "{text}");
+}
+
+#[test]
+fn a_model_without_liveness_says_so_and_lists_no_fairness() {
+    let text = report("check sketches --instance raft-all-crash", 0);
+    assert!(text.ends_with("These parameters have no liveness property.\n"));
+    assert!(!text.contains("fairness"), "{text}");
+    assert_refused(
+        &["check", "ledger", "--liveness"],
+        &["no liveness property"],
+    );
+    assert_refused(&["check", "--liveness"], &["needs a model"]);
+    let conflict = ["check", "raft", "--liveness", "--heartbeats", "false"];
+    assert_refused(
+        &conflict,
+        &["needs --heartbeats", "--liveness adds these flags"],
+    );
+}
+
+#[test]
+fn the_flag_finds_a_liveness_property_in_every_model_that_has_one_and_at_other_sizes() {
+    let without = ["ledger", "registers", "sketches"];
+    let names = MODELS.iter().map(|model| model.name());
+    let sizes = [
+        "paxos --proposers 4 --acceptors 5",
+        "paxos --ballots 0",
+        "paxos --network set",
+        "raft --servers 7 --stabilises",
+        "raft --instance three-terms",
+        "2pc --instance five",
+    ];
+    for model in names.filter(|name| !without.contains(name)).chain(sizes) {
+        let text = report(&format!("--stop-at-states 1 check {model} --liveness"), 3);
+        assert!(
+            text.contains("\nLiveness is undecided.\n"),
+            "{model}: {text}"
+        );
+    }
+}
+
+#[test]
+fn the_added_flags_make_liveness_hold() {
+    for model in [
+        "paxos --acceptors 1 --proposers 3",
+        "paxos --acceptors 1 --ballots 2 --crashes 1",
+        "raft --servers 2",
+        "membership",
+        "3pc",
+        "log-based --clients 0:wx",
+        "write-once --clients 0:wx",
+    ] {
+        let text = report(&format!("check {model} --liveness"), 0);
+        let holds = |line: &str| line.starts_with("holds") && line.contains(" liveness ");
+        assert!(text.lines().any(holds), "{text}");
+    }
+}
+
+#[test]
+fn three_proposers_that_never_campaign_again_make_no_progress() {
+    let flags = "--acceptors 1 --proposers 3 --ballots 3 --ballots-left 12 --inquiries true \
+                 --network fifo --link-max 1 --timers campaigns-asynchronous --stabilises true";
+    let paxos = quorate_checker::entry::find(MODELS, "paxos").unwrap();
+    let mutants = paxos.mutants();
+    let mut mutant = mutants
+        .into_iter()
+        .find(|it| it.mutant == "never-campaigns-again")
+        .unwrap();
+    (mutant.instance, mutant.breaks) = ("default", quorate_models::paxos::liveness::PROGRESS);
+    let settings = Default::default();
+    assert!(
+        paxos
+            .check_mutant_in(&mutant, flags, &settings)
+            .unwrap()
+            .found
+    );
+}
+
+#[test]
+fn json_says_whether_liveness_was_checked_and_why_a_violation_is_expected() {
+    let of = |flags: &[&str]| {
+        let check = ["check", "2pc", "--instance", "small", "--format", "json"];
+        json_lines(&models(&[&check, flags].concat())).remove(0)
+    };
+    assert_eq!(of(&["--symmetry"])["liveness_checked"], false);
+    let report = of(&[]);
+    assert_eq!(report["liveness_checked"], true);
+    for property in report["properties"].as_array().unwrap() {
+        assert_eq!(
+            property["why_expected"].is_string(),
+            property["holds"] == false
+        );
+    }
+}
+
+#[test]
+fn an_undecided_search_keeps_its_witnesses_and_offers_commands_that_run() {
+    for (check, offers) in [
+        (
+            "2pc --participants 5",
+            &["--symmetry true", "--participants 4"][..],
+        ),
+        (
+            "raft --servers 5 --terms 3",
+            &["--search merging", "--servers 4", "--terms 2"],
+        ),
+        ("raft --instance election", &["--search subsumption"]),
+    ] {
+        let text = report(&format!("--stop-at-states 1500 check {check}"), 3);
+        assert!(text.contains("was still finding "), "{text}");
+        let has_witness = |line: &str| line.starts_with("holds") && line.contains("reachability");
+        assert!(text.lines().any(has_witness), "{text}");
+        let commands = text.lines().filter_map(|line| line.split_once("models "));
+        let commands: Vec<&str> = commands.map(|(_, command)| command).collect();
+        for offer in offers.iter().chain(&["--stop-at-states ", "simulate "]) {
+            let command = commands.iter().find(|it| it.contains(offer)).expect(&text);
+            let (limit, status) = match *offer {
+                "simulate " => ("--seeds 1 --steps 5", 0),
+                "--stop-at-states " => continue,
+                _ => ("--stop-at-states 1", 3),
+            };
+            report(&format!("{command} {limit}"), status);
+        }
+    }
+}
+
+#[test]
+fn every_expected_violation_of_a_written_instance_has_a_reason() {
+    let mut count = 0;
+    for model in MODELS {
+        let (presentation, flags) = (model.presentation(), no_flags(*model));
+        for listed in model
+            .instances()
+            .iter()
+            .filter(|it| !it.instance.starts_with("mix-"))
+        {
+            let opened = model
+                .open(Subject::Instance(listed.instance), &flags)
+                .unwrap();
+            for property in opened.exhibit.claims().iter().filter(|it| !it.expected) {
+                let reason = presentation.reason(model.name(), property.name);
+                assert!(reason.is_some(), "{}: {}", model.name(), property.name);
+                count += 1;
+            }
+        }
+    }
+    assert!(count > 300, "{count}");
+}
+
+#[test]
+fn presumed_abort_is_explained_and_its_run_ends_with_the_undecided_coordinator() {
+    let text = report("check 2pc --participants 2", 0);
+    let lines = after(
+        &text,
+        "decides every prepared transaction: violated (expected)",
+    );
+    assert!(lines[0].starts_with("Under presumed abort,"), "{text}");
+    let facts = after(&text, "The goal is due from step 5, but never reached.");
+    assert_eq!(
+        facts[..2],
+        ["coordinator epoch 2", "participant 1 t1.1 aborted"]
+    );
+}
+
+#[test]
+fn a_counterexample_ends_with_the_parts_that_its_property_reads() {
+    let heading = "These facts break the property:";
+    let facts = after(&report("check 3pc --instance partition", 0), heading);
+    assert!(facts.len() == 1 && facts[0].ends_with("committed at {0} aborted at {1}"));
+
+    let of = |property| format!("check sketches --instance raft-all-crash --property {property}");
+    let facts = after(&report(&of("persists"), 0), heading);
+    assert!(
+        facts[2].starts_with("network from node 1 to node 0: Voted("),
+        "{facts:?}"
+    );
+    let facts = after(&report(&of("never"), 0), "Step 2 breaks the property.");
+    assert!(
+        facts[0].starts_with("node 0 State(role Candidate, term 1"),
+        "{facts:?}"
+    );
+    assert!(
+        !facts.iter().any(|line| line.starts_with("node 1")),
+        "{facts:?}"
+    );
+
+    let pair = "check sketches --instance raft-all-commands --fail-fast --property Matching";
+    let text = interleaved(&format!("--stop-at-states 20000 {pair}")).1;
+    let facts = after(&text, heading);
+    assert!(
+        facts.len() == 2 && facts.iter().all(|line| line.starts_with("node ")),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_renumbered_cycle_is_printed_once_and_marked() {
+    let text = report("check raft --instance split-votes", 0);
+    let cycle = after(&text, "The following steps repeat forever:");
+    let end = cycle
+        .iter()
+        .position(|line| line.ends_with("up to renumbering or symmetry."));
+    let steps = cycle[..end.expect(&text)].iter();
+    assert_eq!(
+        steps
+            .filter(|line| line.starts_with(char::is_numeric))
+            .count(),
+        12
+    );
+}

@@ -1,0 +1,83 @@
+//! Runs that end early: on Ctrl-C, and at a limit of the operating system.
+#![cfg(unix)]
+
+use std::io::{BufRead, BufReader, Read};
+use std::path::Path;
+use std::process::Command;
+
+use super::searches::interleaved;
+
+/// Sends Ctrl-C after the first line of output, and returns the status and the remaining output.
+fn interrupted(arguments: &[&str]) -> (Option<i32>, String) {
+    let (reader, writer) = std::io::pipe().unwrap();
+    let mut child = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
+        .args(arguments)
+        .stdout(writer.try_clone().unwrap())
+        .stderr(writer)
+        .spawn()
+        .unwrap();
+    let (mut reader, mut text) = (BufReader::new(reader), String::new());
+    reader.read_line(&mut String::new()).unwrap();
+    let mut kill = Command::new("kill");
+    assert!(
+        kill.args(["-INT", &child.id().to_string()])
+            .status()
+            .unwrap()
+            .success()
+    );
+    reader.read_to_string(&mut text).unwrap();
+    (child.wait().unwrap().code(), text)
+}
+
+#[test]
+fn ctrl_c_stops_a_search_which_still_reports() {
+    let check = "check 2pc --participants 8 --crashes 3 --liveness --format json";
+    let (status, text) = interrupted(&check.split(' ').collect::<Vec<_>>());
+    assert_eq!(status, Some(3));
+    let report: serde_json::Value = serde_json::from_str(text.lines().next().unwrap()).unwrap();
+    assert_eq!(report["exhausted"], false);
+    assert_eq!(report["stopped"], "when it was interrupted");
+}
+
+#[test]
+fn ctrl_c_skips_the_remaining_instances_and_mutants_and_writes_no_website() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("interrupted-report");
+    let path = directory.to_str().unwrap();
+    for (arguments, noun) in [
+        (&[][..], "instances"),
+        (&["report", path], "instances"),
+        (&["mutants", "--format", "json"], "mutants"),
+    ] {
+        let (status, text) = interrupted(arguments);
+        let last = text.lines().last().unwrap();
+        assert!(last.starts_with("Interrupted: "), "{text}");
+        assert!(
+            last.ends_with(&format!(" {noun} decided, none failed.")),
+            "{text}"
+        );
+        assert!(status == Some(3) && text.lines().count() < 20, "{text}");
+    }
+    assert!(!directory.join("index.html").exists());
+}
+
+#[test]
+fn the_time_limit_stops_a_search_of_stateright() {
+    let (status, text) = interleaved("check 2pc --participants 8 --engine stateright-bfs --time 1");
+    assert!(
+        status == Some(3) && text.contains("stopped at the time limit"),
+        "{text}"
+    );
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_search_under_a_limit_on_address_space_stops_and_names_the_limit() {
+    let script = r#"ulimit -v 100000 && exec "$0" --threads 1 check 2pc --participants 8"#;
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script, env!("CARGO_BIN_EXE_quorate-models")]);
+    let output = shell.output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    assert!(text.contains("stopped at the memory limit"), "{text}");
+    assert!(text.contains("may use only 97 MiB (ulimit -v)"), "{text}");
+}
