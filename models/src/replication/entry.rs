@@ -119,7 +119,10 @@ impl<R: Replication> Family for ReplicationEntry<R> {
         let is_cut = environment.partitions > 0 && !environment.heals;
         let added = [Promise::Available, Promise::Convergent];
         let keeps = keeps.iter().chain(added.iter().filter(|_| !is_cut));
-        vec![format!("{ACCURATE} --keeps {}", keeps.unique().join(","))]
+        vec![format!(
+            "{ACCURATE} --keeps {}",
+            keeps.unique_by(|it| it.name()).join(",")
+        )]
     }
 
     const TABULATES_REFUTED: bool = true;

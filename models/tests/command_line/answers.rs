@@ -91,8 +91,8 @@ fn the_added_flags_make_liveness_hold() {
 }
 
 #[test]
-fn three_proposers_that_never_campaign_again_make_no_progress() {
-    let flags = "--acceptors 1 --proposers 3 --ballots 3 --ballots-left 12 --inquiries true \
+fn with_reserved_ballots_a_proposer_that_never_campaigns_again_violates_progress() {
+    let flags = "--acceptors 1 --ballots 2 --ballots-left 8 --crashes 1 --learners 2 --inquiries true \
                  --network fifo --link-max 1 --timers campaigns-asynchronous --stabilises true";
     let paxos = quorate_checker::entry::find(MODELS, "paxos").unwrap();
     let mutants = paxos.mutants();
@@ -218,13 +218,12 @@ fn a_counterexample_ends_with_the_parts_that_its_property_reads() {
         "{facts:?}"
     );
 
-    let pair = "check sketches --instance raft-all-commands --fail-fast --property Matching";
-    let text = interleaved(&format!("--stop-at-states 20000 {pair}")).1;
-    let facts = after(&text, heading);
+    let facts = after(&report("mutants raft --mutant checks-no-term", 0), heading);
     assert!(
-        facts.len() == 2 && facts.iter().all(|line| line.starts_with("node ")),
-        "{text}"
+        facts.len() == 2 && facts[0].starts_with("server 2 leader"),
+        "{facts:?}"
     );
+    assert!(facts[1].contains("server 3 follower of 2 in term 3, log [2:no-op 3:no-op]"));
 }
 
 #[test]

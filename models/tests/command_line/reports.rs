@@ -67,7 +67,7 @@ fn bounds_use_the_words_of_each_protocol() {
 }
 
 #[test]
-fn an_unfinished_search_never_shows_holds() {
+fn an_unfinished_search_shows_holds_only_for_a_witness() {
     let command = "check 2pc --instance large --memory 8";
     // It has come far enough to satisfy a reachability property.
     let json = report(command);
@@ -75,10 +75,9 @@ fn an_unfinished_search_never_shows_holds() {
     assert!(properties.any(|p| p["holds"] == true), "{json}");
     let text = printed(command);
     assert!(text.contains("undecided"), "{text}");
-    assert!(
-        !text.contains("holds") && !text.contains("Passed"),
-        "{text}"
-    );
+    let mut holding = text.lines().filter(|line| line.contains("holds"));
+    assert!(holding.all(|line| line.contains("reachability")), "{text}");
+    assert!(!text.contains("Passed"), "{text}");
 }
 
 #[test]
@@ -167,9 +166,12 @@ fn a_boolean_flag_needs_no_value_and_a_run_without_liveness_says_so_last() {
         "check 2pc --instance small --engine stateright-bfs",
         "simulate 2pc --seeds 1",
     ] {
-        assert!(last(skipping).starts_with("Liveness"), "{skipping}");
+        assert!(
+            last(skipping).starts_with("Liveness was not checked"),
+            "{skipping}"
+        );
     }
-    assert!(last("check 2pc --instance small").starts_with("Passed"));
+    assert_eq!(last("check 2pc --instance small"), "Liveness was checked.");
 }
 
 #[test]

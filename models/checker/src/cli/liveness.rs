@@ -30,7 +30,7 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a CheckReport>) -> String {
     } else if any(|report| report.engine != Engine::Quorate) {
         "Liveness was not checked by this engine, and neither were steps or reductions."
     } else if any(|report| !report.unchecked.is_empty()) {
-        "Liveness was not checked, because symmetry reduction skips it."
+        "Liveness was not checked, because symmetry skips it."
     } else {
         return counted_line(0, reports.len());
     };
