@@ -39,7 +39,7 @@ pub static MODELS: &[&dyn Entry] = &[
     &ReplicationEntry(WriteOnce),
     &ReplicationEntry(OperationBased),
     &ReplicationEntry(StateBased),
-    &LedgerEntry,
+    &Refined::<LedgerEntry>(PhantomData),
     &SketchesEntry,
 ];
 

@@ -4,11 +4,12 @@ use std::num::NonZeroU16;
 use std::time::{Duration, Instant};
 
 use clap::{Arg, ArgMatches, Command, value_parser};
+use itertools::Itertools;
 use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
-use quorate_proofs::{PROTOCOLS, Proof, Solver, Specification, prove};
-use serde_json::json;
+use quorate_proofs::{PROTOCOLS, Proof, Solver, Specification, prove_with_warnings};
+use serde_json::{Value, json};
 
 /// The command `prove`.
 #[derive(Clone, Copy, Debug)]
@@ -46,54 +47,124 @@ impl AddedCommand for ProveCommand {
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         let mut outcome = Outcome::AsExpected;
         for (name, specification) in &specifications {
-            let start = Instant::now();
-            let result = prove(specification, &solver, threads).map_err(|it| it.to_string());
-            let seconds = start.elapsed().as_secs_f64();
-            if result.is_err() {
+            let attempt = Attempt::new(name, specification, &solver, threads);
+            if attempt.result.is_err() {
                 outcome = Outcome::NotAsExpected;
             }
-            match (format, result) {
-                (Format::Json, result) => json(&json!({
-                    "protocol": name,
-                    "solver": version,
-                    "proved": result.is_ok(),
-                    "properties": specification.properties().collect::<Vec<_>>(),
-                    "axioms": specification.axioms().collect::<Vec<_>>(),
-                    "failure": result.err(),
-                    "seconds": seconds,
-                })),
-                (Format::Table, Ok(proof)) => print_proof(name, specification, proof, seconds),
-                (Format::Table, Err(failure)) => print(&format!("{name}: NOT PROVED\n{failure}\n")),
+            match format {
+                Format::Json => json(&attempt.json(&version)),
+                Format::Table => attempt.print(),
             }
         }
         if (format, outcome) == (Format::Table, Outcome::AsExpected) {
-            paragraph(&format!(
-                "Proved by {version}. These proofs are about the abstract protocols. The code is \
-                 checked against them only on explored steps (--refinement), and its liveness only \
-                 within bounds."
-            ));
+            let scope = match specifications.iter().any(|(name, _)| is_file(name)) {
+                true => "The proof is about this specification, not about any code.",
+                false => {
+                    "These proofs are about the abstract protocols. The code is checked against \
+                     them only on explored steps (--refinement), and its liveness only within \
+                     bounds."
+                }
+            };
+            paragraph(&format!("Proved by {version}. {scope}"));
         }
         Ok(outcome)
     }
 }
 
-fn print_proof(name: &str, specification: &Specification, proof: Proof, seconds: f64) {
-    print(&format!("{name}: proved for all sizes in {seconds:.1} s"));
-    for property in specification.properties() {
-        paragraph(&format!("  ✓ {property}"));
+fn is_file(name: &str) -> bool {
+    name.ends_with(".spec")
+}
+
+/// The verdict on one specification.
+struct Attempt<'a> {
+    name: &'a str,
+    specification: &'a Specification,
+    result: Result<Proof, String>,
+    warnings: Vec<String>,
+    seconds: f64,
+}
+
+impl<'a> Attempt<'a> {
+    /// A warning about a built-in protocol is a failure, so CI keeps these proofs free of warnings.
+    fn new(
+        name: &'a str,
+        specification: &'a Specification,
+        solver: &Solver,
+        threads: usize,
+    ) -> Self {
+        let (start, mut warnings) = (Instant::now(), Vec::new());
+        let result = match prove_with_warnings(specification, solver, threads) {
+            Ok((_, found)) if !is_file(name) && !found.is_empty() => Err(found.iter().join("\n")),
+            Ok((proof, found)) => {
+                warnings.extend(found.iter().map(ToString::to_string));
+                Ok(proof)
+            }
+            Err(failure) => Err(failure.to_string()),
+        };
+        Self {
+            name,
+            specification,
+            result,
+            warnings,
+            seconds: start.elapsed().as_secs_f64(),
+        }
     }
-    for axiom in specification.axioms() {
-        paragraph(&format!("  Assumed: {axiom}"));
+
+    fn json(&self, solver: &str) -> Value {
+        let specification = self.specification;
+        let size = |proof: &Proof| {
+            json!({
+                "obligations": proof.obligations,
+                "conjuncts": proof.conjuncts,
+                "actions": proof.actions,
+                "reached_actions": proof.reached,
+                "needed_guards": proof.guards,
+            })
+        };
+        json!({
+            "protocol": self.name,
+            "solver": solver,
+            "proved": self.result.is_ok(),
+            "properties": specification.properties().collect_vec(),
+            "axioms": specification.axioms().collect_vec(),
+            "assumptions": specification.assumptions().collect_vec(),
+            "initial_conditions": specification.initial_conditions().collect_vec(),
+            "proof": self.result.as_ref().ok().map(size),
+            "warnings": self.warnings,
+            "failure": self.result.as_ref().err(),
+            "seconds": self.seconds,
+        })
     }
-    paragraph(&format!(
-        "  Obligations: {}. Conjuncts of the invariant: {}.",
-        proof.obligations, proof.conjuncts
-    ));
-    paragraph(&format!(
-        "  The invariant admits each of the {} actions, and needs each of the {} guards.",
-        proof.actions, proof.guards
-    ));
-    print("");
+
+    fn print(&self) {
+        let (name, specification, seconds) = (self.name, self.specification, self.seconds);
+        let proof = match &self.result {
+            Ok(proof) => proof,
+            Err(failure) => return print(&format!("{name}: NOT PROVED\n{failure}\n")),
+        };
+        let warned = match self.warnings.len() {
+            0 => String::new(),
+            1 => ", with 1 warning".to_owned(),
+            count => format!(", with {count} warnings"),
+        };
+        print(&format!(
+            "{name}: proved for all sizes in {seconds:.1} s{warned}"
+        ));
+        let line = |label: &str, text: &str| paragraph(&format!("  {label} {text}"));
+        (specification.properties()).for_each(|it| line("✓", it));
+        (specification.assumptions()).for_each(|it| line("Assumed:", it));
+        (specification.initial_conditions()).for_each(|it| line("Initially:", it));
+        paragraph(&format!(
+            "  Obligations: {}. Conjuncts of the invariant: {}.",
+            proof.obligations, proof.conjuncts
+        ));
+        paragraph(&format!(
+            "  Actions that a run reaches: {} of {}. Guards that the proof needs: {}.",
+            proof.reached, proof.actions, proof.guards
+        ));
+        (self.warnings.iter()).for_each(|it| line("Warning:", it));
+        print("");
+    }
 }
 
 /// The chosen specifications with their names.
@@ -124,7 +195,7 @@ fn specifications(matches: &ArgMatches) -> Result<Vec<(&str, Specification)>, Us
 }
 
 fn text(name: &str) -> Result<(&str, String), UsageError> {
-    if name.ends_with(".spec") {
+    if is_file(name) {
         let text = std::fs::read_to_string(name);
         return Ok((
             name,

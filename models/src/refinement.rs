@@ -11,13 +11,14 @@ use serde::Serialize;
 
 use crate::catalogue::MODELS;
 use crate::system::refinement::REFINES;
-use crate::{atomic_commit, paxos, raft};
+use crate::{atomic_commit, ledger, paxos, raft};
 
 /// The proved properties, and the models' properties that correspond to steps of the proofs.
 const PROVED: &[&str] = &[
     atomic_commit::AGREEMENT,
     atomic_commit::STABILITY,
     atomic_commit::VALIDITY,
+    ledger::AGREEMENT,
     paxos::properties::AGREEMENT,
     paxos::properties::VALIDITY,
     paxos::properties::CHOSEN_ONCE,
@@ -71,7 +72,8 @@ const ALSO: &[(&str, &str, &str, &str)] = &[
 
 /// The mutants that violate a proved property, each with the flags that its instance needs.
 pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
-    if entry.presentation().shared.is_none() {
+    let flags = entry.flags(Command::new("flags"));
+    if !flags.get_arguments().any(|it| it.get_id() == "refinement") {
         return Vec::new();
     }
     let case = |mut mutant: MutantSummary| {
@@ -145,7 +147,7 @@ impl AddedCommand for RefinementCommand {
         let mutant = Arg::new("mutant").long("mutant").value_name("NAME");
         Command::new("refinement")
             .about("Compare how early mutants are detected with and without refinement")
-            .arg(model.help("2pc, paxos or raft [default: all three]"))
+            .arg(model.help("2pc, paxos, raft or ledger [default: all four]"))
             .arg(mutant.help("Only this mutant, with its counterexample to the refinement"))
     }
 
@@ -203,7 +205,7 @@ fn chosen(model: Option<&String>, mutant: Option<&String>) -> Result<Vec<Case>, 
         .partition(|(_, case)| mutant.is_none_or(|name| name == case.0.mutant));
     match (mutant, &chosen[..], &others[..]) {
         (_, [], []) => Err(UsageError(
-            "this model has no abstract protocol: give 2pc, paxos or raft".to_owned(),
+            "this model has no abstract protocol: give 2pc, paxos, raft or ledger".to_owned(),
         )),
         (Some(name), [], _) => {
             let known = others.iter().map(|(_, case)| case.0.mutant);

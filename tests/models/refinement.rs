@@ -3,6 +3,7 @@
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Configuration;
 use quorate_checker::entry::{MutantSummary, parsed_flags};
+use quorate_checker::features::Sign;
 use quorate_checker::report::{Engine, MutantReport, Outcome};
 use quorate_checker::{Options, Walks};
 use quorate_models::catalogue::{MODELS, model};
@@ -56,7 +57,7 @@ fn every_mutant_that_violates_a_proved_property_violates_the_refinement_and_the_
             count += 1;
         }
     }
-    assert!(count >= 67, "only {count} mutants");
+    assert!(count >= 69, "only {count} mutants");
 }
 
 #[test]
@@ -84,6 +85,32 @@ fn counting_an_acknowledgement_of_an_earlier_term_violates_the_guard_of_commit()
         reason.ends_with("that a quorum acknowledged in its term."),
         "{reason}"
     );
+}
+
+#[test]
+fn the_ledgers_refinement_instance_commits_on_one_shard_and_drops_abandoned_work() {
+    let entry = model("ledger").expect("a model");
+    let mut instances = entry.instances().into_iter();
+    let instance = instances.find(|it| it.instance == "refinement" && it.by_default);
+    let ledger = entry.model_with(&instance.expect("a default instance").flags);
+    let signs = [
+        Sign::Text("has Commitment(Commit(t1.1 at {2})) on disk"),
+        Sign::Text("abstract action abort_abandoned(t1.2, shard 1)"),
+    ];
+    let is_found = ledger.expect("valid flags").occur_together(&signs, 100_000);
+    assert_eq!(is_found, Some(true));
+}
+
+#[test]
+fn a_ledger_that_misuses_abandon_or_forgets_a_shard_violates_the_refinement() {
+    for (mutant, expected) in [
+        ("abandons-while-voting", "whose commit it requested."),
+        ("commit-record-omits-shard", "every participant commits."),
+    ] {
+        let report = detect("ledger", mutant, "refinement", "");
+        let reason = last_event(&report);
+        assert!(reason.ends_with(expected), "{reason}");
+    }
 }
 
 #[test]

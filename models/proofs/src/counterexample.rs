@@ -4,8 +4,9 @@ use std::fmt::{self, Display};
 
 use itertools::Itertools;
 
-use crate::smt::{OLD, Query, constant, joined, variable};
-use crate::specification::Kind;
+use crate::query::Query;
+use crate::smt::{OLD, applied, constant, joined, variable};
+use crate::specification::{Kind, with_arguments};
 use crate::{Element, Evaluator, Solver, SolverError, Specification, State, Tuple};
 
 /// A state, and perhaps an action, that refutes an obligation. The state need not be reachable.
@@ -127,8 +128,8 @@ impl Model<'_> {
             Atom::Fact(relation, tuple) => {
                 let relation = &specification.relations[relation];
                 let arguments = relation.sorts.iter().zip(tuple);
-                let mut constants = arguments.map(|(&sort, element)| constant(sort, element));
-                format!("({OLD}.{} {})", relation.name, constants.join(" "))
+                let constants = arguments.map(|(&sort, element)| constant(sort, element));
+                applied(&format!("{OLD}.{}", relation.name), constants)
             }
             Atom::Member(number, set, member) => {
                 let Kind::SetOf(members) = specification.sorts[number].kind else {
@@ -172,8 +173,9 @@ impl Model<'_> {
             let tuples = state.tuples(number).iter();
             for tuple in tuples.filter(|tuple| !other.tuples(number).contains(tuple)) {
                 let arguments = relation.sorts.iter().zip(tuple);
-                let mut names = arguments.map(|(&sort, &element)| self.name(sort, element));
-                lines.push(format!("    {mark}{}({})", relation.name, names.join(", ")));
+                let names = arguments.map(|(&sort, &element)| self.name(sort, element));
+                let fact = with_arguments(&relation.name, &names.collect_vec());
+                lines.push(format!("    {mark}{fact}"));
             }
         }
         lines
@@ -181,7 +183,8 @@ impl Model<'_> {
 
     /// Describes the model. Panics if the evaluator does not confirm it.
     fn lines(&self) -> Vec<String> {
-        let (mut lines, mut domains) = (vec!["  Elements:".to_owned()], Vec::new());
+        let (mut lines, mut domains) = (Vec::new(), Vec::new());
+        lines.extend((!self.sizes.is_empty()).then(|| "  Elements:".to_owned()));
         for (number, sort) in self.specification.sorts.iter().enumerate() {
             let elements = (0..self.sizes[number]).map(|it| self.element(number, it));
             let names = elements.clone().map(|it| self.name(number, it)).join(", ");
@@ -226,7 +229,10 @@ impl Model<'_> {
                 "{disagree}"
             );
             (evaluator.perform(&mut next, &action.name, &arguments)).expect(disagree);
-            lines.push(format!("  Action: {}({})", action.name, names.join(", ")));
+            lines.push(format!(
+                "  Action: {}",
+                with_arguments(&action.name, &names)
+            ));
             lines.extend(self.facts("removes ", &state, &next));
             lines.extend(self.facts("adds ", &next, &state));
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use itertools::Itertools;
 
 use crate::Specification;
-use crate::specification::{ARITY_MAX, Action, Formula, Kind, Statement, Term};
+use crate::specification::{ARITY_MAX, Action, Formula, Kind, Statement, Term, with_arguments};
 
 /// An element of a sort. An ordered sort has the natural order. A set has one bit for each member.
 pub type Element = u32;
@@ -67,7 +67,8 @@ impl Evaluator {
         }
     }
 
-    /// The state in which all relations are empty.
+    /// The state in which all relations are empty. If the specification has initial conditions,
+    /// [`Self::violated_axiom`] says whether they admit this state.
     pub fn initial(&self) -> State {
         State(vec![Arc::default(); self.specification.relations.len()])
     }
@@ -135,15 +136,15 @@ impl Evaluator {
         element: &dyn Fn(&str, Element) -> String,
     ) -> String {
         let arguments = self.action(action).parameters.iter().zip(arguments);
-        let mut named =
-            arguments.map(|(&it, &value)| element(self.specification.sort_name(it), value));
-        format!("{action}({})", named.join(", "))
+        let named = arguments.map(|(&it, &value)| element(self.specification.sort_name(it), value));
+        with_arguments(action, &named.collect_vec())
     }
 
-    /// The sentence of the first axiom that the fixed sorts violate.
+    /// The sentence of the first axiom that the fixed sorts violate, or else of the first initial
+    /// condition that [`Self::initial`] violates.
     pub fn violated_axiom(&self) -> Option<&str> {
-        self.violated(&self.initial(), &self.specification.axioms)
-            .next()
+        let both = [&self.specification.axioms, &self.specification.initial];
+        (both.into_iter()).find_map(|it| self.violated(&self.initial(), it).next())
     }
 
     /// The sentences of the properties and the conjuncts of the invariant that a state violates.

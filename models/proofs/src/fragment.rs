@@ -29,7 +29,9 @@ pub(crate) fn check(specification: &Specification) -> Result<(), SpecificationEr
     };
     // Updates have no quantifiers, so the next state adds no alternations.
     let guards = specification.actions.iter().flat_map(|it| &it.guards);
-    let assumed = (specification.axioms.iter().chain(guards)).chain(&specification.invariant);
+    let assumed = (specification.axioms.iter().chain(&specification.initial))
+        .chain(guards)
+        .chain(&specification.invariant);
     let refuted = (specification.invariant.iter()).chain(&specification.properties);
     for (statement, is_positive) in
         (assumed.map(|it| (it, true))).chain(refuted.map(|it| (it, false)))

@@ -30,18 +30,23 @@
 mod counterexample;
 mod evaluate;
 mod fragment;
+mod parallel;
 mod parse;
 mod proof;
+mod query;
+mod reachability;
 mod smt;
 mod solver;
 mod specification;
 mod tokens;
+mod verdict;
 
 pub use counterexample::Counterexample;
 pub use evaluate::{Element, Evaluator, State, Tuple};
-pub use proof::{Failure, Proof, prove};
+pub use proof::{prove, prove_with_warnings};
 pub use solver::{Solver, SolverError};
 pub use specification::{Specification, SpecificationError};
+pub use verdict::{Failure, Proof, Warning};
 
 /// The text of the abstract two-phase commit.
 pub const TWO_PHASE_COMMIT: &str = include_str!("protocols/two_phase_commit.spec");

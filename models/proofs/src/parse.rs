@@ -13,6 +13,18 @@ use crate::{Specification, SpecificationError};
 
 type Parsed<T> = Result<T, SpecificationError>;
 
+const DECLARATIONS: [&str; 9] = [
+    "sort",
+    "relation",
+    "define",
+    "axiom",
+    "assumption",
+    "initially",
+    "action",
+    "property",
+    "invariant",
+];
+
 /// The meaning of a declared name.
 #[derive(Clone)]
 enum Declared<'a> {
@@ -70,12 +82,16 @@ impl<'a> Parser<'a> {
             "define" => self.definition(),
             "action" => self.action(),
             "axiom" => self.axiom(),
+            "assumption" => self.assumption(),
+            "initially" => self.statement().map(|it| self.result.initial.push(it)),
             "property" => self.goal().map(|it| self.result.properties.push(it)),
             "invariant" => self.goal().map(|it| self.result.invariant.push(it)),
             "require" | "remove" | "add" => {
                 self.fail("an action has its `require`, `remove` and `add` in this order".into())
             }
-            _ => Err(self.tokens.expected("a declaration")),
+            _ => Err(self
+                .tokens
+                .expected(&format!("a declaration ({})", DECLARATIONS.join(", ")))),
         }
     }
 
@@ -95,8 +111,11 @@ impl<'a> Parser<'a> {
         Ok(items)
     }
 
+    /// An empty list may omit its parentheses.
     fn parenthesised<T>(&mut self, item: impl Fn(&mut Self) -> Parsed<T>) -> Parsed<Vec<T>> {
-        self.tokens.expect("(")?;
+        if !self.tokens.accept("(") || self.tokens.accept(")") {
+            return Ok(Vec::new());
+        }
         let items = self.list(item)?;
         self.tokens.expect(")")?;
         Ok(items)
@@ -192,9 +211,20 @@ impl<'a> Parser<'a> {
     fn axiom(&mut self) -> Parsed<()> {
         let axiom = self.statement()?;
         if axiom.formula.any(&|it| matches!(it, Formula::Holds(..))) {
-            return self.fail("an axiom cannot read relations, because they change".into());
+            let reason = "an axiom cannot read relations, because they change";
+            return self.fail(format!("{reason}: use `initially` for their first values"));
         }
         self.result.axioms.push(axiom);
+        Ok(())
+    }
+
+    fn assumption(&mut self) -> Parsed<()> {
+        let sentence = self.tokens.sentence()?.to_owned();
+        let next = self.tokens.peek();
+        if self.declared.contains_key(next) || ["not", "forall", "exists", "("].contains(&next) {
+            return self.fail("an assumption has no formula: use `axiom` or `initially`".into());
+        }
+        self.result.assumptions.push(sentence);
         Ok(())
     }
 
@@ -359,7 +389,8 @@ impl<'a> Parser<'a> {
     fn arguments(&mut self, sorts: &[usize]) -> Parsed<Vec<Term>> {
         let (name, terms) = (self.tokens.advance(), self.parenthesised(Self::term)?);
         if terms.len() != sorts.len() {
-            return self.fail(format!("`{name}` takes {} arguments", sorts.len()));
+            let plural = if sorts.len() == 1 { "" } else { "s" };
+            return self.fail(format!("`{name}` takes {} argument{plural}", sorts.len()));
         }
         let terms = terms.into_iter().zip(sorts);
         terms
@@ -369,7 +400,7 @@ impl<'a> Parser<'a> {
 
     fn comparison(&mut self) -> Parsed<Formula> {
         let (left, operator) = (self.term()?, self.tokens.advance());
-        if !["=", "!=", "<", "<=", "in"].contains(&operator) {
+        if !["=", "!=", "<", "<=", ">", ">=", "in"].contains(&operator) {
             return Err(self.tokens.expected("a comparison"));
         }
         let right = self.term()?;
@@ -381,7 +412,7 @@ impl<'a> Parser<'a> {
             ("in", Kind::SetOf(members)) => {
                 (self.of_sort(left, members), self.of_sort(right, sort))
             }
-            ("=" | "!=", Kind::Plain) | ("=" | "!=" | "<" | "<=", Kind::Ordered) => {
+            ("=" | "!=", Kind::Plain) | ("=" | "!=" | "<" | "<=" | ">" | ">=", Kind::Ordered) => {
                 (self.of_sort(left, sort), self.of_sort(right, sort))
             }
             _ => return self.fail(format!("`{operator}` does not apply to the sort `{name}`")),
@@ -391,6 +422,8 @@ impl<'a> Parser<'a> {
             "!=" => Formula::Equal(left?, right?).negated(),
             "<=" => Formula::AtMost(left?, right?),
             "<" => Formula::AtMost(right?, left?).negated(),
+            ">=" => Formula::AtMost(right?, left?),
+            ">" => Formula::AtMost(left?, right?).negated(),
             _ => Formula::In(left?, right?),
         })
     }

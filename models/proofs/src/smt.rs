@@ -1,94 +1,16 @@
-//! Translates queries to SMT-LIB. Names have prefixes, so they never clash with a solver's own.
+//! Translates formulas to SMT-LIB. Names have prefixes, so they never clash with a solver's own.
+
+use std::ops::Range;
 
 use itertools::Itertools;
 
 use crate::specification::{Action, Formula, Kind, Statement, Term, Update};
 use crate::{Element, Specification};
 
-/// A question for a solver: is there a structure with all these features?
-#[derive(Clone, Copy)]
-pub(crate) struct Query<'a> {
-    pub specification: &'a Specification,
-    pub start: Start<'a>,
-    /// A statement that is false, after the action if there is one.
-    pub violated: Option<&'a Statement>,
-}
-
-/// The state of a query. The axioms hold in every case.
-#[derive(Clone, Copy)]
-pub(crate) enum Start<'a> {
-    Initial,
-    /// Any state that satisfies the invariant.
-    Invariant,
-    /// Any state that satisfies the invariant and the guards of this action.
-    Before(&'a Action),
-}
-
 /// The prefix of a relation before the action.
 pub(crate) const OLD: &str = "old";
 /// The prefix of a relation after the action.
-const NEW: &str = "new";
-
-impl<'a> Query<'a> {
-    pub fn action(&self) -> Option<&'a Action> {
-        match self.start {
-            Start::Before(action) => Some(action),
-            Start::Initial | Start::Invariant => None,
-        }
-    }
-
-    /// The declarations and assertions, without `check-sat`.
-    ///
-    /// With `sizes`, each sort has at most so many elements, and each element has a [`constant`].
-    /// The quantifiers are then expanded, which lets a solver find models much faster.
-    pub fn script(&self, sizes: Option<&[Element]>) -> String {
-        let specification = self.specification;
-        let logic = sizes.map_or("UF", |_| "QF_UF");
-        let mut script = Script {
-            specification,
-            sizes,
-            lines: vec![format!(
-                "(set-option :produce-models true)\n(set-logic {logic})"
-            )],
-        };
-        (0..specification.sorts.len()).for_each(|sort| script.declare_sort(sort));
-        let mut assumed = specification.axioms.iter().collect_vec();
-        let relations = 0..specification.relations.len();
-        if let Start::Initial = self.start {
-            (relations.clone()).for_each(|relation| script.define(OLD, relation, "false"));
-        } else {
-            (relations.clone()).for_each(|relation| script.declare_relation(relation));
-            assumed.extend(&specification.invariant);
-        }
-        if let Some(action) = self.action() {
-            for &parameter in &action.parameters {
-                let (name, sort) = script.binding(parameter);
-                script.declare_constant(&name, sort);
-            }
-            relations.for_each(|relation| script.define_updated(relation, action));
-            assumed.extend(&action.guards);
-        }
-        for statement in assumed {
-            script.assert(&script.formula(&statement.formula, OLD));
-        }
-        if let Some(Statement { formula, .. }) = self.violated {
-            let state = self.action().map_or(OLD, |_| NEW);
-            script.assert(&format!("(not {})", script.formula(formula, state)));
-        }
-        script.lines.join("\n") + "\n"
-    }
-
-    /// The script in which each sort has exactly `size` elements, which is at least 2.
-    pub fn script_of_size(&self, size: Element) -> String {
-        let sorts = self.specification.sorts.len();
-        let mut script = self.script(Some(&vec![size; sorts]));
-        for sort in 0..sorts {
-            let constants = (0..size).map(|it| constant(sort, it)).join(" ");
-            script += &format!("(assert (distinct {constants}))\n");
-        }
-        script
-    }
-}
+pub(crate) const NEW: &str = "new";
 
 /// The name of a numbered element. Those of an ordered sort are in ascending order.
 pub(crate) fn constant(sort: usize, element: Element) -> String {
@@ -108,6 +30,14 @@ pub(crate) fn joined(operator: &str, parts: impl IntoIterator<Item = String>) ->
     }
 }
 
+/// Applies a function. SMT-LIB forbids parentheses if there are no arguments.
+pub(crate) fn applied(function: &str, arguments: impl IntoIterator<Item = String>) -> String {
+    match arguments.into_iter().join(" ") {
+        none if none.is_empty() => function.to_owned(),
+        arguments => format!("({function} {arguments})"),
+    }
+}
+
 fn term(term: Term) -> String {
     match term {
         Term::Variable(number) => variable(number),
@@ -115,14 +45,141 @@ fn term(term: Term) -> String {
     }
 }
 
-struct Script<'a> {
+fn bindings(variables: &[(String, usize)]) -> String {
+    let binding = |(name, sort): &(String, usize)| format!("({name} sort{sort})");
+    variables.iter().map(binding).join(" ")
+}
+
+const FORALL: [&str; 2] = ["forall", "and"];
+const EXISTS: [&str; 2] = ["exists", "or"];
+
+/// Declarations and assertions. A state is the prefix of its relations' names.
+pub(crate) struct Script<'a> {
     specification: &'a Specification,
     sizes: Option<&'a [Element]>,
     lines: Vec<String>,
 }
 
+/// States and steps.
+impl<'a> Script<'a> {
+    /// The sorts and the axioms.
+    ///
+    /// With `sizes`, each sort has at most so many elements, and each element has a [`constant`].
+    /// The quantifiers are then expanded, which lets a solver find models much faster.
+    pub fn new(specification: &'a Specification, sizes: Option<&'a [Element]>) -> Self {
+        let logic = sizes.map_or("UF", |_| "QF_UF");
+        let options = format!("(set-option :produce-models true)\n(set-logic {logic})");
+        let mut script = Self {
+            specification,
+            sizes,
+            lines: vec![options],
+        };
+        (0..specification.sorts.len()).for_each(|sort| script.declare_sort(sort));
+        script.assume(&specification.axioms, OLD);
+        script
+    }
+
+    pub fn text(&self) -> String {
+        self.lines.join("\n") + "\n"
+    }
+
+    pub fn initial_state(&mut self, state: &str) {
+        for relation in self.relations() {
+            match self.specification.is_initially_empty(relation) {
+                true => self.define(state, relation, "false"),
+                false => self.declare_relation(state, relation),
+            }
+        }
+        self.assume(&self.specification.initial, state);
+    }
+
+    /// Declares a state that satisfies the invariant.
+    pub fn invariant_state(&mut self, state: &str) {
+        (self.relations()).for_each(|relation| self.declare_relation(state, relation));
+        self.assume(&self.specification.invariant, state);
+    }
+
+    /// Performs an action. A script has at most one such step, and its result is [`NEW`].
+    pub fn last_step(&mut self, action: &Action, from: &str) {
+        for &parameter in &action.parameters {
+            let (name, sort) = self.binding(parameter);
+            self.declare_constant(&name, sort);
+        }
+        for relation in self.relations() {
+            self.define(NEW, relation, &self.updated(relation, action, from));
+        }
+        self.assume(&action.guards, from);
+    }
+
+    /// Declares the state `to`, which either equals `from` or results from the action.
+    pub fn optional_step(&mut self, action: &Action, from: &str, to: &str) {
+        // No relation has a hyphen in its name.
+        let is_taken = format!("{to}-taken");
+        self.lines.push(format!("(declare-const {is_taken} Bool)"));
+        let mut parameters = Vec::new();
+        for &parameter in &action.parameters {
+            let (name, sort) = self.binding(parameter);
+            self.declare_constant(&format!("{to}-{name}"), sort);
+            parameters.push(format!("({name} {to}-{name})"));
+        }
+        let guards = action.guards.iter();
+        let guards = joined("and", guards.map(|it| self.formula(&it.formula, from)));
+        let mut parts = vec![format!("(=> {is_taken} {guards})")];
+        for relation in self.relations() {
+            let [before, after] = [from, to].map(|state| self.holds(state, relation));
+            if action.updates.iter().all(|it| it.relation != relation) {
+                self.define(to, relation, &before);
+                continue;
+            }
+            self.declare_relation(to, relation);
+            let updated = self.updated(relation, action, from);
+            let equation = format!("(= {after} (ite {is_taken} {updated} {before}))");
+            parts.push(self.quantified(FORALL, &self.arguments(relation), equation));
+        }
+        let step = joined("and", parts);
+        self.assert(&match parameters.is_empty() {
+            true => step,
+            false => format!("(let ({}) {step})", parameters.join(" ")),
+        });
+    }
+
+    /// Asserts that [`Self::last_step`] changes the state.
+    pub fn assert_change(&mut self, action: &Action, from: &str) {
+        let relations = action.updates.iter().map(|it| it.relation).unique();
+        let changes = relations.map(|relation| {
+            let [before, after] = [from, NEW].map(|state| self.holds(state, relation));
+            let differs = format!("(distinct {before} {after})");
+            self.quantified(EXISTS, &self.arguments(relation), differs)
+        });
+        self.assert(&joined("or", changes));
+    }
+
+    /// Asserts that a relation's tuples in the first state are also in the second.
+    pub fn assert_subset(&mut self, relation: usize, states: [&str; 2]) {
+        let [smaller, larger] = states.map(|state| self.holds(state, relation));
+        let implication = format!("(=> {smaller} {larger})");
+        self.assert(&self.quantified(FORALL, &self.arguments(relation), implication));
+    }
+
+    pub fn assert_two_elements(&mut self, sort: usize) {
+        let both = ["x", "y"].map(|name| (name.to_owned(), sort));
+        self.assert(&self.quantified(EXISTS, &both, "(distinct x y)".to_owned()));
+    }
+}
+
+/// Sorts, relations and formulas.
 impl Script<'_> {
-    fn assert(&mut self, formula: &str) {
+    fn relations(&self) -> Range<usize> {
+        0..self.specification.relations.len()
+    }
+
+    fn assume(&mut self, statements: &[Statement], state: &str) {
+        for statement in statements {
+            self.assert(&self.formula(&statement.formula, state));
+        }
+    }
+
+    pub fn assert(&mut self, formula: &str) {
         self.lines.push(format!("(assert {formula})"));
     }
 
@@ -168,46 +225,59 @@ impl Script<'_> {
             (2, format!("(=> (and ({le} x y) ({le} y x)) (= x y))")),
             (3, format!("(=> (and ({le} x y) ({le} y z)) ({le} x z))")),
         ] {
-            self.assert(&self.quantified(["forall", "and"], &variables[..count], axiom));
+            self.assert(&self.quantified(FORALL, &variables[..count], axiom));
         }
         for (lower, higher) in self.constants(sort).iter().tuple_windows() {
             self.assert(&format!("({le} {lower} {higher})"));
         }
     }
 
-    fn declare_relation(&mut self, relation: usize) {
+    fn declare_relation(&mut self, state: &str, relation: usize) {
         let relation = &self.specification.relations[relation];
         let sorts = relation.sorts.iter().map(|sort| format!("sort{sort}"));
         let (name, sorts) = (&relation.name, { sorts }.join(" "));
-        (self.lines).push(format!("(declare-fun {OLD}.{name} ({sorts}) Bool)"));
+        (self.lines).push(format!("(declare-fun {state}.{name} ({sorts}) Bool)"));
     }
 
-    /// Defines a relation. The body refers to its arguments as `x0`, `x1` and so on.
+    /// The variables `x0`, `x1` and so on, which stand for a tuple of the relation.
+    fn arguments(&self, relation: usize) -> Vec<(String, usize)> {
+        let sorts = self.specification.relations[relation].sorts.iter();
+        (sorts
+            .enumerate()
+            .map(|(at, &sort)| (format!("x{at}"), sort)))
+        .collect()
+    }
+
+    /// Whether a relation holds of its [`Self::arguments`].
+    fn holds(&self, state: &str, relation: usize) -> String {
+        let name = &self.specification.relations[relation].name;
+        let arguments = self.arguments(relation).into_iter();
+        applied(&format!("{state}.{name}"), arguments.map(|it| it.0))
+    }
+
+    /// Defines a relation. The body refers to its [`Self::arguments`].
     fn define(&mut self, state: &str, relation: usize, body: &str) {
-        let relation = &self.specification.relations[relation];
-        let sorts = relation.sorts.iter().enumerate();
-        let mut arguments = sorts.map(|(at, sort)| format!("(x{at} sort{sort})"));
-        let (name, arguments) = (&relation.name, arguments.join(" "));
+        let name = &self.specification.relations[relation].name;
+        let arguments = bindings(&self.arguments(relation));
         (self.lines).push(format!(
             "(define-fun {state}.{name} ({arguments}) Bool {body})"
         ));
     }
 
-    fn define_updated(&mut self, relation: usize, action: &Action) {
+    /// Whether a relation holds of its [`Self::arguments`] after an action.
+    fn updated(&self, relation: usize, action: &Action, from: &str) -> String {
         let [removed, added] = [false, true].map(|adds| {
             let updates = action.updates.iter();
             let updates = updates.filter(|it| (it.relation, it.adds) == (relation, adds));
-            joined("or", updates.map(|update| self.covers(update)))
+            joined("or", updates.map(|update| self.covers(update, from)))
         });
-        let own = &self.specification.relations[relation];
-        let arguments = (0..own.sorts.len()).map(|at| format!("x{at}")).join(" ");
-        let kept = format!("(and ({OLD}.{} {arguments}) (not {removed}))", own.name);
-        self.define(NEW, relation, &format!("(or {added} {kept})"));
+        let before = self.holds(from, relation);
+        format!("(or {added} (and {before} (not {removed})))")
     }
 
     /// Whether an update applies to the tuple `x0`, `x1` and so on.
-    fn covers(&self, update: &Update) -> String {
-        let mut covers = self.formula(&update.condition, OLD);
+    fn covers(&self, update: &Update, state: &str) -> String {
+        let mut covers = self.formula(&update.condition, state);
         for (at, &argument) in update.arguments.iter().enumerate() {
             covers = match update.variables.iter().any(|&it| argument.is(it)) {
                 true => format!("(let (({} x{at})) {covers})", term(argument)),
@@ -228,10 +298,8 @@ impl Script<'_> {
         variables: &[(String, usize)],
         body: String,
     ) -> String {
-        if self.sizes.is_none() {
-            let mut bindings =
-                (variables.iter()).map(|(name, sort)| format!("({name} sort{sort})"));
-            return format!("({quantifier} ({}) {body})", bindings.join(" "));
+        if self.sizes.is_none() && !variables.is_empty() {
+            return format!("({quantifier} ({}) {body})", bindings(variables));
         }
         variables.iter().fold(body, |body, (name, sort)| {
             let instance = |constant| format!("(let (({name} {constant})) {body})");
@@ -239,11 +307,10 @@ impl Script<'_> {
         })
     }
 
-    fn formula(&self, formula: &Formula, state: &str) -> String {
+    pub fn formula(&self, formula: &Formula, state: &str) -> String {
         let inner = |inner: &Formula| self.formula(inner, state);
-        let apply = |function: &str, terms: &[Term]| {
-            format!("({function} {})", terms.iter().copied().map(term).join(" "))
-        };
+        let apply =
+            |function: &str, terms: &[Term]| applied(function, terms.iter().copied().map(term));
         let sort = |term: &Term| self.specification.sort_of(*term);
         let quantify = |quantifier, variables: &[usize], body: &Formula| {
             let bindings = variables.iter().map(|&it| self.binding(it)).collect_vec();
@@ -260,8 +327,8 @@ impl Script<'_> {
             Formula::Not(negated) => format!("(not {})", inner(negated)),
             Formula::And(parts) => joined("and", parts.iter().map(inner)),
             Formula::Or(parts) => joined("or", parts.iter().map(inner)),
-            Formula::Forall(variables, body) => quantify(["forall", "and"], variables, body),
-            Formula::Exists(variables, body) => quantify(["exists", "or"], variables, body),
+            Formula::Forall(variables, body) => quantify(FORALL, variables, body),
+            Formula::Exists(variables, body) => quantify(EXISTS, variables, body),
         }
     }
 }

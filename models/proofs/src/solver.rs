@@ -10,7 +10,10 @@ use thiserror::Error;
 #[derive(Clone, Debug)]
 pub struct Solver {
     program: &'static str,
-    arguments: Vec<String>,
+    /// The time limit for each query.
+    limit: Duration,
+    /// The arguments, given that limit.
+    arguments: fn(Duration) -> Vec<String>,
     /// Further arguments for scripts with quantifiers. They would slow down the other scripts.
     for_quantifiers: &'static [&'static str],
 }
@@ -30,24 +33,38 @@ pub enum SolverError {
 impl Solver {
     /// z3, with a time limit for each query.
     pub fn z3(limit: Duration) -> Self {
-        // z3 polls the soft limit, so some of its procedures overrun it. The hard one ends z3.
-        let hard_limit = format!("-T:{}", limit.as_secs() + 2);
-        let limit = format!("-t:{}", limit.as_millis().max(1));
+        let arguments = |limit: Duration| {
+            // z3 polls the soft limit, so some of its procedures overrun it. The hard one ends z3.
+            let hard_limit = format!("-T:{}", limit.as_secs() + 2);
+            let limit = format!("-t:{}", limit.as_millis().max(1));
+            vec!["-in".into(), limit, hard_limit]
+        };
         Self {
             program: "z3",
-            arguments: vec!["-in".into(), limit, hard_limit],
+            limit,
+            arguments,
             for_quantifiers: &[],
         }
     }
 
     /// cvc5, with a time limit for each query.
     pub fn cvc5(limit: Duration) -> Self {
-        let limit = format!("--tlimit-per={}", limit.as_millis().max(1));
+        let arguments = |limit: Duration| {
+            let limit = format!("--tlimit-per={}", limit.as_millis().max(1));
+            vec!["--lang=smt2".into(), limit]
+        };
         Self {
             program: "cvc5",
-            arguments: vec!["--lang=smt2".into(), limit],
+            limit,
+            arguments,
             for_quantifiers: &["--finite-model-find", "--uf-ss=no-minimal"],
         }
+    }
+
+    /// The same solver, with at most this time for each query.
+    pub(crate) fn within(&self, limit: Duration) -> Self {
+        let limit = self.limit.min(limit);
+        Self { limit, ..*self }
     }
 
     /// The solver's name and version.
@@ -92,7 +109,8 @@ impl Solver {
     fn run(&self, script: &str) -> Result<String, SolverError> {
         let missing = |error| SolverError::Missing(self.program, error);
         let mut command = Command::new(self.program);
-        command.args(&self.arguments).stdin(Stdio::piped());
+        command.args((self.arguments)(self.limit));
+        command.stdin(Stdio::piped());
         if !script.contains("(set-logic QF_") {
             command.args(self.for_quantifiers);
         }

@@ -5,7 +5,7 @@ use thiserror::Error;
 /// The maximum number of arguments of a relation.
 pub(crate) const ARITY_MAX: usize = 4;
 
-/// An abstract protocol in first-order logic. All its relations are initially empty.
+/// An abstract protocol in first-order logic.
 #[derive(Clone, Debug, Default)]
 pub struct Specification {
     pub(crate) sorts: Vec<Sort>,
@@ -13,6 +13,10 @@ pub struct Specification {
     /// Each binding has its own entry, so variables never capture each other.
     pub(crate) variables: Vec<Variable>,
     pub(crate) axioms: Vec<Statement>,
+    /// The assumptions that have no formula, because the actions embody them.
+    pub(crate) assumptions: Vec<String>,
+    /// A relation that none of these conditions mentions is initially empty.
+    pub(crate) initial: Vec<Statement>,
     pub(crate) actions: Vec<Action>,
     pub(crate) properties: Vec<Statement>,
     pub(crate) invariant: Vec<Statement>,
@@ -116,6 +120,16 @@ impl Specification {
         self.axioms.iter().map(|it| it.sentence.as_str())
     }
 
+    /// The sentences of the axioms, and then of the assumptions that have no formula.
+    pub fn assumptions(&self) -> impl Iterator<Item = &str> {
+        (self.axioms()).chain(self.assumptions.iter().map(String::as_str))
+    }
+
+    /// The sentences of the initial conditions.
+    pub fn initial_conditions(&self) -> impl Iterator<Item = &str> {
+        self.initial.iter().map(|it| it.sentence.as_str())
+    }
+
     /// The sentences of the properties.
     pub fn properties(&self) -> impl Iterator<Item = &str> {
         self.properties.iter().map(|it| it.sentence.as_str())
@@ -136,6 +150,10 @@ impl Specification {
         removed.map(|guard| guard.sentence).collect()
     }
 
+    pub(crate) fn is_initially_empty(&self, relation: usize) -> bool {
+        !self.initial.iter().any(|it| it.formula.reads(relation))
+    }
+
     pub(crate) fn sort_of(&self, term: Term) -> usize {
         match term {
             Term::Variable(variable) => self.variables[variable].sort,
@@ -151,10 +169,7 @@ impl Specification {
 impl Action {
     /// Whether the action updates a relation that the formula reads.
     pub fn affects(&self, formula: &Formula) -> bool {
-        formula.any(&|part| {
-            matches!(part, Formula::Holds(read, _)
-                if self.updates.iter().any(|update| update.relation == *read))
-        })
+        self.updates.iter().any(|it| formula.reads(it.relation))
     }
 }
 
@@ -175,6 +190,10 @@ impl Formula {
             }
     }
 
+    pub fn reads(&self, relation: usize) -> bool {
+        self.any(&|part| matches!(part, Self::Holds(read, _) if *read == relation))
+    }
+
     pub fn mentions(&self, variable: usize) -> bool {
         self.any(&|part| match part {
             Self::Holds(_, terms) => terms.iter().any(|term| term.is(variable)),
@@ -183,6 +202,14 @@ impl Formula {
             }
             _ => false,
         })
+    }
+}
+
+/// A relation or an action with its arguments, as a specification writes it.
+pub(crate) fn with_arguments(name: &str, arguments: &[String]) -> String {
+    match arguments {
+        [] => name.to_owned(),
+        _ => format!("{name}({})", arguments.join(", ")),
     }
 }
 

@@ -20,7 +20,7 @@ impl<'a> Tokens<'a> {
             while let Some(first) = rest.chars().next().filter(|first| *first != '#') {
                 let length = match first {
                     '"' => rest[1..].find('"').map_or(1, |end| end + 2),
-                    '<' | '!' if rest[1..].starts_with('=') => 2,
+                    '<' | '>' | '!' if rest[1..].starts_with('=') => 2,
                     _ if is_word(first) => rest.find(|it| !is_word(it)).unwrap_or(rest.len()),
                     _ => first.len_utf8(),
                 };

@@ -7,6 +7,7 @@ use std::time::Duration;
 use libtest_mimic::{Arguments, Trial};
 use quorate_proofs::{
     Element, Evaluator, Failure, PAXOS, RAFT, Solver, Specification, TWO_PHASE_COMMIT, prove,
+    prove_with_warnings,
 };
 
 macro_rules! tests {
@@ -27,7 +28,11 @@ fn main() -> ExitCode {
             a_definition_does_not_capture_the_variables_of_its_arguments,
             the_evaluator_finds_omitted_arguments_or_names_the_guard_that_excludes_them,
             a_universal_guard_covers_elements_that_no_fact_mentions,
+            each_comparison_has_its_usual_meaning,
+            the_evaluator_reports_an_initial_condition_that_the_empty_state_violates,
             disjoint_quorums_violate_the_axiom,
+            a_transaction_needs_the_votes_of_its_own_participants_only,
+            the_assumptions_of_raft_include_its_axiom_and_its_fixed_membership,
             random_runs_take_every_action_and_keep_the_invariant,
         ]
         .map(trial),
@@ -41,6 +46,11 @@ fn main() -> ExitCode {
     let with_z3 = tests![
         a_correct_lock_is_proved,
         each_kind_of_unsound_or_vacuous_proof_fails,
+        a_protocol_that_cannot_start_is_proved_only_with_an_initial_condition,
+        an_action_that_the_invariant_admits_but_no_run_enables_fails_with_its_guard,
+        a_doubtful_specification_is_proved_with_a_warning,
+        the_search_reaches_an_action_that_needs_several_rounds_and_elements,
+        a_counterexample_shows_relations_and_actions_without_parameters,
         a_missing_guard_gives_a_smallest_counterexample_to_induction,
         paxos_is_not_proved_without_intersecting_quorums,
         a_timeout_is_a_failure,
@@ -68,13 +78,30 @@ property "Mutual exclusion." holds(C) and C != D implies not holds(D)
 invariant "One holder." holds(C) and holds(D) implies C = D
 "#;
 
+/// Without [`ONE_TOKEN`], no node has the token.
+const TOKEN: &str = r#"sort node: M, N
+relation token(node)
+action pass(m: node, n: node)
+    require "The sender has the token." token(m)
+    remove token(m)
+    add token(n)
+invariant "One token." token(M) and token(N) implies M = N
+"#;
+
+const ONE_TOKEN: &str =
+    r#"initially "One node has the token." exists M. forall N. token(N) iff N = M "#;
+
 fn a_mistake_in_a_specification_is_reported_with_its_line() {
     for (added, expected) in [
         ("relation holds(client)", "`holds` is declared twice"),
         ("relation r(server)", "expected a sort, but found `server`"),
         ("invariant holds(C)", "expected a sentence"),
         ("invariant \"\" hold(C)", "`hold` is not declared"),
-        ("invariant \"\" holds(C, D)", "`holds` takes 1 arguments"),
+        ("invariant \"\" holds(C, D)", "`holds` takes 1 argument"),
+        ("invariant \"\" holds", "`holds` takes 1 argument"),
+        ("invariant \"\" C >= D", "`>=` does not apply to the sort"),
+        ("init holds(C)", "expected a declaration (sort, relation,"),
+        ("assumption \"\" C = D", "an assumption has no formula"),
         ("invariant \"\" holds(0)", "`0` is not of the sort `client`"),
         ("invariant \"\" C < D", "`<` does not apply to the sort"),
         (
@@ -125,6 +152,8 @@ fn a_cycle_of_quantifier_alternations_is_refused() {
         assumed.contains("for each quorum there is a server"),
         "{assumed}"
     );
+    let initial = cycle(r#"initially "Membership." exists Q. N in Q"#);
+    assert!(initial.contains("a quorum: Membership."), "{initial}");
     // The solver sees the negation of a property.
     let negated = cycle(r#"property "A last term." exists T. forall S. S <= T"#);
     assert!(
@@ -146,6 +175,63 @@ fn a_definition_does_not_capture_the_variables_of_its_arguments() {
         evaluator.perform(&mut state, "check", &[0]),
         Err("No rivals.")
     );
+}
+
+fn each_comparison_has_its_usual_meaning() {
+    for (operator, expected) in [
+        ("<", [true, false, false]),
+        ("<=", [true, true, false]),
+        (">", [false, false, true]),
+        (">=", [false, true, true]),
+    ] {
+        let text = format!(r#"sort n ordered: N action a(x: n, y: n) require "" x{operator}y"#);
+        let evaluator = Evaluator::new(parsed(&text), &[]);
+        let holds = |x| (evaluator.perform(&mut evaluator.initial(), "a", &[x, 1])).is_ok();
+        assert_eq!([0, 1, 2].map(holds), expected, "{operator}");
+    }
+}
+
+fn the_evaluator_reports_an_initial_condition_that_the_empty_state_violates() {
+    let evaluator = Evaluator::new(parsed(&format!("{TOKEN}{ONE_TOKEN}")), &[]);
+    assert_eq!(evaluator.violated_axiom(), Some("One node has the token."));
+}
+
+fn a_transaction_needs_the_votes_of_its_own_participants_only() {
+    let evaluator = Evaluator::new(parsed(TWO_PHASE_COMMIT), &[("participant", vec![1, 2])]);
+    let mut state = evaluator.initial();
+    for (action, arguments, violated) in [
+        ("enlist", &[0, 1][..], ""),
+        ("refuse", &[0, 2], ""),
+        ("request_commit", &[0], ""),
+        ("enlist", &[0, 2], "are fixed"),
+        ("abandon", &[0], "never abandons"),
+        ("abort_abandoned", &[0, 1], "is abandoned"),
+        ("send_abort", &[0, 1], "cannot commit"),
+        ("decide_commit", &[0], "every participant voted Yes"),
+        ("vote_yes", &[0, 1], ""),
+        ("decide_commit", &[0], ""),
+        ("commit", &[0, 1], ""),
+        ("commit", &[0, 2], "takes part"),
+    ] {
+        assert_violates(evaluator.perform(&mut state, action, arguments), violated);
+    }
+    assert_eq!(evaluator.violations(&state), [""; 0]);
+}
+
+fn the_assumptions_of_raft_include_its_axiom_and_its_fixed_membership() {
+    let raft = parsed(RAFT);
+    let first: Vec<_> = raft.assumptions().take(2).collect();
+    assert_eq!(
+        first,
+        ["Any two quorums intersect.", "The membership is fixed."]
+    );
+}
+
+/// An empty `violated` means that all guards must hold.
+fn assert_violates(result: Result<(), &str>, violated: &str) {
+    let guard = result.err().unwrap_or_default();
+    let is_expected = guard.contains(violated) && guard.is_empty() == violated.is_empty();
+    assert!(is_expected, "{result:?} instead of {violated:?}");
 }
 
 fn paxos(one: &[Element], two: &[Element]) -> Evaluator {
@@ -179,10 +265,7 @@ fn the_evaluator_finds_omitted_arguments_or_names_the_guard_that_excludes_them()
         ("accept", &[2, 1, 7], ""),
         ("learn", &[7], ""),
     ] {
-        let result = evaluator.perform(&mut state, action, arguments);
-        let guard = result.err().unwrap_or_default();
-        let is_expected = guard.contains(violated) && guard.is_empty() == violated.is_empty();
-        assert!(is_expected, "{action}{arguments:?}: {result:?}");
+        assert_violates(evaluator.perform(&mut state, action, arguments), violated);
     }
     let proposals = evaluator.tuples(&state, "proposal", &[]);
     assert_eq!(proposals, [[1, 7, 0, 0], [2, 7, 0, 0]]);
@@ -307,6 +390,14 @@ fn each_kind_of_unsound_or_vacuous_proof_fails() {
         ),
         (r#"axiom "" C != C"#, "The axioms contradict each other."),
         (
+            r#"initially "" holds(C) initially "" not holds(C)"#,
+            "The initial conditions contradict each other or the axioms.",
+        ),
+        (
+            r#"initially "" holds(C)"#,
+            "The initial state violates: One holder.",
+        ),
+        (
             r#"action a(c: client) require "" exists C. holds(C) and holds(c) and C != c"#,
             "The action a is never enabled.",
         ),
@@ -320,6 +411,80 @@ fn each_kind_of_unsound_or_vacuous_proof_fails() {
     }
     let without_relations = failure(&parsed(r#"sort s: X, Y property "One." X = Y"#));
     assert!(without_relations.starts_with("The invariant does not imply: One."));
+}
+
+fn warnings(text: &str) -> Vec<String> {
+    let proved = prove_with_warnings(&parsed(text), &z3(), 2);
+    let (_, warnings) = proved.unwrap_or_else(|failure| panic!("{failure}"));
+    warnings.iter().map(ToString::to_string).collect()
+}
+
+fn a_protocol_that_cannot_start_is_proved_only_with_an_initial_condition() {
+    for text in [
+        TOKEN,
+        &format!("{TOKEN}action look"),
+        &format!("{TOKEN}action lose(n: node) remove token(n)"),
+        r#"relation on invariant "Off." not on"#,
+    ] {
+        let failure = failure(&parsed(text));
+        assert!(failure.starts_with("No action can change"), "{failure}");
+    }
+    assert_eq!(warnings(&format!("{TOKEN}{ONE_TOKEN}")), [""; 0]);
+}
+
+fn an_action_that_the_invariant_admits_but_no_run_enables_fails_with_its_guard() {
+    let cycle = r#"relation asked relation answered
+        action ask require "Held." exists C. holds(C) require "Answered." answered add asked
+        action answer require "Asked." asked add answered"#;
+    assert_eq!(
+        failure(&parsed(&format!("{LOCK}{cycle}"))),
+        "The action ask is never enabled.\nNo reachable state passes its guard: Answered."
+    );
+}
+
+fn a_doubtful_specification_is_proved_with_a_warning() {
+    for (added, expected) in [
+        (
+            r#"action a(c: client) require "Owner." holds(c) remove holds(c)"#,
+            "The proof does not need this guard of a: Owner.",
+        ),
+        (
+            r#"sort disk: X, Y axiom "" X = Y"#,
+            "The axioms and initial conditions allow only one disk.",
+        ),
+        (
+            "relation waits action wake remove waits",
+            "The action wake never changes the state.",
+        ),
+        (
+            r#"relation x relation y action flip add x add y action a require "" x and not y"#,
+            "The action a may be unreachable. It takes effect in no run of up to ",
+        ),
+    ] {
+        let warnings = warnings(&format!("{LOCK}{added}"));
+        let is_expected = matches!(&warnings[..], [only] if only.starts_with(expected));
+        assert!(is_expected, "{warnings:?}");
+    }
+}
+
+fn the_search_reaches_an_action_that_needs_several_rounds_and_elements() {
+    let text = r#"sort n ordered: X, Y, Z relation seen(n)
+        action check require "" exists X, Y, Z. seen(X) and seen(Y) and seen(Z) and X > Y and Y > Z
+        action see(x: n) add seen(x)"#;
+    assert_eq!(warnings(text), [""; 0]);
+}
+
+fn a_counterexample_shows_relations_and_actions_without_parameters() {
+    let text = r#"relation red relation green() define both = red and green()
+        initially "Red." red
+        action go add green
+        invariant "One light." not both"#;
+    assert_eq!(
+        failure(&parsed(text)),
+        "The action go breaks: One light.\n  State:\n    red\n  Action: go\n    adds green"
+    );
+    let corrected = text.replace("go add", "go() remove red add");
+    assert_eq!(warnings(&corrected), [""; 0]);
 }
 
 fn a_missing_guard_gives_a_smallest_counterexample_to_induction() {

@@ -19,6 +19,7 @@ use crate::steps;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Action, Application, Event, Process, System, SystemState};
 
+mod abstraction;
 pub mod entry;
 pub mod mutants;
 pub mod parameters;

@@ -1,11 +1,11 @@
 //! Bugs of a ledger, each with the property that it must break and the instance that shows it. Those of the commitment
 //! beneath it are in [`crate::two_phase_commit::mutants`] and [`crate::three_phase_commit::mutants`].
 
-use quorate::ledger::{Ledger, Output, Record};
+use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::protocol::{Effect, Protocol};
-use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate::two_phase_commit::{self, TwoPhaseCommit};
 
-use super::{ATOMIC, HAS_WORK, UP_TO_DATE};
+use super::{AGREEMENT, ATOMIC, HAS_WORK, UP_TO_DATE};
 use crate::mutant::{self, Bug};
 
 /// A wrong ledger above two-phase commit. Its rules are those of that.
@@ -45,6 +45,33 @@ fn tells_early(_: &State, _: &State, mut effects: Effects) -> Effects {
     effects
 }
 
+fn abandons_while_voting(_: &State, _: &State, effects: Effects) -> Effects {
+    let abandon = |effect: &_| match *effect {
+        Effect::Send {
+            to,
+            message: Message::Commitment(two_phase_commit::Message::Prepare { transaction, .. }),
+        } => {
+            let message = Message::Abandon { transaction };
+            Some(Effect::Send { to, message })
+        }
+        _ => None,
+    };
+    let added: Effects = effects.iter().filter_map(abandon).collect();
+    effects.into_iter().chain(added).collect()
+}
+
+fn omits_a_shard(_: &State, _: &State, mut effects: Effects) -> Effects {
+    for effect in &mut effects {
+        if let Effect::Persist(Record::Commitment(record)) = effect
+            && let two_phase_commit::Record::Commit { participants, .. } = record
+            && participants.len() > 1
+        {
+            participants.pop_last();
+        }
+    }
+    effects
+}
+
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
     Mutant {
@@ -74,5 +101,19 @@ pub const MUTANTS: &[Mutant] = &[
         breaks: ATOMIC,
         instance: "buffered",
         bug: Bug::Effects(tells_early),
+    },
+    Mutant {
+        name: "abandons-while-voting",
+        summary: "the coordinator sends Abandon after it requests a commit",
+        breaks: AGREEMENT,
+        instance: "default",
+        bug: Bug::Effects(abandons_while_voting),
+    },
+    Mutant {
+        name: "commit-record-omits-shard",
+        summary: "the commit record omits one shard of the transaction",
+        breaks: AGREEMENT,
+        instance: "default",
+        bug: Bug::Effects(omits_a_shard),
     },
 ];

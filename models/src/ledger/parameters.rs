@@ -6,6 +6,7 @@ use clap::{ArgAction, Args, ValueEnum};
 use quorate_checker::instances::{Instance, read_instances};
 use serde::Serialize;
 
+use crate::refinable::Refinement;
 use crate::system::{Environment, Timers};
 
 /// How many shards there are: each has one of the two accounts.
@@ -39,6 +40,17 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
+}
+
+/// The parameters that [`Parameters`] cannot gain.
+#[derive(Args, Clone, Debug, Default, Serialize)]
+pub(crate) struct Added {
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub refinement: Refinement,
+    /// Let only one shard take part in the second transfer
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub subsets: bool,
 }
 
 impl Default for Parameters {

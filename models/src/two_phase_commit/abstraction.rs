@@ -7,20 +7,26 @@ use quorate::two_phase_commit::{
 };
 use quorate_proofs::{Element, Evaluator, TWO_PHASE_COMMIT};
 
-use super::parameters::Parameters;
 use super::properties::AnyTwoPhaseCommit;
 use crate::refinable::{evaluator, number};
 use crate::system::refinement::{AbstractState, Abstraction};
 use crate::system::{Envelope, Event, Process};
 
-pub(super) struct Mapping {
+/// The correspondence for two-phase commit alone, and for an application that embeds it.
+pub(crate) struct Mapping {
     evaluator: Evaluator,
     participants: u16,
+    /// The maximum number of transactions in an epoch.
     transactions: u8,
 }
 
 /// The meaning of an event.
-enum Meaning {
+pub(crate) enum Meaning {
+    /// The application begins a transaction in which every participant takes part.
+    EnlistsAll(TransactionId),
+    Enlists(ProcessId, TransactionId),
+    RequestsCommit(TransactionId),
+    Abandons(TransactionId),
     /// The process has decided, or acts as if it had.
     Decides(ProcessId, TransactionId, Decision),
     VotesYes(ProcessId, TransactionId),
@@ -29,52 +35,55 @@ enum Meaning {
     Starts(u64),
 }
 
-fn meaning<P: AnyTwoPhaseCommit>(event: &Event<P>) -> Option<Meaning> {
-    use Decision::{Abort, Commit};
-    Some(match *event {
-        Event::Durable(process, ref record) => match *record {
-            Record::Started { epoch } => Meaning::Starts(epoch),
-            Record::Prepared { transaction, .. } => Meaning::VotesYes(process, transaction),
+impl Meaning {
+    /// The meaning of a record that has become durable.
+    pub fn of_record(process: ProcessId, record: &Record) -> Option<Self> {
+        Some(match *record {
+            Record::Started { epoch } => Self::Starts(epoch),
+            Record::Prepared { transaction, .. } => Self::VotesYes(process, transaction),
             Record::Commit { transaction, .. } | Record::Committed { transaction } => {
-                Meaning::Decides(process, transaction, Commit)
+                Self::Decides(process, transaction, Decision::Commit)
             }
-            Record::Aborted { transaction } => Meaning::Decides(process, transaction, Abort),
+            Record::Aborted { transaction } => Self::Decides(process, transaction, Decision::Abort),
             Record::End { .. } | Record::Retired { .. } => return None,
-        },
-        Event::Sent(
-            Envelope {
-                from,
-                to,
-                ref message,
-            },
-            _,
-        ) => {
-            let transaction = message.transaction();
-            match message {
-                Message::Vote {
-                    vote: Vote::Yes, ..
-                } => Meaning::VotesYes(from, transaction),
-                Message::Decision {
-                    decision: Abort, ..
-                } => {
-                    let message = transaction;
-                    Meaning::SendsAbort(Envelope { from, to, message })
-                }
-                Message::Decision { .. } | Message::Acknowledge { .. } => {
-                    Meaning::Decides(from, transaction, Commit)
-                }
-                // The abstract coordinator may abort without a reason, so it needs no No vote.
-                Message::Vote { .. } | Message::Prepare { .. } | Message::Inquire { .. } => {
-                    return None;
-                }
+        })
+    }
+
+    /// The meaning of a message that was sent.
+    pub fn of_message(from: ProcessId, to: ProcessId, message: &Message) -> Option<Self> {
+        let transaction = message.transaction();
+        Some(match message {
+            Message::Prepare { .. } => Self::RequestsCommit(transaction),
+            Message::Vote {
+                vote: Vote::Yes, ..
+            } => Self::VotesYes(from, transaction),
+            Message::Decision {
+                decision: Decision::Abort,
+                ..
+            } => {
+                let message = transaction;
+                Self::SendsAbort(Envelope { from, to, message })
             }
-        }
-        Event::Told(process, Output::Prepared(of)) => Meaning::VotesYes(process, of),
+            Message::Decision { .. } | Message::Acknowledge { .. } => {
+                Self::Decides(from, transaction, Decision::Commit)
+            }
+            // The abstract coordinator may abort without a reason, so it needs no No vote.
+            Message::Vote { .. } | Message::Inquire { .. } => return None,
+        })
+    }
+}
+
+fn meaning<P: AnyTwoPhaseCommit>(event: &Event<P>) -> Option<Meaning> {
+    match *event {
+        Event::Durable(process, ref record) => Meaning::of_record(process, record),
+        Event::Sent(ref sent, _) => Meaning::of_message(sent.from, sent.to, &sent.message),
+        Event::Told(_, Output::Begun(of)) => Some(Meaning::EnlistsAll(of)),
+        Event::Told(process, Output::Prepared(of)) => Some(Meaning::VotesYes(process, of)),
         Event::Told(process, Output::Decided(of, decision)) => {
-            Meaning::Decides(process, of, decision)
+            Some(Meaning::Decides(process, of, decision))
         }
-        _ => return None,
-    })
+        _ => None,
+    }
 }
 
 /// A model has fewer than 256 transactions.
@@ -94,42 +103,50 @@ fn presume_abort(state: &mut AbstractState<'_>, transaction: TransactionId) {
     }
 }
 
-impl Mapping {
-    pub fn new(parameters: &Parameters) -> Self {
-        let participants = (1..=parameters.participants).map(Element::from).collect();
-        Self {
-            evaluator: evaluator(TWO_PHASE_COMMIT, &[("participant", participants)]),
-            participants: parameters.participants,
-            transactions: parameters.transactions,
-        }
-    }
-
-    fn remembers_commits(&self, state: &AbstractState<'_>, disk: &Durable) -> bool {
-        (state.tuples("coordinator_committed", &[]).iter()).all(|&[of, ..]| {
-            disk.committed.contains_key(&transaction(of))
-                || state.tuples("committed", &[of]).len() == usize::from(self.participants)
-        })
+/// A repeated enlistment is no abstract action.
+fn enlist(state: &mut AbstractState<'_>, process: ProcessId, transaction: TransactionId) {
+    let arguments = [element(transaction), process.0.into()];
+    if !state.has("takes_part", &arguments) {
+        state.perform("enlist", &arguments);
     }
 }
 
-impl<P: AnyTwoPhaseCommit> Abstraction<P> for Mapping {
-    fn evaluator(&self) -> &Evaluator {
+fn remembers_commits(state: &AbstractState<'_>, disk: &Durable) -> bool {
+    (state.tuples("coordinator_committed", &[]).iter()).all(|&[of, ..]| {
+        disk.committed.contains_key(&transaction(of))
+            || state.tuples("committed", &[of]) == state.tuples("takes_part", &[of])
+    })
+}
+
+impl Mapping {
+    pub fn new(participants: u16, transactions: u8) -> Self {
+        let elements = (1..=participants).map(Element::from).collect();
+        Self {
+            evaluator: evaluator(TWO_PHASE_COMMIT, &[("participant", elements)]),
+            participants,
+            transactions,
+        }
+    }
+
+    pub fn evaluator(&self) -> &Evaluator {
         &self.evaluator
     }
 
-    fn element(&self, sort: &str, element: Element) -> String {
+    pub fn name(sort: &str, element: Element) -> String {
         match sort {
             "transaction" => transaction(element).to_string(),
             _ => format!("{sort} {element}"),
         }
     }
 
-    fn observes(&self, event: &Event<P>) -> bool {
-        meaning(event).is_some()
-    }
-
-    fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, _: &[Event<P>]) {
-        match meaning(event).expect("the event is observed") {
+    pub fn perform(&self, state: &mut AbstractState<'_>, meaning: Meaning) {
+        match meaning {
+            Meaning::EnlistsAll(of) => {
+                (1..=self.participants).for_each(|it| enlist(state, ProcessId(it), of));
+            }
+            Meaning::Enlists(process, of) => enlist(state, process, of),
+            Meaning::RequestsCommit(of) => state.perform("request_commit", &[element(of)]),
+            Meaning::Abandons(of) => state.perform("abandon", &[element(of)]),
             Meaning::Starts(epoch) => {
                 for (epoch, number) in iproduct!(1..epoch, 1..=u64::from(self.transactions)) {
                     presume_abort(state, TransactionId { epoch, number });
@@ -153,6 +170,7 @@ impl<P: AnyTwoPhaseCommit> Abstraction<P> for Mapping {
                 let action = match decision {
                     Decision::Commit => "commit",
                     Decision::Abort if state.has("abort_sent", &arguments) => "abort",
+                    Decision::Abort if state.has("abandoned", &[element(of)]) => "abort_abandoned",
                     Decision::Abort => "refuse",
                 };
                 state.perform(action, &arguments);
@@ -160,15 +178,19 @@ impl<P: AnyTwoPhaseCommit> Abstraction<P> for Mapping {
         }
     }
 
-    fn mismatch(&self, state: &AbstractState<'_>, process: &Process<P>) -> Option<&'static str> {
-        let disk = &process.durable;
-        if process.id == COORDINATOR {
+    /// The rule that a disk violates by lacking a vote or a commit of the abstract state.
+    pub fn missing_on_disk(
+        state: &AbstractState<'_>,
+        process: ProcessId,
+        disk: &Durable,
+    ) -> Option<&'static str> {
+        if process == COORDINATOR {
             let rule = "A commit stays on the coordinator's disk until every participant commits.";
-            return (!self.remembers_commits(state, disk)).then_some(rule);
+            return (!remembers_commits(state, disk)).then_some(rule);
         }
         let is_on_disk = |relation, agrees: fn(&Status) -> bool| {
             let tuples = state.tuples(relation, &[]).iter();
-            let own = tuples.filter(|tuple| tuple[1] == Element::from(process.id.0));
+            let own = tuples.filter(|tuple| tuple[1] == Element::from(process.0));
             own.map(|tuple| transaction(tuple[0]))
                 .all(|of| (disk.statuses.get(&of)).map_or(of < disk.watermark, agrees))
         };
@@ -177,5 +199,27 @@ impl<P: AnyTwoPhaseCommit> Abstraction<P> for Mapping {
             && is_on_disk("committed", |status| *status == Status::Committed);
         (!agrees)
             .then_some("A participant's vote and commit stay on its disk until it retires them.")
+    }
+}
+
+impl<P: AnyTwoPhaseCommit> Abstraction<P> for Mapping {
+    fn evaluator(&self) -> &Evaluator {
+        &self.evaluator
+    }
+
+    fn element(&self, sort: &str, element: Element) -> String {
+        Self::name(sort, element)
+    }
+
+    fn observes(&self, event: &Event<P>) -> bool {
+        meaning(event).is_some()
+    }
+
+    fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, _: &[Event<P>]) {
+        self.perform(state, meaning(event).expect("the event is observed"));
+    }
+
+    fn mismatch(&self, state: &AbstractState<'_>, process: &Process<P>) -> Option<&'static str> {
+        Self::missing_on_disk(state, process.id, &process.durable)
     }
 }

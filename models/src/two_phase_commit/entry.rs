@@ -139,7 +139,8 @@ where
     in_system_or_orbits(interchangeable, move || {
         let mut checked = model(&parameters, protocol(&parameters));
         if parameters.added.refinement {
-            refine(&mut checked, Box::new(Mapping::new(&parameters)));
+            let mapping = Mapping::new(parameters.participants, parameters.transactions);
+            refine(&mut checked, Box::new(mapping));
         }
         checked
     })

@@ -5,7 +5,7 @@ use quorate_checker::Claimed;
 
 use crate::system::System;
 
-mod abstraction;
+pub(crate) mod abstraction;
 pub mod entry;
 pub mod liveness;
 pub mod mutants;

@@ -13,6 +13,11 @@ sort value: V, W
 axiom "Every phase 1 quorum intersects every phase 2 quorum."
     exists A. A in P and A in Q
 
+assumption "The acceptors and their quorums are fixed."
+assumption "No two proposers use the same ballot."
+assumption "Processes fail only by crashing, and a crash loses no durable record."
+assumption "Messages may be lost, duplicated and reordered, but not forged or corrupted."
+
 # A client asked for the value.
 relation requested(value)
 # The acceptor has promised a higher ballot than this one.

@@ -15,6 +15,10 @@ sort value: V, X
 axiom "Any two quorums intersect."
     exists N. N in P and N in Q
 
+assumption "The membership is fixed."
+assumption "Processes fail only by crashing, and a crash loses no durable record."
+assumption "Messages may be lost, duplicated and reordered, but not forged or corrupted."
+
 # The server's current term is higher than this one.
 relation left(server, term)
 # The server's disk has an entry with this index and term.

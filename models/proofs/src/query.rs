@@ -1,0 +1,63 @@
+//! The questions about one state or one step, of which a proof by induction consists.
+
+use itertools::Itertools;
+
+use crate::smt::{NEW, OLD, Script, constant};
+use crate::specification::{Action, Statement};
+use crate::{Element, Specification};
+
+/// A question for a solver: is there a structure with all these features?
+#[derive(Clone, Copy)]
+pub(crate) struct Query<'a> {
+    pub specification: &'a Specification,
+    pub start: Start<'a>,
+    /// A statement that is false, after the action if there is one.
+    pub violated: Option<&'a Statement>,
+}
+
+/// The state of a query. The axioms hold in every case.
+#[derive(Clone, Copy)]
+pub(crate) enum Start<'a> {
+    Initial,
+    /// Any state that satisfies the invariant.
+    Invariant,
+    /// Any state that satisfies the invariant and the guards of this action.
+    Before(&'a Action),
+}
+
+impl<'a> Query<'a> {
+    pub fn action(&self) -> Option<&'a Action> {
+        match self.start {
+            Start::Before(action) => Some(action),
+            Start::Initial | Start::Invariant => None,
+        }
+    }
+
+    /// The declarations and assertions, without `check-sat`. [`Script::new`] explains `sizes`.
+    pub fn script(&self, sizes: Option<&[Element]>) -> String {
+        let mut script = Script::new(self.specification, sizes);
+        match self.start {
+            Start::Initial => script.initial_state(OLD),
+            Start::Invariant | Start::Before(_) => script.invariant_state(OLD),
+        }
+        if let Some(action) = self.action() {
+            script.last_step(action, OLD);
+        }
+        if let Some(Statement { formula, .. }) = self.violated {
+            let state = self.action().map_or(OLD, |_| NEW);
+            script.assert(&format!("(not {})", script.formula(formula, state)));
+        }
+        script.text()
+    }
+
+    /// The script in which each sort has exactly `size` elements, which is at least 2.
+    pub fn script_of_size(&self, size: Element) -> String {
+        let sorts = self.specification.sorts.len();
+        let mut script = self.script(Some(&vec![size; sorts]));
+        for sort in 0..sorts {
+            let constants = (0..size).map(|it| constant(sort, it)).join(" ");
+            script += &format!("(assert (distinct {constants}))\n");
+        }
+        script
+    }
+}

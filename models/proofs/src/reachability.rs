@@ -1,0 +1,179 @@
+//! Checks that every action *takes effect* in some run: it is enabled, and changes the state if it
+//! has updates.
+//!
+//! Reachability is undecidable, so there are two incomplete methods. A bounded search shows that an
+//! action takes effect. An over-approximation of the reachable states shows that it never does, at
+//! any size. The second method is exact if no action can change an initial state.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+
+use crate::parallel::run_all;
+use crate::query::{Query, Start};
+use crate::smt::{OLD, Script};
+use crate::specification::Action;
+use crate::{Element, Failure, Solver, SolverError, Specification, Warning};
+
+/// The runs that a search covers.
+#[derive(Clone, Copy)]
+struct Bounds {
+    /// The maximum number of elements of each sort.
+    size: Element,
+    /// In each round, every action may run once, in the order of their declarations.
+    rounds: usize,
+}
+
+/// These bounds suffice for most actions that are declared after the actions that enable them.
+const FIRST: Bounds = Bounds { size: 2, rounds: 1 };
+const LARGER: [Bounds; 2] = [Bounds { size: 3, rounds: 4 }, Bounds { size: 4, rounds: 9 }];
+
+/// The time limit for each larger search, whose failure is only a warning.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// The prefix of the relations in the initial state.
+const INITIAL: &str = "initial";
+
+/// Returns one warning for each action that is not shown to take effect.
+pub(crate) fn check(
+    specification: &Specification,
+    solver: &Solver,
+    threads: usize,
+) -> Result<Vec<Warning>, Failure> {
+    let runs = Runs {
+        specification,
+        solver,
+    };
+    let actions = specification.actions.iter().collect_vec();
+    let searched = run_all(&actions, threads, |&action| {
+        let is_reached = runs.reach(action, FIRST).map_err(undecided(action))?;
+        Ok((action, is_reached))
+    })?;
+    let (mut live, mut dead) = (Vec::new(), Vec::new());
+    for (action, is_reached) in searched {
+        if is_reached { &mut live } else { &mut dead }.push(action);
+    }
+    let reached = live.len();
+    while let Some(index) = runs.first_possible(&dead, &live)? {
+        live.push(dead.remove(index));
+    }
+    if live.iter().all(|action| action.updates.is_empty()) {
+        return Err(Failure::Stuck);
+    }
+    let mut warnings = run_all(&dead, threads, |action| runs.explain(action, &live))?;
+    let doubts = run_all(&live[reached..], threads, |it| Ok(runs.search_further(it)))?;
+    warnings.extend(doubts.into_iter().flatten());
+    Ok(warnings)
+}
+
+fn undecided(action: &Action) -> impl Fn(SolverError) -> Failure {
+    |error| Failure::undecided(&format!("The action {} can run.", action.name), error)
+}
+
+fn take_effect(script: &mut Script<'_>, action: &Action, from: &str) {
+    script.last_step(action, from);
+    if !action.updates.is_empty() {
+        script.assert_change(action, from);
+    }
+}
+
+struct Runs<'a> {
+    specification: &'a Specification,
+    solver: &'a Solver,
+}
+
+impl Runs<'_> {
+    /// Whether the action takes effect after some run within the bounds.
+    fn reach(&self, action: &Action, bounds: Bounds) -> Result<bool, SolverError> {
+        let sizes = vec![bounds.size; self.specification.sorts.len()];
+        let mut script = Script::new(self.specification, Some(&sizes));
+        let mut state = INITIAL.to_owned();
+        script.initial_state(&state);
+        let steps = (0..bounds.rounds).flat_map(|_| &self.specification.actions);
+        for (number, step) in steps.enumerate() {
+            let next = format!("step{number}");
+            script.optional_step(step, &state, &next);
+            state = next;
+        }
+        take_effect(&mut script, action, &state);
+        self.solver.is_satisfiable(&script.text())
+    }
+
+    /// Warns with the largest bounds that were exhausted, unless a larger search finds the action.
+    fn search_further(&self, action: &Action) -> Option<Warning> {
+        let solver = &self.solver.within(PATIENCE);
+        let (runs, mut exhausted) = (Runs { solver, ..*self }, FIRST);
+        for bounds in LARGER {
+            match runs.reach(action, bounds) {
+                Ok(true) => return None,
+                Ok(false) => exhausted = bounds,
+                Err(_) => break,
+            }
+        }
+        Some(Warning::NotReached {
+            action: action.name.clone(),
+            steps: exhausted.rounds + 1,
+            size: exhausted.size as usize,
+        })
+    }
+
+    /// Declares [`OLD`] as any of a superset of the states that the `live` actions reach.
+    ///
+    /// These states satisfy the invariant. A relation has gained a tuple only if a live action adds
+    /// to it, and has lost one only if a live action removes from it.
+    fn approximation(&self, live: &[&Action]) -> Script<'_> {
+        let mut script = Script::new(self.specification, None);
+        script.initial_state(INITIAL);
+        script.invariant_state(OLD);
+        for relation in 0..self.specification.relations.len() {
+            for (adds, states) in [(true, [OLD, INITIAL]), (false, [INITIAL, OLD])] {
+                let mut updates = live.iter().flat_map(|action| &action.updates);
+                if !updates.any(|it| (it.relation, it.adds) == (relation, adds)) {
+                    script.assert_subset(relation, states);
+                }
+            }
+        }
+        script
+    }
+
+    /// The index of the first candidate that may take effect after a run of `live` actions.
+    fn first_possible(
+        &self,
+        candidates: &[&Action],
+        live: &[&Action],
+    ) -> Result<Option<usize>, Failure> {
+        for (index, action) in candidates.iter().enumerate() {
+            let mut script = self.approximation(live);
+            take_effect(&mut script, action, OLD);
+            if (self.solver.is_satisfiable(&script.text())).map_err(undecided(action))? {
+                return Ok(Some(index));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Why an action never takes effect. It is a failure if the action is never enabled.
+    fn explain(&self, dead: &Action, live: &[&Action]) -> Result<Warning, Failure> {
+        let is_satisfiable =
+            |script: String| (self.solver.is_satisfiable(&script)).map_err(undecided(dead));
+        let action = dead.name.clone();
+        let admitted = Query {
+            specification: self.specification,
+            start: Start::Before(dead),
+            violated: None,
+        };
+        if !is_satisfiable(admitted.script(None))? {
+            return Err(Failure::NeverEnabled(action));
+        }
+        for (index, guard) in dead.guards.iter().enumerate() {
+            let (mut script, mut weakened) = (self.approximation(live), dead.clone());
+            weakened.guards.truncate(index + 1);
+            script.last_step(&weakened, OLD);
+            if !is_satisfiable(script.text())? {
+                let guard = guard.sentence.clone();
+                return Err(Failure::Unreachable { action, guard });
+            }
+        }
+        Ok(Warning::NoEffect { action })
+    }
+}

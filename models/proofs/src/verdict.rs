@@ -1,0 +1,120 @@
+//! The results of an attempt to prove a specification.
+
+use thiserror::Error;
+
+use crate::{Counterexample, SolverError};
+
+/// The size of a successful proof.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Proof {
+    /// The number of actions. Each is enabled in some state that satisfies the invariant.
+    pub actions: usize,
+    /// The number of actions that take effect in some run. Each other action has a [`Warning`].
+    pub reached: usize,
+    /// The number of conjuncts of the invariant.
+    pub conjuncts: usize,
+    /// The number of queries that the solver refuted.
+    pub obligations: usize,
+    /// The number of guards whose removal broke the proof.
+    pub guards: usize,
+}
+
+/// Why a specification is not proved.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum Failure {
+    /// An obligation is false.
+    #[error("{0}")]
+    Refuted(Counterexample),
+    /// The solver gave no verdict on the query that the text describes.
+    #[error("{0}\n{1}")]
+    Undecided(String, SolverError),
+    /// The axioms have no model.
+    #[error("The axioms contradict each other.")]
+    Contradiction,
+    /// The guards of the action with this name contradict the invariant.
+    #[error("The action {0} is never enabled.\nIts guards contradict each other or the invariant.")]
+    NeverEnabled(String),
+    /// The proof also succeeds without the guard with this sentence.
+    #[error("The properties hold, but their proof does not need this guard: {0}")]
+    NeedlessGuard(String),
+    /// The axioms have a model, but not together with the initial conditions.
+    #[error("The initial conditions contradict each other or the axioms.")]
+    NoInitialState,
+    /// Only the initial states are reachable.
+    #[error(
+        "No action can change the initial state, so the proof is vacuous.\n\
+         A relation is initially empty unless an `initially` condition mentions it."
+    )]
+    Stuck,
+    /// The invariant admits an action, but no run does.
+    #[error("The action {action} is never enabled.\nNo reachable state passes its guard: {guard}")]
+    #[non_exhaustive]
+    Unreachable {
+        /// The action's name.
+        action: String,
+        /// The sentence of a guard that is false whenever the preceding guards hold.
+        guard: String,
+    },
+}
+
+impl Failure {
+    pub(crate) fn undecided(question: &str, error: SolverError) -> Self {
+        Self::Undecided(format!("Neither shown nor refuted: {question}"), error)
+    }
+}
+
+/// A sign that a proved specification does not say what its author meant.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum Warning {
+    /// The assumptions exclude every size of a sort but 1.
+    #[error("The axioms and initial conditions allow only one {sort}.")]
+    #[non_exhaustive]
+    SingleElement {
+        /// The sort's name.
+        sort: String,
+    },
+    /// An action has updates, but they have no effect in any reachable state.
+    #[error("The action {action} never changes the state.")]
+    #[non_exhaustive]
+    NoEffect {
+        /// The action's name.
+        action: String,
+    },
+    /// An action is neither reached by a bounded search nor shown to be unreachable.
+    #[error(
+        "The action {action} may be unreachable. It takes effect in no run of up to {steps} steps \
+         with up to {size} elements of each sort."
+    )]
+    #[non_exhaustive]
+    NotReached {
+        /// The action's name.
+        action: String,
+        /// The search covered all runs of this length.
+        steps: usize,
+        /// The search covered all sorts of this size.
+        size: usize,
+    },
+    /// The proof also succeeds without one guard, if all other guards stay.
+    #[error("The proof does not need this guard of {action}: {guard}")]
+    #[non_exhaustive]
+    NeedlessGuard {
+        /// The action's name.
+        action: String,
+        /// The guard's sentence.
+        guard: String,
+    },
+    /// The solver could not tell whether the proof needs a guard.
+    #[error("The proof may not need this guard of {action}: {guard} ({error})")]
+    #[non_exhaustive]
+    UndecidedGuard {
+        /// The action's name.
+        action: String,
+        /// The guard's sentence.
+        guard: String,
+        /// The solver's answer.
+        error: SolverError,
+    },
+}
