@@ -10,11 +10,12 @@ use crate::{
     Failure, Proof, Solver, SolverError, Specification, Warning, counterexample, reachability,
 };
 
-/// Like [`prove_with_warnings`], but every guard of an action with updates must be needed.
+/// Like [`prove_with_warnings`], but every guard of an action with updates must be needed. The
+/// other warnings are dropped.
 ///
 /// # Errors
 ///
-/// As [`prove_with_warnings`], and if a guard is not shown to be needed. Other warnings are dropped.
+/// As [`prove_with_warnings`], and if a guard is not shown to be needed.
 pub fn prove(
     specification: &Specification,
     solver: &Solver,

@@ -1,7 +1,8 @@
 //! Maps the steps of a ledger on two-phase commit to the actions of the abstract two-phase commit.
 //!
 //! The ledger is the application of that protocol, so the refinement also checks the application's
-//! duties. A shard takes part in a transaction if it is sent work, whatever the commit request says.
+//! duties. A shard takes part in a transaction if it is sent work, even if the commit request
+//! omits it.
 
 use quorate::atomic_commit::Decision;
 use quorate::ledger::{Ledger, Message, Output, Record};
