@@ -31,7 +31,9 @@ pub(crate) trait HasAbstraction: Family<Parameters: Default> + Sized {
     fn validate_added(parameters: &Refinable<Self>) -> Result<(), String>;
 
     /// [`Family::liveness_assumptions`], with the added flags.
-    fn refined_assumptions(parameters: &Refinable<Self>) -> Vec<String>;
+    fn refined_assumptions(_parameters: &Refinable<Self>) -> Vec<String> {
+        Vec::new()
+    }
 
     fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel>;
 
