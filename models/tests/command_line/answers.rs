@@ -92,7 +92,7 @@ fn the_added_flags_make_liveness_hold() {
 
 #[test]
 fn with_reserved_ballots_a_proposer_that_never_campaigns_again_violates_progress() {
-    let flags = "--acceptors 1 --ballots 2 --ballots-left 8 --crashes 1 --learners 2 --inquiries true \
+    let flags = "--acceptors 1 --proposers 1 --ballots 1 --ballots-left 4 --crashes 1 --learners 2 --inquiries true \
                  --network fifo --link-max 1 --timers campaigns-asynchronous --stabilises true";
     let paxos = quorate_checker::entry::find(MODELS, "paxos").unwrap();
     let mutants = paxos.mutants();

@@ -45,6 +45,7 @@ pub fn of_run(plan: &Plan<'_>, reports: &[CheckReport]) -> String {
         ([first, ..], _) if first.properties.is_some() => " --property selects no such property.",
         ([only], _) => match for_liveness(only.entry, &only.instance, &only.flags) {
             Ok(_) => " Add --liveness to check it.",
+            Err(_) if reports.iter().any(|it| !it.unchecked.is_empty()) => "",
             Err(_) => " These parameters have no liveness property.",
         },
         _ => "",
