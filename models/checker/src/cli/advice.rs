@@ -130,7 +130,8 @@ impl Undecided<'_> {
         let (entry, report) = (self.planned.entry, self.report);
         let symmetry = Declaration::of(entry).symmetry_flags().collect_vec();
         let is_on = |(flag, value): &(&str, &str)| {
-            report.parameters[flag.trim_start_matches('-')].to_string() == *value
+            let own = &report.parameters[flag.trim_start_matches('-')];
+            value.parse::<Value>().is_ok_and(|it| it == *own)
         };
         let flags = symmetry
             .iter()

@@ -1,0 +1,270 @@
+//! The command `check`, and the default run.
+
+use std::io::{IsTerminal, stderr};
+use std::ops::ControlFlow;
+use std::time::Instant;
+
+use itertools::Itertools;
+
+use super::{Session, worst};
+use crate::cli::advice::Undecided;
+use crate::cli::cells::Cells;
+use crate::cli::layout::{paragraph, print};
+use crate::cli::line::Format;
+use crate::cli::output::{self, Printer};
+use crate::cli::plan::{Plan, Planned};
+use crate::cli::progress::{self, Watch};
+use crate::cli::shard::Work;
+use crate::cli::swarm::{self, ShortSwarm};
+use crate::cli::{arguments, interrupt, json, lanes, liveness, summary};
+use crate::families::entry::Entry;
+use crate::properties::Progress;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{AddedTable, CheckReport, Engine, Outcome};
+
+/// The most instances that are searched at a time. Each needs its own memory.
+const LANES_MAX: usize = 4;
+
+impl Session<'_> {
+    /// Checks the instances of a plan, and reports them.
+    pub fn check(&self, plan: &Plan<'_>, engine: Engine) -> Result<Outcome, UsageError> {
+        let start = Instant::now();
+        let part = self.begin(Work::Instances, plan.instances.len() as u64);
+        let instances = part.deal(&plan.instances);
+        interrupt::begin("instance", instances.len());
+        self.print_assumed(plan);
+        let (written, cells) = instances.split_at(instances.partition_point(|it| !it.is_cell));
+        let models = written.iter().map(|planned| planned.entry);
+        let models = models
+            .dedup_by(|one, next| one.name() == next.name())
+            .collect_vec();
+        // A long run prints each model's part of the summary as soon as it is known.
+        let prints_early = plan.is_whole
+            && part.shard().is_none()
+            && models.len() > 1
+            && self.format == Format::Table
+            && !self.is_verbose;
+        let mut printed = 0;
+        let reports = self.check_instances(written, engine, &mut |reports| {
+            let next = written
+                .get(reports.len())
+                .map(|planned| planned.entry.name());
+            if prints_early
+                && !interrupt::is_set()
+                && next != reports.last().map(|report| report.model)
+            {
+                let checked = by_model(&models, reports);
+                let (entry, reports) = checked[printed];
+                self.print_model(entry, reports, true, false);
+                summary::model(self.line, &models, &checked);
+                printed += 1;
+            }
+        })?;
+        let mut outcomes: Vec<Outcome> = reports.iter().map(CheckReport::outcome).collect();
+        let has_failed = outcomes.contains(&Outcome::NotAsExpected);
+        let cells = match self.fails_fast && has_failed || interrupt::is_set() {
+            true => Cells::default(),
+            false => Cells::check(self.line, cells, &self.settings(&|_| ()), self.format)?,
+        };
+        outcomes.extend(&cells.outcomes);
+        let skipped = instances.len() - outcomes.len();
+        let checked = by_model(&models, &reports);
+        // The summary and the additional tables describe all default instances and properties.
+        let is_whole = plan.is_whole && skipped == 0 && part.shard().is_none();
+        let mut tables = Vec::new();
+        let goes_on = |_: &&(&dyn Entry, _)| is_whole && !interrupt::is_set();
+        for &(entry, reports) in checked.iter().filter(goes_on) {
+            let replaces_properties = checked.len() == 1 && entry.tabulates_refuted();
+            if self.format == Format::Json || self.is_verbose || replaces_properties {
+                tables.extend(self.tables(entry, reports));
+            }
+        }
+        // `check MODEL` prints only the reports of exhaustive searches.
+        let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
+        let swarms = match is_default_run && engine == Engine::Quorate {
+            true => self.swarms(&models)?,
+            false => Vec::new(),
+        };
+        if interrupt::is_set() && instances.len() > 1 {
+            self.print_failures(&checked[printed..]);
+            return Ok(self.interrupted());
+        }
+        if self.format == Format::Json {
+            swarms.iter().for_each(ShortSwarm::print_json);
+        }
+        if self.format == Format::Table {
+            for &(entry, reports) in &checked[printed..] {
+                self.print_model(entry, reports, is_whole, checked.len() == 1);
+            }
+            output::tables(&tables);
+            swarms
+                .iter()
+                .for_each(|swarm| swarm.print_violation(self.line));
+            // The report of a single instance has already listed every verdict.
+            let has_headlines =
+                |(entry, _): &(&dyn Entry, _)| !entry.presentation().headlines.is_empty();
+            if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
+                for count in printed + 1..=checked.len() {
+                    summary::model(self.line, &models, &checked[..count]);
+                }
+                summary::legend(&models);
+            }
+            swarm::print_summary(&swarms);
+            cells.print_summary();
+            if skipped > 0 {
+                print(&format!("Instances skipped by --fail-fast: {skipped}."));
+            }
+            if !outcomes.is_empty() || part.shard().is_none() {
+                let walked = worst(swarms.iter().map(ShortSwarm::outcome));
+                summary::totals(&reports, walked, &cells, start.elapsed(), part.shard());
+                if !(is_whole && summary::shows_liveness(&checked)) {
+                    paragraph(&liveness::of_run(plan, &reports));
+                }
+            }
+            if let Some((index, samples)) = self.undecided.get() {
+                let undecided = Undecided {
+                    line: self.line,
+                    matches: self.matches,
+                    planned: written[*index],
+                    report: &reports[*index],
+                    is_alone: instances.len() == 1,
+                    samples,
+                };
+                undecided.print();
+            }
+        }
+        part.end(outcomes.iter().copied());
+        let is_complete = tables.iter().all(|table| table.is_complete);
+        let incomplete = (!is_complete).then_some(Outcome::NotExhausted);
+        let outcomes = outcomes.into_iter();
+        let walked = swarms.iter().map(ShortSwarm::outcome);
+        Ok(worst(outcomes.chain(incomplete).chain(walked)))
+    }
+
+    fn swarms<'b>(&self, models: &[&'b dyn Entry]) -> Result<Vec<ShortSwarm<'b>>, UsageError> {
+        let is_due = |entry: &&&dyn Entry| !entry.swarm().is_empty() && !interrupt::is_set();
+        let run = |entry: &&'b dyn Entry| {
+            let watch = Watch::start(format!("swarm of {}", entry.name()));
+            let is_deep = arguments::is_deep(self.matches);
+            let swarm = ShortSwarm::run(*entry, is_deep, &self.settings(&|_| ()));
+            watch.finish();
+            swarm
+        };
+        models.iter().filter(is_due).map(run).collect()
+    }
+
+    fn print_failures(&self, checked: &[(&dyn Entry, &[CheckReport])]) {
+        for &(entry, reports) in checked.iter().filter(|_| self.format == Format::Table) {
+            let failed = (reports.iter()).filter(|it| it.outcome() == Outcome::NotAsExpected);
+            failed.for_each(|report| Printer::new(self.line, entry).violations(report));
+        }
+    }
+
+    fn print_assumed(&self, plan: &Plan<'_>) {
+        match plan.assumed.as_ref().map(|flags| flags.words().join(" ")) {
+            Some(none) if none.is_empty() => self.remark("--liveness needs no further flag."),
+            Some(flags) => self.remark(&format!("--liveness adds {flags}")),
+            None => {}
+        }
+    }
+
+    fn print_model(
+        &self,
+        entry: &dyn Entry,
+        reports: &[CheckReport],
+        is_whole: bool,
+        is_only_model: bool,
+    ) {
+        let printer = Printer::new(self.line, entry);
+        if let ([report], true) = (reports, is_only_model || !is_whole) {
+            return printer.instance(report);
+        }
+        if self.is_verbose {
+            printer.searches(reports);
+        }
+        if self.is_verbose || !is_whole || is_only_model && !entry.tabulates_refuted() {
+            printer.properties(reports);
+        }
+        if self.is_verbose {
+            printer.fairness(reports);
+        }
+        printer.counterexamples(reports, self.is_verbose);
+    }
+
+    fn tables(&self, entry: &dyn Entry, reports: &[CheckReport]) -> Vec<AddedTable> {
+        let watch = Watch::start(format!("tables of {}", entry.name()));
+        let tables = entry.tables(reports, &self.settings(&|p| watch.report(p)).options);
+        watch.finish();
+        if self.format == Format::Json {
+            let objects = tables.iter().flat_map(|table| &table.objects);
+            objects.for_each(|object| print(object));
+        }
+        tables
+    }
+
+    /// Checks instances, and prints their JSON and their lines of progress in order. After each,
+    /// `so_far` receives all reports up to it.
+    pub fn check_instances(
+        &self,
+        instances: &[&Planned<'_>],
+        engine: Engine,
+        so_far: &mut dyn FnMut(&[CheckReport]),
+    ) -> Result<Vec<CheckReport>, UsageError> {
+        let count = instances.len();
+        let lanes = match arguments::searches_alone(self.matches) {
+            true => 1,
+            false => self.threads.min(count).clamp(1, LANES_MAX),
+        };
+        let is_logged = count > 1 && (self.is_verbose || !stderr().is_terminal());
+        let check = |index: usize| {
+            let planned = instances[index];
+            let place = (count > 1).then(|| format!("{}/{count} ", index + 1));
+            let (model, place) = (planned.entry.name(), place.unwrap_or_default());
+            let what = format!("{place}{model} {}", planned.instance);
+            let watch = Watch::start(what.clone());
+            let progress = |progress: &Progress| watch.report(progress);
+            let mut settings = self.settings(&progress);
+            settings.options.threads = self.threads.div_ceil(lanes);
+            if arguments::is_deep(self.matches) {
+                // There the limit is for the cells.
+                settings.states_max = usize::MAX;
+            }
+            let report = planned.check(engine, settings);
+            (what, planned.entry, report, watch.finish())
+        };
+        let (mut reports, mut error) = (Vec::new(), None);
+        lanes::in_order(count, lanes, check, |(what, entry, report, samples)| {
+            let Ok(report) = report.map_err(|why| error = Some(why)) else {
+                return ControlFlow::Break(());
+            };
+            let stops = self.stops_after(report.outcome());
+            if report.outcome() == Outcome::NotExhausted && !report.properties.is_empty() {
+                self.undecided.get_or_init(|| (reports.len(), samples));
+            }
+            progress::print_between(|| {
+                if is_logged {
+                    eprintln!("{what}: {}", output::search_line(&report));
+                }
+                if self.format == Format::Json {
+                    json::check(&entry.presentation(), &report, None);
+                }
+                reports.push(report);
+                so_far(&reports);
+            });
+            match stops {
+                true => ControlFlow::Break(()),
+                false => ControlFlow::Continue(()),
+            }
+        });
+        error.map_or(Ok(reports), Err)
+    }
+}
+
+/// The reports of each model that has any. They are in the order of the models.
+fn by_model<'a>(
+    models: &[&'a dyn Entry],
+    reports: &'a [CheckReport],
+) -> Vec<(&'a dyn Entry, &'a [CheckReport])> {
+    let chunks = reports.chunk_by(|one, next| one.model == next.model);
+    models.iter().copied().zip(chunks).collect()
+}

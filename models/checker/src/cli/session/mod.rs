@@ -1,0 +1,104 @@
+//! The commands that search: `check`, `mutants` and `simulate`.
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use clap::ArgMatches;
+
+use super::layout::paragraph;
+use super::line::{CommandLine, Format};
+use super::part::Part;
+use super::shard::Work;
+use super::{arguments, interrupt};
+use crate::properties::Progress;
+use crate::reports::report::Outcome;
+use crate::search::{FingerprintBits, Options, Search, Settings};
+
+mod check;
+mod mutants;
+mod simulate;
+
+/// How this run of the program searches and reports.
+pub struct Session<'a> {
+    line: &'a CommandLine,
+    matches: &'a ArgMatches,
+    format: Format,
+    threads: usize,
+    memory_max: usize,
+    time_max: Option<Duration>,
+    fingerprint_bits: FingerprintBits,
+    caches_properties: bool,
+    fails_fast: bool,
+    is_verbose: bool,
+    /// The index and the progress of the first instance that is undecided.
+    undecided: OnceLock<(usize, Vec<Progress>)>,
+}
+
+impl<'a> Session<'a> {
+    pub fn new(line: &'a CommandLine, matches: &'a ArgMatches) -> Self {
+        Self {
+            line,
+            matches,
+            format: arguments::format(matches),
+            threads: arguments::threads(matches),
+            memory_max: arguments::memory_max(matches),
+            time_max: arguments::time_max(matches),
+            fingerprint_bits: arguments::fingerprint_bits(matches),
+            caches_properties: !matches.get_flag("no-property-cache"),
+            fails_fast: arguments::fails_fast(matches),
+            is_verbose: matches.get_flag("verbose"),
+            undecided: OnceLock::new(),
+        }
+    }
+
+    /// Ends a run of several searches after Ctrl-C. A shard's report stays without its end, so that
+    /// `merge` refuses it.
+    pub fn interrupted(&self) -> Outcome {
+        self.remark(&interrupt::sentence());
+        interrupt::outcome()
+    }
+
+    /// Prints a sentence for people, which must not appear among JSON objects.
+    fn remark(&self, text: &str) {
+        match self.format {
+            Format::Table => paragraph(text),
+            Format::Json => eprintln!("{text}"),
+        }
+    }
+
+    fn begin(&self, work: Work, total: u64) -> Part {
+        Part::begin(self.line, self.matches, work, total)
+    }
+
+    /// Counts a search that has ended, and decides whether the run ends with it.
+    pub fn stops_after(&self, outcome: Outcome) -> bool {
+        interrupt::note(outcome);
+        interrupt::is_set() || self.fails_fast && outcome == Outcome::NotAsExpected
+    }
+
+    fn settings<'b>(&self, progress: &'b (dyn Fn(&Progress) + Sync)) -> Settings<'b> {
+        let options = Options {
+            threads: self.threads,
+            memory_max: self.memory_max,
+            time_max: self.time_max,
+            interrupt: Some(&interrupt::FLAG),
+            fingerprint_bits: self.fingerprint_bits,
+            stop_at: None,
+            walks: None,
+            progress: Some(progress),
+        };
+        let search = arguments::search(self.matches);
+        Settings {
+            search,
+            explains_search: search != Search::Automatic,
+            caches_properties: self.caches_properties,
+            fails_fast: self.fails_fast,
+            states_max: arguments::states_max(self.matches),
+            ..options.into()
+        }
+    }
+}
+
+fn worst(outcomes: impl Iterator<Item = Outcome>) -> Outcome {
+    outcomes.max().unwrap_or(Outcome::AsExpected)
+}

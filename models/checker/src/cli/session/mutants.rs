@@ -1,0 +1,120 @@
+//! The command `mutants`.
+
+use clap::ArgMatches;
+
+use super::{Session, worst};
+use crate::cli::line::Format;
+use crate::cli::output::{self, Printer};
+use crate::cli::progress::Watch;
+use crate::cli::shard::Work;
+use crate::cli::{interrupt, json};
+use crate::families::entry::{ActorMutant, Entry, find};
+use crate::properties::Progress;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{MutantReport, Outcome};
+use crate::search::Settings;
+
+impl Session<'_> {
+    /// Looks for a mutant in its own instance.
+    pub fn check_mutant(&self, entry: &dyn Entry, name: &str) -> Result<MutantReport, UsageError> {
+        self.watch_mutant(entry, name, &|settings| {
+            entry.check_mutant_with(name, settings)
+        })
+    }
+
+    fn watch_mutant(
+        &self,
+        entry: &dyn Entry,
+        name: &str,
+        check: &dyn Fn(&Settings<'_>) -> Result<MutantReport, UsageError>,
+    ) -> Result<MutantReport, UsageError> {
+        let watch = Watch::start(format!("{} mutant {name}", entry.name()));
+        let progress = |progress: &Progress| watch.report(progress);
+        let mut settings = self.settings(&progress);
+        // A mutant may violate other properties before the one that must find it.
+        settings.fails_fast = false;
+        let report = check(&settings);
+        watch.finish();
+        report
+    }
+
+    pub fn mutants(&self, matches: &ArgMatches) -> Result<Outcome, UsageError> {
+        let mutant = matches.get_one::<String>("mutant").map(String::as_str);
+        let models = match matches.get_one::<String>("model") {
+            Some(name) => vec![find(self.line.models, name)?],
+            None => self.line.models.to_vec(),
+        };
+        let in_actors = matches
+            .get_one::<String>("framework")
+            .is_some_and(|f| f == "actor-model");
+        let listed = |entry: &dyn Entry| -> Vec<(&'static str, Option<ActorMutant>)> {
+            match in_actors {
+                true => (entry.actor_mutants().into_iter())
+                    .map(|m| (m.name(), Some(m)))
+                    .collect(),
+                false => entry.mutants().iter().map(|m| (m.mutant, None)).collect(),
+            }
+        };
+        let all =
+            (models.iter()).flat_map(|&entry| listed(entry).into_iter().map(move |m| (entry, m)));
+        let (chosen, others): (Vec<_>, Vec<_>) =
+            all.partition(|(_, (name, _))| mutant.is_none_or(|wanted| wanted == *name));
+        if let (true, Some(name)) = (chosen.is_empty(), mutant) {
+            let known = others.iter().map(|(_, (known, _))| *known);
+            return Err(UsageError::unknown("mutant", name, known));
+        }
+        if in_actors && chosen.is_empty() {
+            let why = "this model has no mutants in Stateright's ActorModel: omit --framework";
+            return Err(UsageError(why.to_owned()));
+        }
+        let (mut runnable, mut skipped) = (Vec::new(), Vec::new());
+        for (entry, (name, in_actors)) in chosen {
+            let moved = match in_actors {
+                None => None,
+                Some(ActorMutant::Exposed(moved, flags)) => Some((moved, flags)),
+                Some(ActorMutant::Needs(_, feature)) => {
+                    skipped.push(format!("{} {name} needs {feature}", entry.name()));
+                    continue;
+                }
+            };
+            runnable.push((entry, name, moved));
+        }
+        if mutant.is_some() && runnable.is_empty() {
+            let why = format!("{}, which ActorModel lacks", skipped.join("; "));
+            return Err(UsageError(why));
+        }
+        let part = self.begin(Work::Mutants, runnable.len() as u64);
+        let mut reports = Vec::new();
+        let runnable = part.deal(runnable);
+        interrupt::begin("mutant", runnable.len());
+        for (entry, name, moved) in runnable {
+            let report = match &moved {
+                None => self.check_mutant(entry, name)?,
+                Some((moved, flags)) => self.watch_mutant(entry, name, &|settings| {
+                    entry.check_mutant_in(moved, flags, settings)
+                })?,
+            };
+            let flags = moved.as_ref().map(|(_, flags)| flags.as_str());
+            match self.format {
+                Format::Json => json::mutant(&entry.presentation(), &report, None),
+                Format::Table => Printer::new(self.line, entry).mutant(&report, flags),
+            }
+            let stops = self.stops_after(report.outcome());
+            reports.push(report);
+            if stops {
+                break;
+            }
+        }
+        if interrupt::is_set() && mutant.is_none() {
+            return Ok(self.interrupted());
+        }
+        if self.format == Format::Table && mutant.is_none() {
+            output::mutants(&reports);
+        }
+        if !skipped.is_empty() {
+            eprintln!("Skipped in ActorModel:\n  {}", skipped.join("\n  "));
+        }
+        part.end(reports.iter().map(MutantReport::outcome));
+        Ok(worst(reports.iter().map(MutantReport::outcome)))
+    }
+}

@@ -1,0 +1,122 @@
+//! The command `simulate`.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use clap::ArgMatches;
+
+use super::{Session, worst};
+use crate::cli::arguments;
+use crate::cli::json::{self, Seeds};
+use crate::cli::line::Format;
+use crate::cli::output::{self, Printer};
+use crate::cli::progress::Watch;
+use crate::cli::shard::Work;
+use crate::cli::verdict::NOTHING_CHECKED;
+use crate::families::entry::{Entry, Subject};
+use crate::families::swarm;
+use crate::properties::Progress;
+use crate::reports::listed::UsageError;
+use crate::reports::report::{Engine, Outcome};
+use crate::search::Walks;
+
+impl Session<'_> {
+    /// Takes random walks through an instance or a mutant.
+    pub fn simulate(
+        &self,
+        entry: &dyn Entry,
+        subject: Subject<'_>,
+        flags: &ArgMatches,
+    ) -> Result<Outcome, UsageError> {
+        let (mut walks, first_seed) = arguments::walks(flags)?;
+        let is_named = matches!(flags.try_get_one::<String>("instance"), Ok(Some(_)));
+        let is_chosen = is_named
+            || matches!(subject, Subject::Mutant { .. })
+            || arguments::has_parameters(entry, flags);
+        if arguments::wants_swarm(flags) && is_chosen {
+            let why =
+                "--swarm chooses the parameters: omit --instance, --mutant and all parameters";
+            return Err(UsageError(why.to_owned()));
+        }
+        let work = match subject {
+            Subject::Instance(_) => Work::Walks,
+            Subject::Mutant { .. } => Work::MutantWalks,
+        };
+        let part = self.begin(work, walks.count);
+        let offsets = (part.shard()).map_or(0..walks.count, |shard| shard.range(walks.count));
+        walks.count = offsets.end - offsets.start;
+        let outcome = (walks.count > 0)
+            .then(|| self.walk(entry, subject, flags, walks, first_seed + offsets.start))
+            .transpose()?;
+        part.end(outcome);
+        Ok(worst(outcome.into_iter()))
+    }
+
+    fn walk(
+        &self,
+        entry: &dyn Entry,
+        subject: Subject<'_>,
+        flags: &ArgMatches,
+        walks: Walks,
+        first_seed: u64,
+    ) -> Result<Outcome, UsageError> {
+        let watch = Watch::start(format!("{}, {subject}", entry.name()));
+        let progress = |progress: &Progress| watch.report(progress);
+        let taken = AtomicU64::new(0);
+        let mut settings = self.settings(&progress);
+        settings.options.walks = Some(walks);
+        settings.first_seed = first_seed;
+        settings.walks_taken = Some(&taken);
+        let seeds = || {
+            let last_seed = first_seed + taken.load(Ordering::Relaxed).checked_sub(1)?;
+            Some(Seeds {
+                first_seed,
+                last_seed,
+            })
+        };
+        let printer = Printer::new(self.line, entry);
+        match subject {
+            Subject::Instance(instance) => {
+                let report = match arguments::wants_swarm(flags) {
+                    true => swarm::run(entry, walks, &settings).map(|(report, count)| {
+                        taken.store(count, Ordering::Relaxed);
+                        report
+                    }),
+                    false => entry.check_with(instance, flags, Engine::default(), &settings),
+                };
+                watch.finish();
+                let report = report?;
+                match self.format {
+                    Format::Json => json::check(&entry.presentation(), &report, seeds()),
+                    Format::Table => printer.simulated(&report, seeds()),
+                }
+                // Walks are never exhaustive, so finding no violation is a success.
+                let is_empty = report.properties.is_empty() && report.unchecked.is_empty();
+                Ok(match report.outcome() {
+                    Outcome::NotExhausted if is_empty && !arguments::wants_swarm(flags) => {
+                        eprintln!("{NOTHING_CHECKED}");
+                        Outcome::NotExhausted
+                    }
+                    Outcome::NotExhausted => Outcome::AsExpected,
+                    outcome => outcome,
+                })
+            }
+            Subject::Mutant { name, instance } => {
+                if instance.is_some() || arguments::has_parameters(entry, flags) {
+                    let why = "a mutant is simulated in its own instance: omit --instance and all parameters";
+                    return Err(UsageError(why.to_owned()));
+                }
+                let report = entry.check_mutant_with(name, &settings);
+                watch.finish();
+                let report = report?;
+                match self.format {
+                    Format::Json => json::mutant(&entry.presentation(), &report, seeds()),
+                    Format::Table => {
+                        printer.mutant(&report, None);
+                        output::print_seeds(seeds(), report.found);
+                    }
+                }
+                Ok(report.outcome())
+            }
+        }
+    }
+}
