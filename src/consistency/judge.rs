@@ -11,6 +11,7 @@ use super::causal_search::{self, Explained};
 use super::guarantees::{self, Arbitration, Guarantee};
 use super::history::{Moment, Object, Operation};
 use super::linearizability;
+use super::minimise::minimise;
 use super::orders;
 use super::registers::Registers;
 use super::regular::{self, Agreement, Asked};
@@ -18,7 +19,7 @@ use super::search::Budget;
 use super::specification::{Call, Specification};
 use super::staleness::{self, LastWrites};
 use super::two_atomic;
-use super::verdict::{Finding, LeaveOut, Stop, Verdict, Violation};
+use super::verdict::{Finding, Stop, Verdict};
 
 /// A consistency model: a set of histories.
 ///
@@ -266,8 +267,9 @@ fn parts<Q, A>(
     parts
 }
 
-/// Judges a history by a model: each object, with this budget for each, if the model is local; otherwise all objects together,
-/// under `None`. A violation is made small with as much again. A history without operations has no verdicts.
+/// Judges a history by a model: each object, with this budget for each, if the model is local;
+/// otherwise all objects together, under `None`. Minimising a violation may take twice the budget
+/// in addition. A history without operations has no verdicts.
 ///
 /// # Errors
 ///
@@ -289,33 +291,7 @@ pub fn judge<S: Specification>(
                 Verdict::Holds(explanation)
             }
             Ok(Finding::Wrong(wrong)) => {
-                let mut left = budget;
-                let is_wrong = |operations: &[Call<S>]| {
-                    left.spend_all(operations.len())?;
-                    let operations: Vec<&Call<S>> = operations.iter().collect();
-                    // One part that is hard to judge does not end it.
-                    let finding = left.attempt(4, |budget| {
-                        find(consistency, specification, &operations, budget)
-                    });
-                    Ok(match finding {
-                        Some(Finding::Wrong(wrong)) => Some(wrong),
-                        _ => None,
-                    })
-                };
-                let leave_out = match consistency {
-                    // Whether a read is asked anything depends on the writes that it overlaps.
-                    Safe(_) => LeaveOut::Reads,
-                    // Whether a swap of another session took effect is not asked: without the value that it found, it may fail.
-                    Pram | Causal | CausalConvergence | CausalMemory
-                        if Registers::new(specification, &part).is_none() =>
-                    {
-                        LeaveOut::Reads
-                    }
-                    _ => LeaveOut::ReadsAndValues,
-                };
-                let part = part.into_iter().cloned().collect();
-                let violation =
-                    Violation::made_small(specification, part, wrong, leave_out, is_wrong);
+                let violation = minimise(consistency, specification, &part, &wrong, budget);
                 Verdict::Violated(violation)
             }
         };
@@ -324,7 +300,7 @@ pub fn judge<S: Specification>(
     Ok(verdicts)
 }
 
-fn find<S: Specification>(
+pub(super) fn find<S: Specification>(
     consistency: Consistency,
     specification: &S,
     operations: &[&Call<S>],

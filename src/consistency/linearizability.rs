@@ -51,7 +51,7 @@ pub(super) fn find<S: Specification>(
 /// read returned their value, no swap compared with it, and no swap found another value than it expected while it may have been
 /// there. If an order explains the history, so it does without them: until the next write, nothing depends on them. A swap
 /// stays, since its failure and its success are both unseen.
-fn seen<S: Specification>(specification: &S, operations: &[&Call<S>]) -> Vec<usize> {
+pub(super) fn seen<S: Specification>(specification: &S, operations: &[&Call<S>]) -> Vec<usize> {
     let all = || (0..operations.len()).collect();
     if specification.as_register().is_none() {
         return all();

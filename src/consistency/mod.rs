@@ -36,6 +36,7 @@ mod history;
 mod judge;
 mod least;
 mod linearizability;
+mod minimise;
 mod objects;
 mod orders;
 mod registers;

@@ -102,7 +102,7 @@ impl<V: Clone + Hash + Ord> SetProcedures<BTreeSet<V>, SetRequest<V>, SetRespons
     }
 }
 
-fn element<V>(call: &SetCall<V>) -> Option<&V> {
+pub(super) fn element<V>(call: &SetCall<V>) -> Option<&V> {
     match &call.request {
         SetRequest::Add(element) | SetRequest::Remove(element) => Some(element),
         SetRequest::Read => None,

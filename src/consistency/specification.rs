@@ -1,7 +1,9 @@
 //! Sequential specifications: how an object behaves if one operation happens after the other.
 
+use alloc::vec::Vec;
 use core::fmt::Debug;
 use core::hash::Hash;
+use core::ops::Range;
 
 use super::history::Operation;
 use super::sets::SetProcedures;
@@ -46,6 +48,21 @@ pub trait Specification {
     /// The procedures that apply only to sets. Only [`Set`](super::Set) overrides this method.
     #[doc(hidden)]
     fn as_set(&self) -> Option<&dyn SetProcedures<Self::State, Self::Request, Self::Response>> {
+        None
+    }
+
+    /// The history without some independent parts of the object, such as keys or elements. Every
+    /// legal sequence of operations must stay legal. Parts are numbered by their first use, and the
+    /// result is `None` if no part has one of these numbers.
+    #[doc(hidden)]
+    fn without_parts(&self, _: &[Call<Self>], _parts: Range<usize>) -> Option<Vec<Call<Self>>> {
+        None
+    }
+
+    /// The history without its first `rounds`, each of which returns the object to its initial
+    /// state. A linearizable history must stay so. The result is `None` if it has fewer rounds.
+    #[doc(hidden)]
+    fn without_rounds(&self, _: &[Call<Self>], _rounds: usize) -> Option<Vec<Call<Self>>> {
         None
     }
 }

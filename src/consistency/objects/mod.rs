@@ -1,5 +1,10 @@
 //! Objects: their sequential specifications.
 
+use core::hash::Hash;
+use core::ops::Range;
+
+use hashbrown::HashSet;
+
 mod counter;
 mod map;
 mod multi_register;
@@ -15,3 +20,14 @@ pub use mutex::{Mutex, MutexRequest, MutexResponse};
 pub use queue::{Queue, QueueRequest, QueueResponse};
 pub use register::{Register, RegisterRequest, RegisterResponse};
 pub use set::{Set, SetRequest, SetResponse};
+
+/// The distinct items with these numbers, counted by first occurrence. `None` if there are none.
+fn numbered<T: Copy + Eq + Hash>(
+    items: impl Iterator<Item = T>,
+    numbers: Range<usize>,
+) -> Option<HashSet<T>> {
+    let mut seen = HashSet::new();
+    let distinct = items.filter(|item| seen.insert(*item));
+    let chosen: HashSet<T> = distinct.skip(numbers.start).take(numbers.len()).collect();
+    (!chosen.is_empty()).then_some(chosen)
+}

@@ -5,8 +5,10 @@ use alloc::vec::Vec;
 use core::convert::Infallible;
 use core::fmt::Debug;
 use core::hash::Hash;
+use core::ops::Range;
 
-use super::super::specification::{AsRegister, Specification};
+use super::super::specification::{AsRegister, Call, Specification};
+use super::numbered;
 
 /// Registers by their keys. An operation is a list of reads and writes, which take effect at once, in their order; it
 /// returns the values that it read, in their order.
@@ -81,5 +83,21 @@ impl<V: Clone + Debug + Eq + Hash> Specification for MultiRegister<V> {
 
     fn as_register(&self) -> Option<&AsRegister<'_, Self>> {
         None
+    }
+
+    fn without_parts(&self, calls: &[Call<Self>], parts: Range<usize>) -> Option<Vec<Call<Self>>> {
+        let key = |(Part::Read(key) | Part::Write(key, _)): &Part<Key, V>| *key;
+        let omitted = numbered(calls.iter().flat_map(|call| &call.request).map(key), parts)?;
+        let is_kept = |part: &Part<Key, V>| !omitted.contains(&key(part));
+        let mut calls = calls.to_vec();
+        calls.retain_mut(|call| {
+            if let Some(values) = &mut call.response {
+                let mut reads = (call.request.iter()).filter(|part| matches!(part, Part::Read(_)));
+                values.retain(|_| reads.next().is_none_or(is_kept));
+            }
+            call.request.retain(is_kept);
+            !call.request.is_empty()
+        });
+        Some(calls)
     }
 }

@@ -1,8 +1,9 @@
 //! A lock.
 
+use alloc::vec::Vec;
 use core::convert::Infallible;
 
-use super::super::specification::{AsRegister, Specification};
+use super::super::specification::{AsRegister, Call, Specification};
 
 /// A lock, free at first. It does not know its holder: that somebody else releases it is no violation.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
@@ -50,5 +51,21 @@ impl Specification for Mutex {
 
     fn as_register(&self) -> Option<&AsRegister<'_, Self>> {
         None
+    }
+
+    /// Omits the acquires and the releases that return first. A linearization may begin with
+    /// another acquire, but that one returns later, so it can take the place of the omitted one.
+    /// The same holds for the first release.
+    fn without_rounds(&self, calls: &[Call<Self>], rounds: usize) -> Option<Vec<Call<Self>>> {
+        let mut kept = Vec::from_iter(calls.iter().cloned().map(Some));
+        for request in [MutexRequest::Acquire, MutexRequest::Release] {
+            let equal = (calls.iter().enumerate()).filter(|(_, call)| call.request == request);
+            let mut returns = Vec::from_iter(equal.filter_map(|(at, it)| Some((it.returned?, at))));
+            returns.sort_unstable();
+            for (_, at) in returns.get(..rounds)? {
+                kept[*at] = None;
+            }
+        }
+        Some(kept.into_iter().flatten().collect())
     }
 }

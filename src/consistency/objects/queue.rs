@@ -1,12 +1,16 @@
 //! A queue.
 
 use alloc::collections::VecDeque;
+use alloc::vec::Vec;
 use core::convert::Infallible;
 use core::fmt::Debug;
 use core::hash::Hash;
 use core::marker::PhantomData;
+use core::ops::Range;
 
-use super::super::specification::{AsRegister, Specification};
+use super::super::history::Operation;
+use super::super::specification::{AsRegister, Call, Specification};
+use super::numbered;
 
 /// A queue, first in, first out, empty at first.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
@@ -80,5 +84,20 @@ impl<V: Clone + Debug + Eq + Hash> Specification for Queue<V> {
 
     fn as_register(&self) -> Option<&AsRegister<'_, Self>> {
         None
+    }
+
+    fn without_parts(&self, calls: &[Call<Self>], parts: Range<usize>) -> Option<Vec<Call<Self>>> {
+        let omitted = numbered(calls.iter().filter_map(element), parts)?;
+        let mut kept = calls.to_vec();
+        kept.retain(|call| element(call).is_none_or(|element| !omitted.contains(element)));
+        Some(kept)
+    }
+}
+
+fn element<V>(call: &Operation<QueueRequest<V>, QueueResponse<V>>) -> Option<&V> {
+    match (&call.request, &call.response) {
+        (QueueRequest::Enqueue(element), _) => Some(element),
+        (QueueRequest::Dequeue, Some(QueueResponse::Dequeued(element))) => element.as_ref(),
+        (QueueRequest::Dequeue, _) => None,
     }
 }

@@ -1,13 +1,16 @@
 //! A set.
 
 use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
 use core::convert::Infallible;
 use core::fmt::Debug;
 use core::hash::Hash;
 use core::marker::PhantomData;
+use core::ops::Range;
 
-use super::super::sets::SetProcedures;
-use super::super::specification::{AsRegister, Specification};
+use super::super::sets::{SetProcedures, element};
+use super::super::specification::{AsRegister, Call, Specification};
+use super::numbered;
 
 /// A set of elements, empty at first.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
@@ -88,5 +91,13 @@ impl<V: Clone + Debug + Hash + Ord> Specification for Set<V> {
 
     fn as_set(&self) -> Option<&dyn SetProcedures<Self::State, Self::Request, Self::Response>> {
         Some(self)
+    }
+
+    fn without_parts(&self, calls: &[Call<Self>], parts: Range<usize>) -> Option<Vec<Call<Self>>> {
+        let omitted = numbered(calls.iter().filter_map(element), parts)?;
+        let mut kept = calls.to_vec();
+        kept.retain(|call| element(call).is_none_or(|element| !omitted.contains(element)));
+        self.project(calls, &mut kept);
+        Some(kept)
     }
 }
