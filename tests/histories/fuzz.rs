@@ -21,7 +21,7 @@ pub fn trials() -> Vec<Trial> {
     ]
 }
 
-fn seeds() -> std::ops::Range<u64> {
+pub fn seeds() -> std::ops::Range<u64> {
     let cases = std::env::var("QUORATE_FUZZ_CASES");
     0..cases.map_or(2_000, |cases| cases.parse().expect("it is a number"))
 }

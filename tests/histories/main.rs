@@ -15,7 +15,9 @@ mod directories;
 mod formats;
 mod fuzz;
 mod guesses;
+mod interpretations;
 mod limits;
+mod minimising;
 mod workloads;
 
 use std::fmt::Write as _;
@@ -80,7 +82,9 @@ fn main() -> ExitCode {
     trials.extend(formats::trials());
     trials.extend(fuzz::trials());
     trials.extend(guesses::trials());
+    trials.extend(interpretations::trials());
     trials.extend(limits::trials());
+    trials.extend(minimising::trials());
     trials.extend(workloads::trials());
     trials.extend(public_histories());
     libtest_mimic::run(&arguments, trials).exit_code()

@@ -1,6 +1,7 @@
 //! Facts about a history that its operations do not contain.
 
 use clap::ValueEnum;
+use serde::Serialize;
 
 use crate::datum::Datum;
 
@@ -41,4 +42,16 @@ pub(crate) struct Hints {
     pub initial: Option<Datum>,
     /// Whether it disappears if operations that meet at the same time overlap.
     pub depends_on_ties: bool,
+    /// `None` if it does not depend on a read of nil.
+    pub without_nil_reads: Option<WithoutNilReads>,
+}
+
+/// The verdict with `--ignore-nil-reads`, for a violation that depends on a read of nil.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum WithoutNilReads {
+    Holds,
+    /// The history has another violation.
+    Violated,
+    Undecided,
 }

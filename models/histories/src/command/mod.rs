@@ -164,6 +164,13 @@ impl AddedCommand for HistoryCommand {
                     .default_value("not-done"),
             )
             .arg(
+                Arg::new("ignore-nil-reads")
+                    .long("ignore-nil-reads")
+                    .help("Accept a register's read of nil in any state, as Knossos does")
+                    .conflicts_with("workload")
+                    .action(ArgAction::SetTrue),
+            )
+            .arg(
                 Arg::new("steps")
                     .long("steps")
                     .value_name("COUNT")
@@ -211,6 +218,7 @@ impl AddedCommand for HistoryCommand {
                 },
                 has_no_keys: matches.get_flag("no-keys"),
                 ignores_times: matches.get_flag("ignore-times"),
+                ignores_nil_reads: matches.get_flag("ignore-nil-reads"),
                 overlaps_ties: matches.get_flag("overlap-ties"),
             },
             question: question(consistency, matches)?,

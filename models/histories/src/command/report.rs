@@ -11,7 +11,9 @@ use serde::{Serialize, Serializer};
 use super::question::Question;
 use super::watch::{Message, Output};
 use crate::datum::AsEdn;
-use crate::history::{Assumptions, Checked, Finding, Hints, Judgement, Reason, ToldOperation};
+use crate::history::{
+    Assumptions, Checked, Finding, Hints, Judgement, Reason, ToldOperation, WithoutNilReads,
+};
 use crate::picture;
 use crate::text::{abridged, counted};
 use crate::workloads::{Summary, Workload};
@@ -74,6 +76,9 @@ struct JsonLine<'a> {
     /// Whether the violation disappears if operations that meet at the same time overlap.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     depends_on_ties: bool,
+    /// The verdict with `--ignore-nil-reads`, if the violation depends on a read of nil.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    without_nil_reads: Option<WithoutNilReads>,
 }
 
 #[derive(Serialize)]
@@ -223,13 +228,29 @@ impl<'a> Report<'a> {
     /// Ends an answer: prints it as JSON, or adds the hints to its text.
     fn end(&self, part: (Option<&str>, usize), answer: Answer<'_>, hints: &Hints) {
         let initial = (hints.initial.as_ref()).map(|initial| AsEdn(initial).to_string());
+        let (effect, violation) = match answer {
+            Answer::Judgement { .. } | Answer::Workload { .. } => {
+                ("This violation disappears", "This violation")
+            }
+            _ => (
+                "The history is linearizable",
+                "The violation of linearizability",
+            ),
+        };
         if let Some(initial) = &initial {
-            let effect = match answer {
-                Answer::Judgement { .. } | Answer::Workload { .. } => "This violation disappears",
-                _ => "The history is linearizable",
-            };
             let initial = abridged(initial, VALUE_MAX);
             self.line(format!("  note: {effect} with --initial '{initial}'."));
+        }
+        if let Some(verdict) = hints.without_nil_reads {
+            let rest = match verdict {
+                WithoutNilReads::Holds => "finds no violation",
+                WithoutNilReads::Violated => "finds another violation",
+                WithoutNilReads::Undecided => "needs more --steps to decide",
+            };
+            self.note(&format!(
+                "{violation} depends on a read of nil, which Knossos accepts in any state. With \
+                 --ignore-nil-reads, the check does the same and {rest}."
+            ));
         }
         if hints.depends_on_ties {
             self.note(match self.history.assumptions().overlaps_ties {
@@ -253,6 +274,7 @@ impl<'a> Report<'a> {
                 assumed: self.history.assumptions(),
                 holds_with_initial: initial,
                 depends_on_ties: hints.depends_on_ties,
+                without_nil_reads: hints.without_nil_reads,
             };
             let line = serde_json::to_string(&line).expect("all keys are strings");
             self.output.send(Message::Json(line));
@@ -309,9 +331,10 @@ impl<'a> Report<'a> {
         }
         match self.history.object_kind() {
             "set" => self.note("The reads leave out elements whose operations are not shown."),
-            "multi-register" => {
-                self.note("Each txn is taken as atomic. Elle checks weaker isolation levels.");
-            }
+            "multi-register" => self.note(
+                "Reads and writes of other keys may be omitted. The history may still satisfy a \
+                 weaker isolation level.",
+            ),
             _ => {}
         }
     }

@@ -14,6 +14,7 @@ use quorate::consistency::{
     Object, Part, Queue, Register, RegisterRequest, RegisterResponse, Set,
 };
 
+use super::nil_reads::NilReads;
 use crate::datum::{Data, Datum, DatumId};
 use crate::files::edn;
 use crate::notation::Notation;
@@ -54,7 +55,7 @@ impl<S> Alternative<S> {
 }
 
 /// The initial value of a type of object. The defaults are for objects that always start empty.
-pub(super) trait Initial: Notation {
+pub(super) trait Initial: Notation + NilReads {
     /// Whether [`exchange`](Self::exchange) is implemented.
     const HAS_REGISTERS: bool = false;
 

@@ -3,6 +3,7 @@
 mod clock;
 mod guess;
 mod initial;
+mod nil_reads;
 mod pairing;
 mod reading;
 mod typed;
@@ -13,8 +14,8 @@ use serde::Serialize;
 
 pub(crate) use self::reading::Options;
 pub use self::reading::{read, read_live};
-pub(crate) use crate::context::Hints;
 pub use crate::context::ObjectKind;
+pub(crate) use crate::context::{Hints, WithoutNilReads};
 use crate::datum::Datum;
 use crate::workloads::{Summary, Workload};
 
@@ -110,7 +111,8 @@ pub struct Judgement {
 pub enum Finding {
     /// The history satisfies the model.
     Holds(Reason),
-    /// The history violates the model, and so do these operations alone.
+    /// The history violates the model because of these operations: see
+    /// [`quorate::consistency::Violation`].
     Violated(Vec<ToldOperation>),
     /// The budget was too small.
     Undecided,

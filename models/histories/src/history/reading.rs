@@ -25,6 +25,7 @@ pub(crate) struct Options {
     /// Pairs are ordinary values.
     pub has_no_keys: bool,
     pub ignores_times: bool,
+    pub ignores_nil_reads: bool,
     /// Equal times are concurrent even if the lines are in the order of their times.
     pub overlaps_ties: bool,
 }

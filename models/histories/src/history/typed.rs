@@ -14,6 +14,7 @@ use super::initial::{self, Initial, OwnValues};
 use super::pairing::{Paired, pair};
 use super::{
     Assumptions, Checked, FileHistory, Finding, Hints, Judgement, Options, Reason, ToldOperation,
+    WithoutNilReads,
 };
 use crate::context::Origin;
 use crate::datum::{AsEdn, Data, Datum, DatumId};
@@ -28,8 +29,14 @@ struct Typed<S: Initial> {
     /// The interned key of each object.
     keys: Vec<DatumId>,
     own_values: OwnValues,
+    nil: DatumId,
     assumptions: Assumptions,
 }
+
+const ISOLATION: &str = "Each txn is checked as one atomic operation, so linearizable means strict \
+    serializable. A system may claim only weaker isolation, such as read committed in Maelstrom's \
+    txn-rw-register, and a violation here does not refute that. Elle checks isolation levels: \
+    elle-cli --model rw-register --consistency-models read-committed FILE";
 
 pub(super) fn build<S: Initial + Workloads + 'static>(
     records: &mut Records<'_>,
@@ -47,12 +54,27 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
     let common = common.filter(|_| entries.is_none() || !S::HAS_REGISTERS);
     let mut specification = new(common, &mut data)?;
     let mut paired = pair(records, &specification, &mut data, options)?;
+    let nil = data.id(Datum::Nil);
+    if options.ignores_nil_reads {
+        if !S::IGNORES_NIL_READS {
+            return Err(FileError::of_file(format_args!(
+                "--ignore-nil-reads applies only to registers, not to a {}",
+                S::NAME
+            )));
+        }
+        for call in &mut paired.operations {
+            S::ignore_nil_reads(call, nil);
+        }
+    }
 
     let objects = &paired.names.objects;
     let has_keys = S::HAS_INNER_KEYS || objects.iter().any(|key| *key != Datum::Nil);
     let is_a_value = entries.is_some() && given.as_ref().is_some_and(|map| data.contains(map));
     let keys: Vec<DatumId> = objects.iter().map(|key| data.id(key.clone())).collect();
     let (mut own_values, mut notes) = (OwnValues::new(), Vec::new());
+    if S::HAS_INNER_KEYS {
+        notes.push(ISOLATION.to_owned());
+    }
     match entries {
         None if reading.initial.is_none() => {
             specification = specification.inferred(&paired.operations);
@@ -106,6 +128,7 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
         data,
         keys,
         own_values,
+        nil,
         assumptions,
     }))
 }
@@ -151,28 +174,34 @@ impl<S: Initial> Typed<S> {
         (*key != Datum::Nil).then(|| key.to_string())
     }
 
+    /// Also returns the operations of a violation.
     fn judgement(
         &self,
         part: &Part<'_, S>,
         consistency: Consistency,
         budget: Budget,
-    ) -> Result<Judgement, Inapplicable> {
+    ) -> Result<(Judgement, Vec<Call<S>>), Inapplicable> {
         let mut verdicts = judge(consistency, &self.specification, &part.operations, budget)?;
         let (_, verdict) = verdicts.pop_first().expect("a part has operations");
+        let mut shown = Vec::new();
         let finding = match verdict {
             Verdict::Holds(explanation) => Finding::Holds(reason(explanation, &part.origins)),
-            Verdict::Violated(violation) => Finding::Violated(self.told(violation.operations)),
+            Verdict::Violated(violation) => {
+                shown = violation.operations;
+                Finding::Violated(self.told(&shown))
+            }
             Verdict::Undecided => Finding::Undecided,
         };
-        Ok(Judgement {
+        let judgement = Judgement {
             object: self.key(part.object),
             operations: part.operations.len(),
             finding,
-        })
+        };
+        Ok((judgement, shown))
     }
 
-    fn told(&self, calls: Vec<Call<S>>) -> Vec<ToldOperation> {
-        let told = calls.into_iter().map(|mut call| {
+    fn told(&self, calls: &[Call<S>]) -> Vec<ToldOperation> {
+        let told = calls.iter().cloned().map(|mut call| {
             let key = self.keys[call.object as usize];
             (self.specification).exchange(&mut call, key, &self.own_values);
             let response = call.response.as_ref();
@@ -197,10 +226,18 @@ impl<S: Initial> Typed<S> {
             depends_on_ties: uses_real_time
                 && !self.paired.order.ties.is_empty()
                 && holds(&self.specification, &self.with_overlapping_ties(operations)),
+            without_nil_reads: None,
         }
     }
 
-    fn hints_of(&self, operations: &[Call<S>], consistency: Consistency, budget: Budget) -> Hints {
+    /// `shown` is the part of `operations` that the report shows as the violation, if any.
+    fn hints_of(
+        &self,
+        operations: &[Call<S>],
+        shown: &[Call<S>],
+        consistency: Consistency,
+        budget: Budget,
+    ) -> Hints {
         let uses_real_time = matches!(
             consistency,
             Consistency::Linearizable
@@ -209,9 +246,42 @@ impl<S: Initial> Typed<S> {
                 | Consistency::DeltaAtomic(_)
                 | Consistency::KAtomic(_)
         );
-        self.hints_by(operations, uses_real_time, &|specification, operations| {
-            satisfies(consistency, specification, operations, budget) == Ok(Some(true))
-        })
+        let verdict = |specification: &S, operations: &[Call<S>]| {
+            satisfies(consistency, specification, operations, budget).unwrap_or(None)
+        };
+        let lenient = |operations| {
+            Some(verdict(
+                &self.specification,
+                &self.without_nil_reads(operations)?,
+            ))
+        };
+        let without_nil_reads = lenient(operations).and_then(|holds| match holds {
+            Some(true) => Some(WithoutNilReads::Holds),
+            _ if lenient(shown) != Some(Some(true)) => None,
+            Some(false) => Some(WithoutNilReads::Violated),
+            None => Some(WithoutNilReads::Undecided),
+        });
+        Hints {
+            without_nil_reads,
+            ..self.hints_by(operations, uses_real_time, &|specification, operations| {
+                verdict(specification, operations) == Some(true)
+            })
+        }
+    }
+
+    /// The operations as `--ignore-nil-reads` has them, or `None` if that changes nothing.
+    fn without_nil_reads(&self, operations: &[Call<S>]) -> Option<Vec<Call<S>>> {
+        if !S::IGNORES_NIL_READS {
+            return None;
+        }
+        let (mut operations, mut is_changed) = (operations.to_vec(), false);
+        for call in &mut operations {
+            let key = self.keys[call.object as usize];
+            self.specification.exchange(call, key, &self.own_values);
+            is_changed |= S::ignore_nil_reads(call, self.nil);
+            self.specification.exchange(call, key, &self.own_values);
+        }
+        is_changed.then_some(operations)
     }
 
     /// Extends each operation over the whole tie in which it begins or ends. This also lets one
@@ -290,7 +360,7 @@ impl<S: Initial> FileHistory for Typed<S> {
     ) -> Result<Vec<Judgement>, Inapplicable> {
         let mut judgements = Vec::new();
         for part in self.parts(consistency.is_local()) {
-            judgements.push(self.judgement(&part, consistency, budget)?);
+            judgements.push(self.judgement(&part, consistency, budget)?.0);
         }
         Ok(judgements)
     }
@@ -333,9 +403,11 @@ impl<S: Initial + Workloads> Checked for Typed<S> {
         report: &mut dyn FnMut(Judgement, Hints),
     ) -> Result<(), Inapplicable> {
         for part in self.parts(consistency.is_local()) {
-            let mut judgement = self.judgement(&part, consistency, budget)?;
+            let (mut judgement, shown) = self.judgement(&part, consistency, budget)?;
             let hints = match judgement.finding {
-                Finding::Violated(_) => self.hints_of(&part.operations, consistency, budget),
+                Finding::Violated(_) => {
+                    self.hints_of(&part.operations, &shown, consistency, budget)
+                }
                 Finding::Holds(_) | Finding::Undecided => Hints::default(),
             };
             if hints.depends_on_ties && self.paired.order.is_sorted {
@@ -347,7 +419,7 @@ impl<S: Initial + Workloads> Checked for Typed<S> {
     }
 
     fn hints(&self, consistency: Consistency, budget: Budget) -> Hints {
-        self.hints_of(&self.paired.operations, consistency, budget)
+        self.hints_of(&self.paired.operations, &[], consistency, budget)
     }
 
     fn has_results(&self) -> bool {

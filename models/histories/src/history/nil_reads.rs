@@ -1,0 +1,54 @@
+//! Knossos's interpretation of a read that returns nil: the value is unknown, so any state allows it.
+
+use quorate::consistency::{
+    Call, Counter, Map, MultiRegister, Mutex, Part, Queue, Register, RegisterResponse, Set,
+    Specification,
+};
+
+use crate::datum::DatumId;
+
+/// The default is for the objects whose reads Knossos does not interpret in this way.
+pub(super) trait NilReads: Specification + Sized {
+    const IGNORES_NIL_READS: bool = false;
+
+    /// Discards the results of the operation that are `nil`, and returns whether there were any.
+    fn ignore_nil_reads(_: &mut Call<Self>, _nil: DatumId) -> bool {
+        false
+    }
+}
+
+impl NilReads for Register<DatumId> {
+    const IGNORES_NIL_READS: bool = true;
+
+    fn ignore_nil_reads(call: &mut Call<Self>, nil: DatumId) -> bool {
+        let is_nil = call.response == Some(RegisterResponse::Value(nil));
+        if is_nil {
+            (call.returned, call.response) = (None, None);
+        }
+        is_nil
+    }
+}
+
+impl NilReads for MultiRegister<DatumId> {
+    const IGNORES_NIL_READS: bool = true;
+
+    fn ignore_nil_reads(call: &mut Call<Self>, nil: DatumId) -> bool {
+        let Some(values) = call.response.as_mut().filter(|it| it.contains(&nil)) else {
+            return false;
+        };
+        let mut results = values.iter();
+        (call.request)
+            .retain(|part| matches!(part, Part::Write(..)) || results.next() != Some(&nil));
+        values.retain(|value| *value != nil);
+        if call.request.is_empty() {
+            (call.returned, call.response) = (None, None);
+        }
+        true
+    }
+}
+
+impl NilReads for Map {}
+impl NilReads for Counter {}
+impl NilReads for Set<DatumId> {}
+impl NilReads for Queue<DatumId> {}
+impl NilReads for Mutex {}
