@@ -11,6 +11,7 @@ mod combinations;
 mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
+mod http;
 mod proofs;
 mod reports;
 mod searches;

@@ -93,7 +93,7 @@ impl Server {
     }
 
     pub fn run(self, listener: &TcpListener) -> ! {
-        http::serve(listener, &|request| {
+        http::serve(listener, methods, &|request| {
             let response = catch_unwind(AssertUnwindSafe(|| self.route(request)));
             let response = response.unwrap_or_else(|panic| {
                 let message = panic_message(&*panic);
@@ -296,6 +296,18 @@ fn diagram(opened: &Opened, numbers: &RunNumbers, query: &str) -> Result<Respons
             Ok(Response::new("image/svg+xml", ""))
         }
         None => Err(Refused(404, "this model has no sequence diagram".into())),
+    }
+}
+
+/// The methods that reach [`Server::route`] for a path. `HEAD` reaches it as `GET`.
+fn methods(path: &str) -> &'static [&'static str] {
+    match stateright_path(path).unwrap_or(path) {
+        "/api/stop" | "/.runtocompletion" => &["POST"],
+        "/api/search" => &["GET", "POST"],
+        path if path.starts_with("/api/run/") || path.starts_with("/api/diagram/") => {
+            &["GET", "POST"]
+        }
+        _ => &["GET"],
     }
 }
 

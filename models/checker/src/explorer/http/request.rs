@@ -1,0 +1,273 @@
+//! Reads and validates a request. Section numbers refer to RFC 9112.
+
+use std::io::{self, BufRead, Read, Write};
+use std::net::Ipv6Addr;
+
+use super::Response;
+
+/// The limit in bytes on each of the request line, the header section, the body and the trailers.
+const PART_MAX: u64 = 256 << 10;
+const FIELDS_MAX: usize = 100;
+
+/// A request. No route reads a body.
+#[derive(Debug, Default)]
+pub struct Request {
+    pub method: String,
+    /// It begins with a slash, or is the `*` of `OPTIONS`.
+    pub path: String,
+    /// Without the question mark.
+    pub query: String,
+    /// If the target has an authority, `Host` is that authority.
+    pub headers: Vec<(String, String)>,
+}
+
+/// A value, or the response that refuses the request.
+type Parsed<T> = Result<T, Response>;
+
+fn bad<T>(why: &str) -> Parsed<T> {
+    Err(Response::error(400, &format!("bad request: {why}")))
+}
+
+impl From<io::Error> for Response {
+    fn from(error: io::Error) -> Self {
+        match error.kind() {
+            io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => {
+                Self::error(408, "the request did not arrive in time")
+            }
+            _ => Self::error(400, "bad request: it is incomplete"),
+        }
+    }
+}
+
+impl Request {
+    pub fn header(&self, name: &str) -> Option<&str> {
+        self.values(name).next()
+    }
+
+    fn values<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a str> {
+        let headers = self.headers.iter();
+        headers
+            .filter_map(move |(other, value)| other.eq_ignore_ascii_case(name).then_some(&**value))
+    }
+
+    /// The elements of a field that is a list, in lower case.
+    fn list(&self, name: &str) -> Vec<String> {
+        let elements = self.values(name).flat_map(|value| value.split(','));
+        let elements = elements.map(|element| element.trim_ascii().to_ascii_lowercase());
+        elements.filter(|element| !element.is_empty()).collect()
+    }
+
+    /// Reads a request and discards its body. Even a refused request has its method, if it has a
+    /// request line. `output` receives the interim response to `Expect`.
+    pub(super) fn read(&mut self, input: &mut dyn BufRead, output: &mut dyn Write) -> Parsed<()> {
+        let line = self.read_request_line(input)?;
+        let [method, target, version] = line.split(' ').collect::<Vec<_>>()[..] else {
+            return bad("expected a request line such as GET / HTTP/1.1");
+        };
+        if !is_token(method) {
+            return bad("the method is invalid");
+        }
+        let is_legacy = match version.strip_prefix("HTTP/").map(str::as_bytes) {
+            Some([b'1', b'.', minor @ b'0'..=b'9']) => *minor == b'0',
+            Some([b'0'..=b'9', b'.', b'0'..=b'9']) => {
+                return Err(Response::error(505, "use HTTP/1.1 or HTTP/1.0"));
+            }
+            _ => return bad("expected a version such as HTTP/1.1"),
+        };
+        self.headers = read_fields(input)?;
+        // Section 3.2.
+        match self.values("Host").collect::<Vec<_>>()[..] {
+            [] if is_legacy => {}
+            [host] if is_authority(host) => {}
+            [_] => return bad("Host must be a host with an optional port"),
+            _ => return bad("expected exactly one Host field"),
+        }
+        self.set_target(target)?;
+        self.discard_body(is_legacy, input, output)
+    }
+
+    fn read_request_line(&mut self, input: &mut dyn BufRead) -> Parsed<String> {
+        let (mut input, mut line) = (input.take(PART_MAX), Vec::new());
+        // Empty lines may come first (section 2.2).
+        loop {
+            let is_whole = read_line(&mut input, &mut line)?;
+            let line = String::from_utf8_lossy(&line);
+            self.method = line.split(' ').next().unwrap_or_default().to_owned();
+            if !is_whole {
+                return Err(too_large(414, "the request line"));
+            } else if !line.is_empty() {
+                return Ok(line.into_owned());
+            }
+        }
+    }
+
+    /// Accepts the four forms of section 3.2.
+    fn set_target(&mut self, mut target: &str) -> Parsed<()> {
+        if target.contains(|c: char| c.is_control() || "#\u{fffd}".contains(c)) {
+            return bad("the target has an invalid character");
+        }
+        let is_pathless = match self.method.as_str() {
+            "OPTIONS" => target == "*",
+            "CONNECT" => is_authority(target),
+            _ => false,
+        };
+        if !target.starts_with('/') && !is_pathless {
+            let Some((scheme, rest)) = target.split_once("://") else {
+                return bad("the target must be a path or an http URI");
+            };
+            if !scheme.eq_ignore_ascii_case("http") {
+                return Err(Response::error(421, "this server has only http URIs"));
+            }
+            let authority;
+            (authority, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+            if !is_authority(authority) {
+                return bad("the URI must have a host with an optional port");
+            }
+            (self.headers).retain(|(name, _)| !name.eq_ignore_ascii_case("Host"));
+            self.headers.push(("Host".to_owned(), authority.to_owned()));
+        }
+        let (path, query) = target.split_once('?').unwrap_or((target, ""));
+        self.path = if path.is_empty() { "/" } else { path }.to_owned();
+        self.query = query.to_owned();
+        Ok(())
+    }
+
+    fn discard_body(
+        &self,
+        is_legacy: bool,
+        input: &mut dyn BufRead,
+        output: &mut dyn Write,
+    ) -> Parsed<()> {
+        let length = self.body_length(is_legacy)?;
+        let expectations = self.list("Expect");
+        if expectations.iter().any(|it| it != "100-continue") {
+            return Err(Response::error(417, "Expect may only be 100-continue"));
+        }
+        if !expectations.is_empty() && !is_legacy && length != Some(0) {
+            output.write_all(b"HTTP/1.1 100 Continue\r\n\r\n")?;
+        }
+        match length {
+            Some(length) => discard(input, length),
+            None => discard_chunks(input),
+        }
+    }
+
+    /// The length in bytes, or `None` if the body is chunked (section 6.3).
+    fn body_length(&self, is_legacy: bool) -> Parsed<Option<u64>> {
+        let has_length = self.header("Content-Length").is_some();
+        if self.header("Transfer-Encoding").is_some() {
+            if has_length || is_legacy {
+                return bad("Transfer-Encoding requires HTTP/1.1 and excludes Content-Length");
+            }
+            let codings = self.list("Transfer-Encoding");
+            return match codings.iter().position(|coding| coding == "chunked") {
+                Some(0) if codings.len() == 1 => Ok(None),
+                Some(at) if at + 1 == codings.len() => {
+                    Err(Response::error(501, "the only transfer coding is chunked"))
+                }
+                _ => bad("Transfer-Encoding must end with a single chunked"),
+            };
+        }
+        let mut lengths = self.list("Content-Length");
+        lengths.dedup();
+        match &lengths[..] {
+            [] if !has_length => Ok(Some(0)),
+            [length] => size(length.as_bytes(), 10, "Content-Length").map(Some),
+            _ => bad("Content-Length must be one number"),
+        }
+    }
+}
+
+fn too_large(status: u16, part: &str) -> Response {
+    Response::error(status, &format!("{part} may have at most {PART_MAX} bytes"))
+}
+
+/// The size of a body or a chunk.
+fn size(digits: &[u8], radix: u32, name: &str) -> Parsed<u64> {
+    let digits = String::from_utf8_lossy(digits);
+    if digits.is_empty() || !digits.chars().all(|digit| digit.is_digit(radix)) {
+        return bad(&format!("{name} must be a number"));
+    }
+    let size = u64::from_str_radix(&digits, radix).ok();
+    (size.filter(|size| *size <= PART_MAX)).ok_or_else(|| too_large(413, "the body"))
+}
+
+fn is_token(text: &str) -> bool {
+    let is_valid = |c: char| c.is_ascii_alphanumeric() || "!#$%&'*+-.^_`|~".contains(c);
+    !text.is_empty() && text.chars().all(is_valid)
+}
+
+/// Whether the text is `host` or `host:port` (RFC 3986, section 3.2), with a host that is not empty.
+fn is_authority(text: &str) -> bool {
+    let host = match text.rsplit_once(':') {
+        Some((host, port)) if port.bytes().all(|digit| digit.is_ascii_digit()) => host,
+        _ => text,
+    };
+    let is_valid = |c: char| c.is_ascii_alphanumeric() || "-._~%!$&'()*+,;=".contains(c);
+    match host.strip_prefix('[').and_then(|it| it.strip_suffix(']')) {
+        Some(address) => address.parse::<Ipv6Addr>().is_ok(),
+        None => !host.is_empty() && host.chars().all(is_valid),
+    }
+}
+
+/// Replaces `line` with the next line, without its end. Returns `false` if the limit cuts it off.
+fn read_line(input: &mut io::Take<&mut dyn BufRead>, line: &mut Vec<u8>) -> io::Result<bool> {
+    line.clear();
+    input.read_until(b'\n', line)?;
+    match line.pop_if(|last| *last == b'\n') {
+        Some(_) => {
+            line.pop_if(|last| *last == b'\r');
+            Ok(true)
+        }
+        None if input.limit() == 0 => Ok(false),
+        None => Err(io::ErrorKind::UnexpectedEof.into()),
+    }
+}
+
+/// Reads header or trailer fields, and the empty line after them (section 5).
+fn read_fields(input: &mut dyn BufRead) -> Parsed<Vec<(String, String)>> {
+    let (mut input, mut line, mut fields) = (input.take(PART_MAX), Vec::new(), Vec::new());
+    while read_line(&mut input, &mut line)? {
+        if line.is_empty() {
+            return Ok(fields);
+        }
+        if fields.len() == FIELDS_MAX {
+            let why = format!("a request may have at most {FIELDS_MAX} fields");
+            return Err(Response::error(431, &why));
+        }
+        // A folded line and a space before the colon both make the name invalid.
+        let line = String::from_utf8_lossy(&line);
+        let Some((name, value)) = line.split_once(':').filter(|(name, _)| is_token(name)) else {
+            return bad("expected a field such as Name: value");
+        };
+        if value.contains(|c: char| c.is_ascii_control() && c != '\t') {
+            return bad(&format!("the field {name} has a control character"));
+        }
+        fields.push((name.to_owned(), value.trim_ascii().to_owned()));
+    }
+    Err(too_large(431, "the fields"))
+}
+
+fn discard(input: &mut dyn BufRead, bytes: u64) -> Parsed<()> {
+    match io::copy(&mut input.take(bytes), &mut io::sink())? == bytes {
+        true => Ok(()),
+        false => bad("the body is incomplete"),
+    }
+}
+
+/// Section 7.1. The sizes and extensions count towards the limit on the body.
+fn discard_chunks(input: &mut dyn BufRead) -> Parsed<()> {
+    let (mut body, mut line) = (Read::take(input, PART_MAX), Vec::new());
+    while read_line(&mut body, &mut line)? {
+        let digits = line.split(|byte| *byte == b';').next().unwrap_or_default();
+        match size(digits.trim_ascii_end(), 16, "a chunk's size")? {
+            0 => return read_fields(body.into_inner()).map(drop),
+            size if size > body.limit() => break,
+            size => discard(&mut body, size)?,
+        }
+        if read_line(&mut body, &mut line)? && !line.is_empty() {
+            return bad("a chunk is longer than its size");
+        }
+    }
+    Err(too_large(413, "the body"))
+}
