@@ -101,7 +101,8 @@ async fn exports(page: &Page) -> Result {
     let download = "return fetch(document.querySelector('#itf').href).then((it) => it.json())";
     let trace = page.browser.value(download).await?;
     assert_eq!(trace["states"].as_array().map(Vec::len), Some(1 + 18));
-    assert_eq!(trace["loop"], 4 + 1);
+    assert_eq!(trace.get("loop"), None, "the ballots grow in each turn");
+    assert_eq!(trace["#meta"]["cycle-start"], "4");
     assert_eq!(trace["states"][3]["acceptor_2"]["promised"], "b1.0");
     Ok(())
 }

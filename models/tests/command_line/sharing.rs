@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
+use super::serving::Explorer;
 use super::{assert_refused, code, models};
 
 fn new_directory(name: &str) -> PathBuf {
@@ -86,4 +87,73 @@ fn export_says_why_there_is_no_trace() {
     ] {
         assert_refused(&words(&format!("export {arguments}")), &[why]);
     }
+}
+
+/// The exported trace, and what the command wrote to standard error.
+fn export(arguments: &str) -> (Value, String) {
+    let output = models(&words(&format!("export {arguments}")));
+    let trace = serde_json::from_slice(&output.stdout).unwrap();
+    (trace, String::from_utf8(output.stderr).unwrap())
+}
+
+#[test]
+fn a_cycle_that_renumbers_terms_or_ballots_is_described_and_is_no_loop() {
+    for (arguments, start) in [
+        (
+            "raft --instance split-votes --run 0/0/0/0/2/3/6/2/5/3/1/1/1/1?cycle=1",
+            "1",
+        ),
+        (
+            "paxos --instance duel --run 0/0/0/0/0/0/0/0/1/0/1/2/0/0/1/2/0/2/2?cycle=4",
+            "4",
+        ),
+    ] {
+        let (trace, said) = export(arguments);
+        assert_eq!(trace.get("loop"), None, "{arguments}");
+        assert_eq!(trace["#meta"]["cycle"], "renamed");
+        assert_eq!(trace["#meta"]["cycle-start"], start);
+        assert!(
+            said.contains("The run is infinite, but the trace has no loop"),
+            "{said}"
+        );
+        assert!(
+            trace["#meta"]
+                .as_object()
+                .unwrap()
+                .values()
+                .all(Value::is_string)
+        );
+    }
+}
+
+#[test]
+fn a_run_that_stutters_loops_in_its_last_state() {
+    let (trace, said) = export("2pc --instance gone-for-good");
+    assert_eq!(trace["loop"], trace["states"].as_array().unwrap().len() - 1);
+    assert_eq!(trace["#meta"]["cycle"], "stuttering");
+    assert!(!said.contains("note"), "{said}");
+}
+
+#[test]
+fn a_report_and_the_explorer_export_a_renumbered_cycle_as_the_command_does() {
+    let directory = new_directory("report-of-a-cycle");
+    let duel = words("paxos --instance duel");
+    let output = models(&[&["report", directory.to_str().unwrap()], &duel[..]].concat());
+    assert_eq!(code(&output), 0);
+    let files = fs::read_dir(directory.join("paxos")).unwrap();
+    let mut files = files.map(|file| file.unwrap().path());
+    let file = files.find(|file| file.extension() == Some("json".as_ref()));
+    let trace: Value = serde_json::from_slice(&fs::read(file.unwrap()).unwrap()).unwrap();
+    assert_eq!(
+        (trace.get("loop"), &trace["#meta"]["cycle"]),
+        (None, &json!("renamed"))
+    );
+    let description = trace["#meta"]["description"].as_str().unwrap();
+    let (_, run) = description.split_once(", run ").unwrap();
+    let explorer = Explorer::start("paxos --instance duel");
+    assert_eq!(explorer.json(&format!("GET /api/itf/{run}")), trace);
+    assert_eq!(
+        export(&format!("paxos --instance duel --run {run}")).0,
+        trace
+    );
 }

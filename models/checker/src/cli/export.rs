@@ -10,6 +10,7 @@ use super::line::CommandLine;
 use super::plan::matching;
 use super::progress::Watch;
 use super::syntax::EXPORT;
+use crate::explorer::itf::CYCLE_DESCRIPTION;
 use crate::properties::Progress;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
@@ -51,7 +52,14 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
         }
     };
     let trace = opened.itf(&numbers);
-    let trace = format!("{:#}", trace.map_err(|why| UsageError(why.to_string()))?);
+    let trace = trace.map_err(|why| UsageError(why.to_string()))?;
+    if let (Some(cycle), None) = (
+        trace["#meta"][CYCLE_DESCRIPTION].as_str(),
+        trace.get("loop"),
+    ) {
+        eprintln!("note: {cycle}");
+    }
+    let trace = format!("{trace:#}");
     match arguments::given::<PathBuf>(flags, "exported-file") {
         None => print(&trace),
         Some(file) => write_file(file, &(trace + "\n"))?,

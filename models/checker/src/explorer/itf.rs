@@ -15,18 +15,15 @@ use crate::search::erased::ErasedState;
 /// Quint's name for the variable that holds the last action.
 const ACTION_TAKEN: &str = "mbt::actionTaken";
 
+/// The field of `#meta` that explains how an infinite run continues.
+pub(crate) const CYCLE_DESCRIPTION: &str = "cycle-description";
+
+type Variables = Map<String, Json>;
+
 impl Opened {
     pub(crate) fn itf(&self, numbers: &RunNumbers) -> Result<Json, NoSuchRun> {
-        let (about, exhibit) = (&self.about, &self.exhibit);
-        let run = numbers.follow(&exhibit.claimed.model)?;
-        let actions = steps(&run).map(|(from, action, _)| exhibit.typed.action(from, action).words);
-        let actions = ["init".to_owned()].into_iter().chain(actions);
-        let mut states: Vec<Map<String, Json>> = Vec::new();
-        for (state, action) in run.states().zip(actions) {
-            let mut variables = variables(state, &exhibit.typed.panels(state));
-            variables.insert(ACTION_TAKEN.to_owned(), action.into());
-            states.push(variables);
-        }
+        let about = &self.about;
+        let mut states = self.itf_states(numbers)?;
         let names: Vec<String> = states
             .iter()
             .flat_map(Map::keys)
@@ -52,15 +49,81 @@ impl Opened {
             "vars": names,
             "states": states,
         });
-        if let Some(cycle) = run.cycle {
-            // The last state equals the state after step `cycle`, so it has the same successor.
-            trace["loop"] = (cycle + 1).min(run.steps.len()).into();
+        if let Some(start) = numbers.cycle {
+            let end = numbers.actions.len();
+            let (kind, description, successor) = if start == end {
+                let description = format!("The run stutters forever in state {end}.");
+                ("stuttering", description, Some(end))
+            } else if self.repeats_exactly(numbers, start) {
+                let description = format!("State {end} equals state {start}.");
+                ("exact", description, Some(start + 1))
+            } else {
+                let description = format!(
+                    "The run is infinite, but the trace has no loop: state {end} equals state \
+                     {start} only up to a renaming, for example of terms, ballots or processes. \
+                     The steps between them repeat forever, renamed each time."
+                );
+                ("renamed", description, None)
+            };
+            // The crate `itf` rejects metadata other than strings.
+            trace["#meta"]["cycle"] = kind.into();
+            trace["#meta"]["cycle-start"] = start.to_string().into();
+            trace["#meta"][CYCLE_DESCRIPTION] = description.into();
+            if let Some(successor) = successor {
+                trace["loop"] = successor.into();
+            }
         }
         Ok(trace)
     }
+
+    fn itf_states(&self, numbers: &RunNumbers) -> Result<Vec<Variables>, NoSuchRun> {
+        let (run, typed) = (
+            numbers.follow(&self.exhibit.claimed.model)?,
+            &self.exhibit.typed,
+        );
+        let actions = steps(&run).map(|(from, action, _)| typed.action(from, action).words);
+        let actions = ["init".to_owned()].into_iter().chain(actions);
+        let states = run.states().zip(actions).map(|(state, action)| {
+            let mut variables = variables(state, &typed.panels(state));
+            variables.insert(ACTION_TAKEN.to_owned(), action.into());
+            variables
+        });
+        Ok(states.collect())
+    }
+
+    /// Whether the cycle returns to the same values, and a second turn repeats the first. The
+    /// model's own equality cannot decide that, because a quotient compares canonical forms.
+    fn repeats_exactly(&self, numbers: &RunNumbers, start: usize) -> bool {
+        let (end, mut twice) = (numbers.actions.len(), numbers.clone());
+        twice.actions.extend_from_within(start..);
+        let Ok(mut states) = self.itf_states(&twice) else {
+            return false;
+        };
+        // The action that leads to the cycle is not a part of it.
+        states[start][ACTION_TAKEN] = states[end][ACTION_TAKEN].clone();
+        let mut states: Vec<Json> = states.into_iter().map(Json::from).collect();
+        states.iter_mut().for_each(sort_unordered);
+        states[start..=end] == states[end..]
+    }
 }
 
-fn variables(state: &ErasedState, panels: &[Panel]) -> Map<String, Json> {
+/// Sorts the sets and maps in a value, because equal hash tables may print in different orders.
+fn sort_unordered(value: &mut Json) {
+    match value {
+        Json::Array(items) => items.iter_mut().for_each(sort_unordered),
+        Json::Object(fields) => {
+            for (name, field) in fields {
+                sort_unordered(field);
+                if let ("#set" | "#map", Json::Array(items)) = (name.as_str(), field) {
+                    items.sort_by_cached_key(Json::to_string);
+                }
+            }
+        }
+        _ => {}
+    }
+}
+
+fn variables(state: &ErasedState, panels: &[Panel]) -> Variables {
     if let [panel] = panels
         && panel.name == "state"
     {
@@ -167,7 +230,78 @@ fn label(part: &Part) -> &str {
 
 #[cfg(test)]
 mod tests {
+    use stateright::Model;
+
     use super::*;
+    use crate::families::check::any_model;
+    use crate::properties::{Checkable, Claimed};
+    use crate::reports::opened::About;
+    use crate::search::quotient::Quotient;
+
+    /// Three symmetric processes pass a token around. The state is its holder.
+    struct Ring;
+
+    impl Model for Ring {
+        type State = u8;
+        type Action = ();
+
+        fn init_states(&self) -> Vec<u8> {
+            vec![0]
+        }
+
+        fn actions(&self, _: &u8, actions: &mut Vec<()>) {
+            actions.push(());
+        }
+
+        fn next_state(&self, holder: &u8, (): ()) -> Option<u8> {
+            Some((holder + 1) % 3)
+        }
+    }
+
+    /// The kind of the cycle, and the loop.
+    fn exported<M: Checkable>(model: fn() -> M, run: &str) -> Json {
+        let claimed = move || Claimed {
+            model: model(),
+            properties: Vec::new(),
+            fairness: Vec::new(),
+        };
+        let opened = Opened {
+            about: About::default(),
+            exhibit: any_model(claimed).exhibit(None),
+        };
+        let trace = opened.itf(&run.parse().unwrap()).unwrap();
+        json!([trace["#meta"]["cycle"], trace["loop"]])
+    }
+
+    #[test]
+    fn a_cycle_is_a_loop_only_if_it_closes_without_symmetry() {
+        let symmetric = || Quotient::new(Ring, |_, _| 0);
+        assert_eq!(exported(|| Ring, "0/0/0/0?cycle=0"), json!(["exact", 1]));
+        assert_eq!(
+            exported(symmetric, "0/0/0/0/0?cycle=1"),
+            json!(["exact", 2])
+        );
+        assert_eq!(
+            exported(symmetric, "0/0/0?cycle=1"),
+            json!(["renamed", null])
+        );
+        assert_eq!(exported(symmetric, "0/0?cycle=1"), json!(["stuttering", 1]));
+        assert_eq!(exported(symmetric, "0/0"), json!([null, null]));
+    }
+
+    #[test]
+    fn sets_and_maps_compare_equal_in_any_order_but_lists_do_not() {
+        let sorted = |text| {
+            let mut value = tree(&Tree::read(text));
+            sort_unordered(&mut value);
+            value
+        };
+        assert_eq!(
+            sorted("[{1: {2, 3}, 4: {5}}]"),
+            sorted("[{4: {5}, 1: {3, 2}}]")
+        );
+        assert_ne!(sorted("[1, 2]"), sorted("[2, 1]"));
+    }
 
     #[test]
     fn rust_values_become_the_corresponding_itf_values() {

@@ -12,7 +12,7 @@ mod error;
 mod exhibition;
 pub(crate) mod hosts;
 mod http;
-mod itf;
+pub(crate) mod itf;
 mod parameters;
 pub(crate) mod recording;
 mod searches;
