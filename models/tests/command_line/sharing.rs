@@ -127,6 +127,14 @@ fn a_cycle_that_renumbers_terms_or_ballots_is_described_and_is_no_loop() {
 }
 
 #[test]
+fn a_cycle_whose_states_repeat_exactly_is_a_loop() {
+    let run = "0/0/0/1/0/1/0/0/0/7/0/0/0/0/0/0?cycle=12";
+    let (trace, _) = export(&format!("raft --instance deaf-leader --run {run}"));
+    assert_eq!(trace["loop"], 12 + 1);
+    assert_eq!(trace["#meta"]["cycle"], "exact");
+}
+
+#[test]
 fn a_run_that_stutters_loops_in_its_last_state() {
     let (trace, said) = export("2pc --instance gone-for-good");
     assert_eq!(trace["loop"], trace["states"].as_array().unwrap().len() - 1);
