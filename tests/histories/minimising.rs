@@ -126,11 +126,15 @@ type Choose<S> = fn(
     <S as Specification>::Response,
 );
 
-/// Up to 8 operations of 3 sessions. Some respond from an earlier state, or have no response.
+/// Up to 8 operations of 3 sessions on one or two objects. Some respond from an earlier state, or
+/// have no response.
 fn history<S: Specification>(random: &mut Rng, object: &S, choose: Choose<S>) -> Vec<Call<S>> {
-    let (mut states, mut calls) = (vec![object.initial()], Vec::new());
+    let objects = if random.u8(..3) == 0 { 2 } else { 1 };
+    let (mut states, mut calls) = (vec![vec![object.initial()]; objects], Vec::new());
     let mut idle_since = [0; 3];
     for point in (10..).step_by(4).take(random.usize(4..=8)) {
+        let key = random.usize(..objects);
+        let states = &mut states[key];
         let is_stale = random.u8(..3) == 0;
         let current = states.len() - 1;
         let state = &states[if is_stale {
@@ -147,7 +151,7 @@ fn history<S: Specification>(random: &mut Rng, object: &S, choose: Choose<S>) ->
         let is_known = random.u8(..8) > 0;
         calls.push(Operation {
             session: session as u32,
-            object: 0,
+            object: key as u32,
             invoked,
             returned: is_known.then_some(returned),
             request,
@@ -169,7 +173,9 @@ fn assert_sound<S: Specification>(object: &S, choose: Choose<S>, models: &[Consi
             models[random.usize(..models.len())],
         );
         let verdicts = judge(model, object, &calls, budget).expect("the model applies");
-        let Some(Verdict::Violated(violation)) = verdicts.into_values().next() else {
+        let mut verdicts = verdicts.into_values();
+        let violated = verdicts.find(|verdict| matches!(verdict, Verdict::Violated(_)));
+        let Some(Verdict::Violated(violation)) = violated else {
             continue;
         };
         let (shown, name) = (violation.operations, |it: &Call<S>| {
@@ -217,6 +223,13 @@ fn no_selection_of_the_omitted_operations_repairs_a_violation() {
         _ => read_or_write(random, state),
     };
     assert_sound(register, with_swaps, general);
+    let weak = &[
+        Sequential,
+        Consistency::ConsistentPrefix,
+        Consistency::Causal,
+        Consistency::Pram,
+    ];
+    assert_sound(register, with_swaps, weak);
     let map: Choose<Map> = |random, state| match random.u8(..3) {
         0 => (MapRequest::Put(Some("a".into())), MapResponse::Done),
         1 => (MapRequest::Append("a".into()), MapResponse::Done),
@@ -263,6 +276,7 @@ fn a_linearizable_mutex_stays_so_without_its_first_rounds() {
     let mut checked = 0;
     for seed in seeds() {
         let mut calls = history(&mut Rng::with_seed(seed), &Mutex, toggle);
+        calls.retain(|call| call.object == 0);
         // Long operations make the order of the returns differ from that of the invocations.
         let random = &mut Rng::with_seed(!seed);
         for returned in calls.iter_mut().filter_map(|call| call.returned.as_mut()) {

@@ -26,7 +26,7 @@ use super::specification::{Call, Specification};
 use super::staleness::with_earlier_reads;
 use super::verdict::{Finding, Violation, WrongPart};
 
-/// One check may use this fraction of the remaining budget, so that a hard one does not end a stage.
+/// One check may use this fraction of the remaining budget, so a hard one does not end a stage.
 const ATTEMPTS: u64 = 4;
 
 /// Checks a history. The result is `None` if it is correct, or too hard to decide.

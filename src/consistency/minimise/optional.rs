@@ -2,8 +2,8 @@
 //!
 //! An omitted operation stays in the search as an *optional* one: it takes effect within its
 //! interval, or not at all. If the search still finds no linearization, no selection of the omitted
-//! operations can repair the kept ones. The search follows all selections at once, because its state
-//! is the set of states in which the object may be.
+//! operations can repair the kept ones. The search follows all selections at once, because its
+//! state is the set of states in which the object may be.
 //!
 //! The operations that remain can be hard to read: a stale read lacks the write of its value. So
 //! some *context* is added again, which cannot repair the violation either.
@@ -123,8 +123,8 @@ fn with_context<S: Specification>(
     Some(kept)
 }
 
-/// The context if no run to the last response is found. The reader must then see what else happened,
-/// so it has everything but repetitions of idempotent operations.
+/// The context if no run to the last response is found. The reader must then see what else
+/// happened, so it has everything but repetitions of idempotent operations.
 fn with_all_candidates<S: Specification>(
     specification: &S,
     operations: &[Call<S>],

@@ -169,8 +169,8 @@ fn values<S: Specification>(specification: &S, operations: &[Call<S>]) -> Vec<S:
         .collect()
 }
 
-/// A register's history without all operations of one value: each read of another value still finds that value. A swap from the
-/// value to another becomes a write. `None` where a swap failed: it may have found this value.
+/// A register's history without the operations on one value. A swap from that value becomes a
+/// write. The result is `None` if a swap failed, because it may have found the value.
 fn without_value<S: Specification>(
     specification: &S,
     operations: &[Call<S>],

@@ -243,6 +243,7 @@ impl Server {
             _ => page.get_titled(path, &model, &titles),
         }?;
         let content_type = match path.rsplit('.').next() {
+            _ if answered.status >= 400 => "text/plain",
             Some("css") => "text/css",
             Some("js") => "text/javascript",
             Some("/") => "text/html",

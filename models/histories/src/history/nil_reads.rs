@@ -1,4 +1,4 @@
-//! Knossos's interpretation of a read that returns nil: the value is unknown, so any state allows it.
+//! Knossos's interpretation of a read of nil: the value is unknown, so any state allows it.
 
 use quorate::consistency::{
     Call, Counter, Map, MultiRegister, Mutex, Part, Queue, Register, RegisterResponse, Set,

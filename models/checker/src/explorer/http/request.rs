@@ -197,7 +197,7 @@ fn is_token(text: &str) -> bool {
     !text.is_empty() && text.chars().all(is_valid)
 }
 
-/// Whether the text is `host` or `host:port` (RFC 3986, section 3.2), with a host that is not empty.
+/// Whether the text is `host` or `host:port` (RFC 3986, section 3.2), with a non-empty host.
 fn is_authority(text: &str) -> bool {
     let host = match text.rsplit_once(':') {
         Some((host, port)) if port.bytes().all(|digit| digit.is_ascii_digit()) => host,
