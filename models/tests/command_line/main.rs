@@ -12,6 +12,7 @@ mod combinations;
 mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
+mod http;
 mod proofs;
 mod reports;
 mod searches;
