@@ -173,6 +173,22 @@ where
         }
     }
 
+    /// Undisturbed, the application runs one transaction at a time, and asks for its commit.
+    fn is_disruptive(&self, view: &View, to: ProcessId, request: &Request) -> bool {
+        let is_open = |told: &Told| told.committed.is_empty() && told.aborted.is_empty();
+        let open = |transaction| view.transactions.get(transaction).filter(|it| is_open(it));
+        match request {
+            Request::Begin => view.transactions.values().next_back().is_some_and(is_open),
+            Request::Work(of) => open(of).is_none_or(|told| told.working.contains(to)),
+            Request::Commit { transaction, .. } => open(transaction).is_none(),
+            Request::Abort(_) | Request::Abandon(_) => true,
+        }
+    }
+
+    fn is_exhausted(&self, view: &View) -> bool {
+        view.begins == self.transactions
+    }
+
     fn may_withhold(&self, _: ProcessId, _: &P::State, _: &P::Timer) -> bool {
         false
     }

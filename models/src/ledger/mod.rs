@@ -125,6 +125,10 @@ impl<P: AnyLedger> Application<P> for Clients {
         View::default()
     }
 
+    fn is_exhausted(&self, view: &View) -> bool {
+        view.asked.len() == self.transfers.len()
+    }
+
     fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request)>) {
         for (ticket, changes) in (0..).zip(&self.transfers) {
             if !view.asked.contains(&ticket) {

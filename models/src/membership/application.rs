@@ -240,6 +240,17 @@ impl Application<MutatedRaft> for Operator {
         }
     }
 
+    fn is_disruptive(&self, _: &View, _: ProcessId, request: &Request<Machine>) -> bool {
+        matches!(request, Request::Transfer(_))
+    }
+
+    fn is_exhausted(&self, view: &View) -> bool {
+        match self.proposals {
+            0 => self.write(view).is_none(),
+            _ => view.written == self.commands,
+        }
+    }
+
     fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request<Machine>)>) {
         let proposals = self.changes(view).into_iter().chain(self.write(view));
         let mut to_leaders = proposals.map(|it| Request::Propose(vec![it])).collect_vec();

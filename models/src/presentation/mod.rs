@@ -7,6 +7,8 @@ use quorate_checker::presentation::{Headline, Presentation};
 use crate::{atomic_commit, ledger, paxos, raft, registers, three_phase_commit, two_phase_commit};
 
 mod bounds;
+mod free_play;
+mod order;
 
 /// Models share property names, so they share one list of titles.
 static TITLES: LazyLock<String> = LazyLock::new(|| {
@@ -32,12 +34,19 @@ const IN_ACTORS: &str = "ActorModel";
 
 /// The title of a property of any model.
 pub(crate) fn title(name: &str) -> &str {
-    with(Vec::new()).title(name)
+    titled().title(name)
 }
 
-fn with(headlines: Vec<Headline>) -> Presentation {
+fn titled() -> Presentation {
     let mut presentation = Presentation::default();
     presentation.titles = TITLES.as_str();
+    presentation
+}
+
+fn with(model: &str, headlines: Vec<Headline>) -> Presentation {
+    let mut presentation = titled();
+    order::apply(model, &mut presentation);
+    presentation.free_play = Some(free_play::of);
     presentation.headlines = headlines;
     presentation.bounds = bounds::of_instance;
     presentation.largest_bounds = Some(bounds::briefly);
@@ -51,20 +60,23 @@ fn refinement() -> Headline {
 
 pub(crate) fn two_phase_commit() -> Presentation {
     use two_phase_commit::liveness::{IN_DOUBT_DECIDES, NON_BLOCKING};
-    let mut presentation = with(vec![
-        Headline::holds(atomic_commit::AGREEMENT, "agreement").with_bounds_of("five"),
-        Headline::holds(atomic_commit::VALIDITY, "validity").with_bounds_of("five"),
-        Headline::holds(atomic_commit::STABILITY, "stability").with_bounds_of("five"),
-        Headline::holds(IN_DOUBT_DECIDES, "the prepared decide if all recover")
-            .with_bounds_of("buffered-disk"),
-        Headline::violated_in(
-            NON_BLOCKING,
-            "gone-for-good",
-            "blocks if the coordinator never recovers",
-        ),
-        Headline::holds_in(atomic_commit::AGREEMENT, "actor-three", IN_ACTORS),
-        Headline::holds_in(IN_DOUBT_DECIDES, "actor-three", IN_ACTORS),
-    ]);
+    let mut presentation = with(
+        "two-phase-commit",
+        vec![
+            Headline::holds(atomic_commit::AGREEMENT, "agreement").with_bounds_of("five"),
+            Headline::holds(atomic_commit::VALIDITY, "validity").with_bounds_of("five"),
+            Headline::holds(atomic_commit::STABILITY, "stability").with_bounds_of("five"),
+            Headline::holds(IN_DOUBT_DECIDES, "the prepared decide if all recover")
+                .with_bounds_of("buffered-disk"),
+            Headline::violated_in(
+                NON_BLOCKING,
+                "gone-for-good",
+                "blocks if the coordinator never recovers",
+            ),
+            Headline::holds_in(atomic_commit::AGREEMENT, "actor-three", IN_ACTORS),
+            Headline::holds_in(IN_DOUBT_DECIDES, "actor-three", IN_ACTORS),
+        ],
+    );
     presentation.heading = Some("Two-phase commit");
     presentation.shared = Some(refinement());
     presentation.actor_instance = Some("actor-three");
@@ -74,17 +86,20 @@ pub(crate) fn two_phase_commit() -> Presentation {
 
 pub(crate) fn three_phase_commit() -> Presentation {
     use three_phase_commit::properties::{AGREEMENT_PARTED, NON_BLOCKING};
-    let mut presentation = with(vec![
-        Headline::holds(atomic_commit::AGREEMENT, "agreement with accurate timeouts")
-            .with_bounds_of("three"),
-        Headline::holds(NON_BLOCKING, "non-blocking with accurate timeouts")
-            .with_bounds_of("three"),
-        Headline::violated_in(
-            AGREEMENT_PARTED,
-            "partition",
-            "a network partition breaks agreement",
-        ),
-    ]);
+    let mut presentation = with(
+        "three-phase-commit",
+        vec![
+            Headline::holds(atomic_commit::AGREEMENT, "agreement with accurate timeouts")
+                .with_bounds_of("three"),
+            Headline::holds(NON_BLOCKING, "non-blocking with accurate timeouts")
+                .with_bounds_of("three"),
+            Headline::violated_in(
+                AGREEMENT_PARTED,
+                "partition",
+                "a network partition breaks agreement",
+            ),
+        ],
+    );
     presentation.heading = Some("Three-phase commit");
     presentation.actor_instance = Some("actor-crash");
     presentation.alias = Some("3pc");
@@ -94,22 +109,25 @@ pub(crate) fn three_phase_commit() -> Presentation {
 pub(crate) fn paxos() -> Presentation {
     use paxos::liveness::{LIVELOCK, PROGRESS};
     use paxos::properties::{AGREEMENT, VALIDITY};
-    let mut presentation = with(vec![
-        Headline::holds(AGREEMENT, "agreement").with_bounds_of("three-ballots-crash"),
-        Headline::holds(VALIDITY, "validity").with_bounds_of("three-ballots-crash"),
-        Headline::holds(PROGRESS, "partial synchrony").with_bounds_of("back-off-three"),
-        Headline::violated_in(
-            LIVELOCK,
-            "duel",
-            "proposers may duel forever under asynchrony",
-        ),
-        Headline::holds_in(AGREEMENT, "actor-three", IN_ACTORS),
-        Headline::holds_in(
-            paxos::bounded_liveness::ALL_LEARN,
-            "actor-progress-three",
-            IN_ACTORS,
-        ),
-    ]);
+    let mut presentation = with(
+        "paxos",
+        vec![
+            Headline::holds(AGREEMENT, "agreement").with_bounds_of("three-ballots-crash"),
+            Headline::holds(VALIDITY, "validity").with_bounds_of("three-ballots-crash"),
+            Headline::holds(PROGRESS, "partial synchrony").with_bounds_of("back-off-three"),
+            Headline::violated_in(
+                LIVELOCK,
+                "duel",
+                "proposers may duel forever under asynchrony",
+            ),
+            Headline::holds_in(AGREEMENT, "actor-three", IN_ACTORS),
+            Headline::holds_in(
+                paxos::bounded_liveness::ALL_LEARN,
+                "actor-progress-three",
+                IN_ACTORS,
+            ),
+        ],
+    );
     presentation.heading = Some("Paxos");
     presentation.shared = Some(refinement());
     presentation.actor_instance = Some("actor-three");
@@ -119,25 +137,29 @@ pub(crate) fn paxos() -> Presentation {
 pub(crate) fn raft() -> Presentation {
     use raft::liveness::{ELECTED, SPLIT_VOTES};
     use raft::properties::{ELECTION_SAFETY, LEADER_COMPLETENESS, STATE_MACHINE_SAFETY};
-    let mut presentation = with(vec![
-        Headline::holds(ELECTION_SAFETY, "Election Safety").with_bounds_of("four-terms"),
-        Headline::holds(LEADER_COMPLETENESS, "Leader Completeness").with_bounds_of("three-terms"),
-        Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety")
-            .with_bounds_of("two-commands"),
-        Headline::holds(ELECTED, "an election under partial synchrony")
-            .with_bounds_of("elected-recovering"),
-        Headline::violated_in(
-            SPLIT_VOTES,
-            "split-votes",
-            "votes may split forever under asynchrony",
-        ),
-        Headline::holds_in(STATE_MACHINE_SAFETY, "actor-three", IN_ACTORS),
-        Headline::holds_in(
-            raft::sole_candidate::ELECTED,
-            "actor-progress",
-            "ActorModel, 1 candidate",
-        ),
-    ]);
+    let mut presentation = with(
+        "raft",
+        vec![
+            Headline::holds(ELECTION_SAFETY, "Election Safety").with_bounds_of("four-terms"),
+            Headline::holds(LEADER_COMPLETENESS, "Leader Completeness")
+                .with_bounds_of("three-terms"),
+            Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety")
+                .with_bounds_of("two-commands"),
+            Headline::holds(ELECTED, "an election under partial synchrony")
+                .with_bounds_of("elected-recovering"),
+            Headline::violated_in(
+                SPLIT_VOTES,
+                "split-votes",
+                "votes may split forever under asynchrony",
+            ),
+            Headline::holds_in(STATE_MACHINE_SAFETY, "actor-three", IN_ACTORS),
+            Headline::holds_in(
+                raft::sole_candidate::ELECTED,
+                "actor-progress",
+                "ActorModel, 1 candidate",
+            ),
+        ],
+    );
     presentation.heading = Some("Raft");
     presentation.shared = Some(refinement().with_bounds_of("refinement-three-terms"));
     presentation.actor_instance = Some("actor-three");
@@ -146,28 +168,38 @@ pub(crate) fn raft() -> Presentation {
 
 pub(crate) fn membership() -> Presentation {
     let (property, text) = (raft::properties::LEADER_COMPLETENESS, "commits survive");
-    with(vec![
-        Headline::holds(property, text).with_bounds_of("replace"),
-    ])
+    let mut presentation = with(
+        "membership",
+        vec![Headline::holds(property, text).with_bounds_of("replace")],
+    );
+    presentation.free_play_instance = Some("replace");
+    presentation
 }
 
 pub(crate) fn roster() -> Presentation {
     let text = "operators lose no write";
-    let mut presentation = with(vec![
-        Headline::holds(crate::roster::NO_WRITE_LOST, text).with_bounds_of("replace"),
-    ]);
+    let mut presentation = with(
+        "roster",
+        vec![Headline::holds(crate::roster::NO_WRITE_LOST, text).with_bounds_of("replace")],
+    );
     presentation.bounds = crate::roster::bounds;
     presentation
 }
 
 pub(crate) fn registers() -> Presentation {
     let text = "linearizable on Paxos";
-    with(vec![Headline::holds(registers::LINEARIZABLE, text)])
+    with(
+        "registers",
+        vec![Headline::holds(registers::LINEARIZABLE, text)],
+    )
 }
 
 pub(crate) fn ledger() -> Presentation {
     let text = "transfers are atomic";
-    with(vec![Headline::holds_in(ledger::ATOMIC, "default", text)])
+    with(
+        "ledger",
+        vec![Headline::holds_in(ledger::ATOMIC, "default", text)],
+    )
 }
 
 pub(crate) fn sketches() -> Presentation {
@@ -175,24 +207,32 @@ pub(crate) fn sketches() -> Presentation {
         atomic_commit::AGREEMENT,
         "textbook 2PC is unsafe in a crash",
     );
-    with(vec![Headline::violated_in(property, "2pc-crash", text)])
+    let mut presentation = with(
+        "sketches",
+        vec![Headline::violated_in(property, "2pc-crash", text)],
+    );
+    presentation.free_play_instance = Some("2pc-crash");
+    presentation
 }
 
 /// The presentation of the replicated object with this name.
 pub(crate) fn replication(model: &str) -> Presentation {
     let by_default = |property, text| Headline::holds_in(property, "default", text);
-    with(vec![match model {
-        "primary-backup" => by_default("linearizable", "linearizable reads at the primary"),
-        "t-connected" => Headline::holds_in(
-            "linearizable",
-            "timely",
-            "linearizable if messages are timely",
-        ),
-        "quorum-registers" => by_default("linearizable", "ABD is linearizable"),
-        "log-based" => by_default("linearizable", "linearizable on a Raft log"),
-        "write-once" => by_default("linearizable", "linearizable on Paxos decrees"),
-        "operation-based" => by_default("convergent", "CRDT sets converge"),
-        "state-based" => by_default("convergent", "CRDT sets converge"),
-        _ => return with(Vec::new()),
-    }])
+    with(
+        model,
+        vec![match model {
+            "primary-backup" => by_default("linearizable", "linearizable reads at the primary"),
+            "t-connected" => Headline::holds_in(
+                "linearizable",
+                "timely",
+                "linearizable if messages are timely",
+            ),
+            "quorum-registers" => by_default("linearizable", "ABD is linearizable"),
+            "log-based" => by_default("linearizable", "linearizable on a Raft log"),
+            "write-once" => by_default("linearizable", "linearizable on Paxos decrees"),
+            "operation-based" => by_default("convergent", "CRDT sets converge"),
+            "state-based" => by_default("convergent", "CRDT sets converge"),
+            _ => return with(model, Vec::new()),
+        }],
+    )
 }

@@ -335,6 +335,17 @@ where
         shown::facts_on_disk(durable)
     }
 
+    fn is_disruptive(&self, _: &View, _: ProcessId, request: &Request<Register>) -> bool {
+        matches!(request, Request::Transfer(_))
+    }
+
+    fn is_exhausted(&self, view: &View) -> bool {
+        match self.proposals {
+            0 => self.entries(view).is_empty(),
+            _ => (1..=self.commands).all(|command| view.origin(command).is_some()),
+        }
+    }
+
     fn exercises(&self, feature: &str, before: &State<Register>, now: &State<Register>) -> bool {
         let mut entries = now.log.entries().map(|(_, entry)| entry);
         match feature {

@@ -25,7 +25,7 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let happens = Property::holds(HAPPENS, Condition::some_step(a_server_takes_over));
     // An accurate heartbeat timer fires when no message is in flight. The leader then resends a lost message.
     let is_sure = environment.timers == Timers::Accurate
-        && environment.crashes + environment.partitions == 0
+        && (environment.crashes, environment.partitions) == (0, 0)
         && parameters.check_quorum > environment.drops;
     let succeeds =
         is_sure.then(|| Property::holds(SUCCEEDS, Condition::every_step(is_handed_over)));

@@ -242,6 +242,11 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         }
     }
 
+    fn is_exhausted(&self, view: &View<O>) -> bool {
+        let mut clients = self.clients(view);
+        clients.all(|(session, client)| view.invoked(session) == client.operations.len())
+    }
+
     fn submitted(
         &self,
         view: &View<O>,

@@ -36,6 +36,19 @@ impl Shows<Cluster> for InWords {
         nodes.chain([network, cluster]).collect()
     }
 
+    fn is_disruptive(&self, _: &Cluster, _: &World, action: &Action) -> bool {
+        use Action::{Crash, Drop, Relocate, Wipe};
+        matches!(action, Crash(_) | Drop(..) | Wipe(_) | Relocate)
+    }
+
+    fn limit(&self, model: &Cluster, world: &World) -> Option<&'static str> {
+        let (limits, faults) = (&model.parameters, world.faults);
+        if faults.crashes == limits.crashes || faults.drops == limits.drops {
+            return Some("No crash or no broken connection is left.");
+        }
+        (world.client.writes > limits.commands).then_some("The client has no write left.")
+    }
+
     fn action(&self, model: &Cluster, world: &World, action: &Action) -> ShownAction {
         let (kind, words) = match *action {
             Action::Deliver(from, to) => describe(

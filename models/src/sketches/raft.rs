@@ -335,6 +335,10 @@ impl Application<Nodes> for Clients {
         requests.extend(asked);
     }
 
+    fn is_exhausted(&self, view: &View) -> bool {
+        (1..=self.commands).all(|command| view.appended.contains(&command))
+    }
+
     fn may_withhold(&self, _: ProcessId, _: &Up<State>, _: &Election) -> bool {
         false
     }

@@ -6,6 +6,9 @@ use super::json::{json, listed_mutant};
 use super::layout::{self, paragraph, print, shortened};
 use super::line::CommandLine;
 use crate::families::entry::Entry;
+use crate::families::sections::Sections;
+use crate::reports::listed::InstanceSummary;
+use crate::reports::presentation::Presentation;
 
 /// A longer name pushes its own summary to the right, and not those of all items.
 const NAME_WIDTH_MAX: usize = 18;
@@ -31,26 +34,49 @@ pub fn models(line: &CommandLine) {
     ));
 }
 
-pub fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
-    let presentation = model.presentation();
-    paragraph(&format!("{}: {}", model.name(), model.summary()));
-    print("\nInstances (* is checked only on request):");
-    let instances = model.instances();
-    let named = instances.iter().map(|listed| {
+fn instances(heading: &str, all: &[InstanceSummary], verbose: Option<&Presentation>) {
+    if all.is_empty() {
+        return;
+    }
+    match all.iter().all(|listed| listed.by_default) {
+        true => print(&format!("\n{heading}:")),
+        false => print(&format!("\n{heading} (* is checked only on request):")),
+    }
+    let named = all.iter().map(|listed| {
         let star = if listed.by_default { "" } else { "*" };
         (format!("{}{star}", listed.instance), listed.summary)
     });
-    let named: Vec<_> = named.collect();
-    if is_verbose {
-        for ((name, summary), listed) in named.iter().zip(&instances) {
-            let bounds = (presentation.bounds)(&listed.parameters);
-            paragraph(&format!("  {name}: {summary}\n    bounds: {bounds}"));
-            if !listed.flags.is_empty() {
-                paragraph(&format!("    flags: {}", listed.flags));
-            }
+    let Some(presentation) = verbose else {
+        return items(&named.collect::<Vec<_>>());
+    };
+    for ((name, summary), listed) in named.zip(all) {
+        let bounds = (presentation.bounds)(&listed.parameters);
+        paragraph(&format!("  {name}: {summary}\n    bounds: {bounds}"));
+        if !listed.flags.is_empty() {
+            paragraph(&format!("    flags: {}", listed.flags));
         }
-    } else {
-        items(&named);
+    }
+}
+
+pub fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
+    let presentation = model.presentation();
+    paragraph(&format!("{}: {}", model.name(), model.summary()));
+    let sections = Sections::of(model, model.instances());
+    let verbose = is_verbose.then_some(&presentation);
+    instances("Headline instances", &sections.headline, verbose);
+    match sections.headline.is_empty() {
+        true => instances("Instances", &sections.other, verbose),
+        false => instances("Other instances", &sections.other, verbose),
+    }
+    match &sections.generated[..] {
+        all @ [first, .., last] if !is_verbose => paragraph(&format!(
+            "\nGenerated instances: {} combinations of features and faults, from {} to {}. \
+             --verbose lists them.",
+            all.len(),
+            first.instance,
+            last.instance
+        )),
+        all => instances("Generated instances", all, verbose),
     }
     let mutants = model.mutants();
     if !mutants.is_empty() {

@@ -32,6 +32,7 @@ mod line;
 mod list;
 mod merge;
 pub(crate) mod model_check;
+mod model_help;
 mod output;
 mod part;
 mod plan;

@@ -8,6 +8,7 @@ use clap::{Arg, ArgAction, Command, value_parser};
 use clap_complete::Shell;
 
 use super::line::{CommandLine, Format};
+use super::model_help::with_parameters;
 use super::shard::Shard;
 use crate::explorer::hosts::host_name;
 use crate::families::entry::Entry;
@@ -82,7 +83,12 @@ pub fn command(line: &CommandLine) -> Command {
 
 /// The flags of the commands that search. They are global, so they may come before the command.
 pub fn search_flags() -> [Arg; 11] {
-    let flag = |name: &'static str| Arg::new(name).long(name).global(true);
+    let flag = |name: &'static str| {
+        Arg::new(name)
+            .long(name)
+            .global(true)
+            .help_heading("Search options")
+    };
     [
         flag("threads")
             .help("Worker threads [default: the number of processors]")
@@ -373,14 +379,11 @@ fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Comma
 
 /// A model by its name, with a flag for each of its parameters.
 fn model_command(entry: &dyn Entry) -> Command {
-    let heading = "Parameters (these override the instance's)";
-    let model = entry.flags(Command::new(entry.name()).next_help_heading(heading));
     // The flags bring a description of their own.
-    model
+    with_parameters(entry)
         .about(entry.summary())
         .visible_aliases(entry.presentation().alias)
         .long_about(None)
-        .next_help_heading(None)
 }
 
 fn instance_argument() -> Arg {

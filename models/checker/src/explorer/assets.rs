@@ -18,6 +18,7 @@ const MODULES: &[&str] = &modules![
     "navigation",
     "search",
     "play",
+    "free",
     "tour",
     "steps",
     "actions",

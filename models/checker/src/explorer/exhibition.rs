@@ -2,37 +2,54 @@
 
 use std::sync::{Arc, Mutex, OnceLock};
 
+use serde_json::{Value, json};
+
 use super::bounds::{Bound, Relaxed, relaxations};
 use super::error::ServeError;
+use super::free_play::{self, Free};
+use super::parameters::parameters;
 use super::searches::Searches;
-use super::state_graph::StateGraph;
+use super::state_graph::{STEPS_BEFORE, StateGraph};
 use super::stateright_page::StaterightPage;
+use super::trail::Trail;
 use crate::families::entry::Entry;
 use crate::families::selection::Selection;
+use crate::properties::Run;
 use crate::reports::address::{NoSuchRun, RunNumbers};
 use crate::reports::opened::Opened;
 use crate::search::distinct::lock;
+use crate::search::erased::ErasedModel;
 use crate::search::limits::Limits;
 
 pub struct Exhibition {
     pub opened: Opened,
     /// Where the model came from. `None` if a program passed it to the server directly.
     pub origin: Option<(&'static dyn Entry, Selection)>,
+    /// `None` unless the model is open for free play.
+    pub free: Option<Free>,
     pub searches: Arc<Searches>,
     stateright: Mutex<Option<StaterightPage>>,
     relaxations: OnceLock<Vec<Relaxed>>,
-    graph: OnceLock<StateGraph>,
+    /// `None` if the instance is too large.
+    whole_graph: OnceLock<Option<StateGraph>>,
+    trail: Trail,
 }
 
 impl Exhibition {
-    pub fn new(opened: Opened, origin: Option<(&'static dyn Entry, Selection)>) -> Arc<Self> {
+    pub fn new(
+        opened: Opened,
+        origin: Option<(&'static dyn Entry, Selection)>,
+        free: Option<Free>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             searches: Searches::of(&opened.exhibit),
             opened,
             origin,
+            free,
             stateright: Mutex::default(),
             relaxations: OnceLock::new(),
-            graph: OnceLock::new(),
+            whole_graph: OnceLock::new(),
+            trail: Trail::default(),
         })
     }
 
@@ -50,6 +67,9 @@ impl Exhibition {
     }
 
     pub fn bounds(&self, numbers: &RunNumbers) -> Result<Vec<Bound>, NoSuchRun> {
+        if self.free.is_some() {
+            return Ok(Vec::new());
+        }
         let relaxations = self.relaxations.get_or_init(|| match &self.origin {
             Some((entry, selection)) => relaxations(*entry, selection),
             None => Vec::new(),
@@ -57,7 +77,41 @@ impl Exhibition {
         self.opened.exhibit.bounds(relaxations, numbers)
     }
 
-    pub fn graph(&self) -> &StateGraph {
-        (self.graph).get_or_init(|| StateGraph::of(&self.opened.exhibit))
+    /// See [`Trail::follow`].
+    pub fn follow(&self, numbers: &RunNumbers, from: usize) -> Result<Run<ErasedModel>, NoSuchRun> {
+        self.trail.follow(&self.opened.exhibit, numbers, from)
+    }
+
+    /// The response of `/api/graph`. The graph always has the run's last state.
+    pub fn graph(&self, numbers: &RunNumbers) -> Result<Value, NoSuchRun> {
+        let exhibit = &self.opened.exhibit;
+        let end = self.follow(numbers, numbers.actions.len().saturating_sub(STEPS_BEFORE))?;
+        let with_current = |graph: &StateGraph| {
+            let current = graph.node_of(end.last())?;
+            Some(json!({ "graph": graph, "current": current }))
+        };
+        let whole = self.whole_graph.get_or_init(|| StateGraph::whole(exhibit));
+        let response = (whole.as_ref().and_then(with_current))
+            .or_else(|| with_current(&StateGraph::around(exhibit, &end, numbers)));
+        Ok(response.expect("the graph around a state has that state"))
+    }
+
+    /// The response of `/api/parameters`.
+    pub fn parameters(&self) -> Option<Value> {
+        let (entry, chosen) = self.origin.as_ref()?;
+        let (presentation, free) = (entry.presentation(), self.free.as_ref());
+        let mut all = parameters(*entry, free.map_or(chosen, |free| &free.selection));
+        all.retain(|it| !free.is_some_and(|free| free.fixes(&it.flag)));
+        all.sort_by_key(|it| presentation.rank_of_parameter(&it.flag));
+        let query = match free {
+            Some(_) => format!("{}&{}", chosen.query(), free_play::QUERY),
+            None => chosen.query(),
+        };
+        Some(json!({
+            "query": query,
+            "all": all,
+            "offers_free_play": presentation.free_play.is_some(),
+            "free_play": free.map(|free| json!({ "limits": free.play.limits })),
+        }))
     }
 }

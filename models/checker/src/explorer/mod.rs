@@ -10,11 +10,14 @@ mod assets;
 mod bounds;
 mod error;
 mod exhibition;
+mod free_play;
 pub(crate) mod hosts;
 mod http;
 mod itf;
+mod listing;
 mod parameters;
 pub(crate) mod recording;
+mod scheduler;
 mod searches;
 pub(crate) mod server;
 mod site;
@@ -24,6 +27,7 @@ mod stops;
 #[cfg(test)]
 mod tests;
 mod titled;
+mod trail;
 
 pub use crate::reports::address::{DEFAULT_ADDRESS, NoSuchRun, RunNumbers, address_of_run};
 pub use crate::reports::claims::{Here, Kept, Standing};

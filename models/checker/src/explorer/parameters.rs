@@ -12,14 +12,17 @@ use crate::families::selection::{Selection, parser};
 pub struct Parameter {
     /// With its dashes.
     pub flag: String,
+    /// The heading of its group, if the model puts it in one.
+    group: Option<&'static str>,
     help: String,
     pub value: Value,
     /// The possible values, if the flag lists them.
     pub choices: Vec<String>,
 }
 
-/// The parameters of a selection, in the order of the command's help.
+/// The parameters of a selection, in the order of their declarations.
 pub fn parameters(entry: &dyn Entry, selection: &Selection) -> Vec<Parameter> {
+    let presentation = entry.presentation();
     let matches = selection.matches(entry).ok();
     let values = matches.and_then(|matches| entry.parameters(selection.subject(), &matches));
     let parameter = |flag: &Arg| {
@@ -32,6 +35,7 @@ pub fn parameters(entry: &dyn Entry, selection: &Selection) -> Vec<Parameter> {
         let choices = choices.into_iter().flatten();
         (!value.is_array() && !value.is_object()).then(|| Parameter {
             flag: format!("--{long}"),
+            group: presentation.group_of_parameter(long),
             help: flag.get_help().map(ToString::to_string).unwrap_or_default(),
             value: value.clone(),
             choices: choices.map(|choice| choice.get_name().to_owned()).collect(),

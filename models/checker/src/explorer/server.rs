@@ -3,16 +3,21 @@
 use std::collections::HashMap;
 use std::net::TcpListener;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex};
+use std::str::FromStr;
+use std::sync::{Arc, Mutex, OnceLock};
 
+use fastrand::Rng;
 use serde::Serialize;
 use serde_json::{Value, json};
+use stateright::Model;
 
 use super::assets;
 use super::exhibition::Exhibition;
+use super::free_play::Free;
 use super::hosts::Hosts;
 use super::http::{self, Request, Response};
-use super::parameters::parameters;
+use super::listing::{card, listed};
+use super::scheduler::Scheduler;
 use super::searches::Search;
 use super::titled::Titles;
 use crate::families::entry::{Entry, find};
@@ -29,6 +34,8 @@ use crate::search::limits::Limits;
 const WIDTH: u16 = 900;
 /// Beyond this many open models, the server closes those that are not in use.
 const OPEN_MAX: usize = 64;
+/// The most steps that one request may play, and the most states of a window.
+const STEPS_MAX: usize = 1000;
 
 /// What the server shows at `/`.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -56,7 +63,10 @@ pub struct Server {
     models: &'static [&'static dyn Entry],
     /// The model of the requests that name none.
     first: Arc<Exhibition>,
-    others: Mutex<HashMap<Selection, Arc<Exhibition>>>,
+    /// By selection, and by whether they are open for free play.
+    others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
+    /// Each model's item of `/api/models`, computed on first use.
+    listed: Vec<OnceLock<Value>>,
     /// The latest search. One runs at a time.
     search: Mutex<Option<Arc<Search>>>,
     front: Front,
@@ -83,7 +93,8 @@ impl Server {
         let origin = (settings.first).and_then(|it| Some((find(models, &it.model).ok()?, it)));
         Self {
             models,
-            first: Exhibition::new(first, origin),
+            first: Exhibition::new(first, origin, None),
+            listed: models.iter().map(|_| OnceLock::new()).collect(),
             others: Mutex::default(),
             search: Mutex::default(),
             front: settings.front,
@@ -118,10 +129,10 @@ impl Server {
             ("GET", "/") => Ok(Response::new("text/html", assets::INDEX)),
             ("GET", "/page.css") => Ok(Response::new("text/css", assets::STYLE)),
             ("GET", "/page.js") => Ok(Response::new("text/javascript", assets::script())),
-            ("GET", "/api/models") => json_response(&self.each_model(listed)),
+            ("GET", "/api/models") => json_response(&self.listed(query_value(query, "model"))?),
             ("GET", "/api/front") => json_response(&json!({
                 "shows_cards": self.front == Front::Cards,
-                "cards": self.each_model(card),
+                "cards": Vec::from_iter(self.models.iter().map(|model| card(*model))),
             })),
             ("GET", "/api/tour") => {
                 let [model, name] =
@@ -139,8 +150,12 @@ impl Server {
         }
     }
 
-    fn each_model(&self, describe: fn(&dyn Entry) -> Value) -> Vec<Value> {
-        self.models.iter().map(|model| describe(*model)).collect()
+    /// All models, or only the one with this name.
+    fn listed(&self, name: Option<String>) -> Result<Vec<&Value>, Refused> {
+        let only = name.map(|name| find(self.models, &name)).transpose()?;
+        let models = self.models.iter().zip(&self.listed);
+        let wanted = models.filter(|(model, _)| only.is_none_or(|it| it.name() == model.name()));
+        Ok((wanted.map(|(model, item)| item.get_or_init(|| listed(*model)))).collect())
     }
 
     fn route_of_model(
@@ -159,22 +174,15 @@ impl Server {
         };
         match (request.method.as_str(), route, run) {
             (_, "run", _) => json_response(&titles.run(opened.exhibit.run(&numbers()?)?)),
-            (_, "diagram", _) => diagram(opened, &numbers()?, query),
+            (_, "diagram", _) => diagram(exhibition, &numbers()?, query),
+            ("GET", "window", _) => window(exhibition, &numbers()?, query),
+            ("GET", "play", _) => play(exhibition, &numbers()?, query),
             ("GET", "scenes", _) => json_response(&opened.exhibit.scenes(&numbers()?)?),
             ("GET", "bounds", _) => json_response(&exhibition.bounds(&numbers()?)?),
             ("GET", "itf", _) => json_response(&opened.itf(&numbers()?)?),
-            ("GET", "graph", _) => {
-                let (numbers, graph) = (numbers()?, exhibition.graph());
-                let current = graph.node_of(&opened.exhibit, &numbers);
-                json_response(&json!({ "graph": graph, "current": current }))
-            }
+            ("GET", "graph", _) => json_response(&exhibition.graph(&numbers()?)?),
             ("GET", "subject", "") => json_response(&titles.subject(opened)),
-            ("GET", "parameters", "") => {
-                let origin = exhibition.origin.as_ref();
-                json_response(&origin.map(|(entry, selection)| {
-                    json!({ "query": selection.query(), "all": parameters(*entry, selection) })
-                }))
-            }
+            ("GET", "parameters", "") => json_response(&exhibition.parameters()),
             ("GET", "search", "") => json_response(&exhibition.searches.view()),
             ("POST", "search", "") => {
                 self.search(exhibition, query_value(query, "claim"))?;
@@ -190,23 +198,42 @@ impl Server {
 
     /// The model that a query selects, or else the first.
     fn exhibition(&self, query: &str) -> Result<Arc<Exhibition>, Refused> {
-        let Some(selection) = Selection::of_query(query) else {
-            return Ok(Arc::clone(&self.first));
+        let is_free = match query_value(query, "play").as_deref() {
+            None => false,
+            Some("free") => true,
+            Some(other) => {
+                return Err(Refused(
+                    400,
+                    format!("invalid play “{other}”: expected free"),
+                ));
+            }
         };
-        if let Some(open) = lock(&self.others).get(&selection) {
+        let selection = match (Selection::of_query(query), &self.first.origin) {
+            (Some(selection), _) => selection,
+            (None, _) if !is_free => return Ok(Arc::clone(&self.first)),
+            (None, Some((_, first))) => first.clone(),
+            (None, None) => return Err(Refused(404, "this model has no free play".into())),
+        };
+        let key = (selection.clone(), is_free);
+        if let Some(open) = lock(&self.others).get(&key) {
             return Ok(Arc::clone(open));
         }
         let entry = find(self.models, &selection.model)?;
-        let opened = Exhibition::new(selection.open(entry)?, Some((entry, selection.clone())));
+        let (opened, free) = match is_free {
+            true => Free::open(entry, &selection).map(|(opened, free)| (opened, Some(free)))?,
+            false => (selection.open(entry)?, None),
+        };
+        let opened = Exhibition::new(opened, Some((entry, selection)), free);
         let mut others = lock(&self.others);
         if others.len() >= OPEN_MAX {
             others.retain(|_, open| Arc::strong_count(open) > 1);
         }
-        Ok(Arc::clone(others.entry(selection).or_insert(opened)))
+        Ok(Arc::clone(others.entry(key).or_insert(opened)))
     }
 
     /// Starts a search, and stops the previous one.
     fn search(&self, exhibition: &Arc<Exhibition>, claim: Option<String>) -> Result<(), Refused> {
+        refuse_free_play(exhibition)?;
         let count = exhibition.opened.exhibit.claims().len();
         let claim = claim.map(|claim| {
             let position = claim.parse().ok().filter(|position| *position < count);
@@ -230,6 +257,7 @@ impl Server {
         let exhibition = self.exhibition(match (request.query.as_str(), referrer) {
             ("", Some((_, query))) | (query, _) => query,
         })?;
+        refuse_free_play(&exhibition)?;
         let page = exhibition.stateright(self.limits)?;
         let about = &exhibition.opened.about;
         let mutant = about.mutant.as_ref();
@@ -254,42 +282,79 @@ impl Server {
     }
 }
 
-/// A model in `/api/models`.
-fn listed(model: &dyn Entry) -> Value {
-    let tours = model.tours().into_iter();
-    let tours = tours.map(|tour| json!({ "tour": tour.name, "title": tour.title }));
-    let titles = Titles::of(Some(model));
-    let mutants = model.mutants().into_iter();
-    json!({
-        "model": model.name(),
-        "summary": model.summary(),
-        "instances": model.instances(),
-        "mutants": mutants.map(|it| titles.mutant(it)).collect::<Vec<_>>(),
-        "tours": tours.collect::<Vec<_>>(),
-    })
+fn refuse_free_play(exhibition: &Exhibition) -> Result<(), Refused> {
+    let why = "free play has too many states to search: remove play=free from the address";
+    match exhibition.free {
+        Some(_) => Err(Refused(400, why.into())),
+        None => Ok(()),
+    }
 }
 
-/// A model on the front page.
-fn card(model: &dyn Entry) -> Value {
-    let tours = model.tours().into_iter().map(|tour| {
-        let texts = tour.runs.iter().flat_map(|run| &run.texts);
-        json!({ "tour": tour.name, "title": tour.title, "stops": texts.count() })
-    });
-    json!({
-        "model": model.name(),
-        "heading": model.presentation().heading.unwrap_or(model.name()),
-        "summary": model.summary(),
-        "tours": tours.collect::<Vec<_>>(),
-    })
+/// The value of a key of the query, if it has the key.
+fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T>, Refused> {
+    let invalid = |text| Refused(400, format!("invalid {key} “{text}”: expected {expected}"));
+    let value = query_value(query, key).map(|text| text.parse().map_err(|_| invalid(text)));
+    value.transpose()
 }
 
-fn diagram(opened: &Opened, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
+/// The states of a run of free play from step `from` on.
+fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
+    // A liveness property's status depends on the steps before the window.
+    if exhibition.free.is_none() {
+        return Err(Refused(
+            400,
+            "a window needs play=free: use /api/run".into(),
+        ));
+    }
+    let from: usize = parsed(query, "from", "a number of steps")?.unwrap_or(0);
+    if (numbers.actions.len().checked_sub(from)).is_none_or(|steps| steps >= STEPS_MAX) {
+        let why = format!("invalid from “{from}”: expected one of the last {STEPS_MAX} steps");
+        return Err(Refused(400, why));
+    }
+    let exhibit = &exhibition.opened.exhibit;
+    // The step to the first state needs the state before it.
+    let part = exhibition.follow(numbers, from.saturating_sub(1))?;
+    json_response(&json!({
+        "states": exhibit.window(&part, from.min(1)),
+        "initial_states": exhibit.claimed.model.init_states().len(),
+    }))
+}
+
+/// Continues a run with random steps.
+fn play(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
+    let steps = parsed(query, "steps", "a number")?.unwrap_or(1);
+    if steps > STEPS_MAX {
+        let why = format!("invalid steps “{steps}”: expected at most {STEPS_MAX}");
+        return Err(Refused(400, why));
+    }
+    let mut scheduler = Scheduler {
+        exhibit: &exhibition.opened.exhibit,
+        is_free: exhibition.free.is_some(),
+        injects_faults: parsed(query, "faults", "true or false")?.unwrap_or(false),
+        random: parsed(query, "seed", "a number")?.map_or_else(Rng::new, Rng::with_seed),
+    };
+    let end = exhibition.follow(numbers, usize::MAX)?;
+    json_response(&scheduler.play(end.initial, steps))
+}
+
+fn diagram(
+    exhibition: &Exhibition,
+    numbers: &RunNumbers,
+    query: &str,
+) -> Result<Response, Refused> {
     let width = query_value(query, "width").and_then(|width| width.parse().ok());
     let colours = match query_value(query, "colours").as_deref() {
         Some("light") => Colours::Light,
         _ => Colours::Dark,
     };
-    match (opened.exhibit).diagram(numbers, width.unwrap_or(WIDTH), colours)? {
+    let (exhibit, width) = (&exhibition.opened.exhibit, width.unwrap_or(WIDTH));
+    let from = parsed(query, "from", "a number of steps")?;
+    // Only the diagrams of free play are known to begin in any state.
+    let diagram = match from.filter(|_| exhibition.free.is_some()) {
+        Some(from) => (exhibit.typed).diagram(&exhibition.follow(numbers, from)?, width, colours),
+        None => exhibit.diagram(numbers, width, colours)?,
+    };
+    match diagram {
         Some(svg) => Ok(Response::new("image/svg+xml", svg)),
         // A browser logs a 404 as an error.
         None if query_value(query, "missing").as_deref() == Some("empty") => {

@@ -1,44 +1,60 @@
-//! The graph of a small instance's states, laid out by dagre.
+//! The graph of states, laid out by dagre: all states of a small instance, and otherwise those
+//! around the current one.
 
 use dagre::graph::{Graph, GraphOptions};
-use dagre::{EdgeLabel, LayoutOptions, NodeLabel, Ranker};
+use dagre::layout::types::LabelPos;
+use dagre::{EdgeLabel, LayoutOptions, NodeLabel, RankDir, Ranker};
 use itertools::Itertools;
 use serde::Serialize;
 use stateright::Model;
 
-use crate::properties::Condition;
+use crate::properties::validate::steps;
+use crate::properties::{Condition, Run};
 use crate::reports::address::RunNumbers;
 use crate::reports::exhibit::Exhibit;
-use crate::search::erased::ErasedState;
+use crate::reports::shown::{ActionKind, Panel};
+use crate::search::erased::{ErasedModel, ErasedState};
 
-/// A larger graph is cut off, because it is neither readable nor quick to lay out.
-const STATES_MAX: usize = 120;
+/// The most states of a whole graph. A larger one is neither readable nor quick to lay out.
+const WHOLE_MAX: usize = 120;
+/// The most states in the graph around one state.
+const NEARBY_MAX: usize = 16;
+/// The steps of the run that the graph around its last state includes.
+pub const STEPS_BEFORE: usize = 2;
 /// The limit on the edges, for models with many transitions between few states.
 const EDGES_MAX: usize = 400;
-/// The diameter of a node, in pixels.
-const NODE_SIZE: f64 = 28.0;
 
-/// The states that are nearest to the initial ones, in breadth-first order.
+/// The sizes of the labels, in pixels. They match the page's style sheet.
+const NODE_WIDTH: f64 = 250.0;
+const LINE_HEIGHT: f64 = 15.0;
+const EDGE_LABEL: (f64, f64) = (170.0, 3.0 * LINE_HEIGHT);
+
 #[derive(Default, Serialize)]
 pub struct StateGraph {
     /// Whether it has every reachable state and transition.
     is_complete: bool,
     nodes: Vec<Node>,
     edges: Vec<Edge>,
+    #[serde(skip)]
+    nodes_max: usize,
 }
 
 #[derive(Serialize)]
 struct Node {
     #[serde(skip)]
     state: ErasedState,
-    /// A shortest run to the state.
+    /// A run to the state.
     run: String,
     words: Vec<String>,
+    processes: Vec<Panel>,
+    /// The number of messages in flight, if the model has a network.
+    messages: Option<usize>,
     /// The positions of the invariants that the state violates.
     violates: Vec<usize>,
     /// Whether some of its transitions are missing.
     is_cut_off: bool,
     centre: (f64, f64),
+    size: (f64, f64),
 }
 
 #[derive(Serialize)]
@@ -47,71 +63,129 @@ struct Edge {
     to: usize,
     actions: Vec<String>,
     points: Vec<(f64, f64)>,
+    /// The centre and the size of the label.
+    centre: (f64, f64),
+    size: (f64, f64),
 }
 
 impl StateGraph {
-    pub fn of(exhibit: &Exhibit) -> Self {
-        let (model, mut graph) = (&exhibit.claimed.model, Self::default());
-        graph.is_complete = true;
-        for (initial, state) in model.init_states().into_iter().enumerate() {
-            graph.is_complete &= graph.node(exhibit, state, initial.to_string()).is_some();
+    /// The graph of all reachable states. `None` if it is too large.
+    pub fn whole(exhibit: &Exhibit) -> Option<Self> {
+        let mut graph = Self {
+            is_complete: true,
+            nodes_max: WHOLE_MAX,
+            ..Self::default()
+        };
+        for (initial, state) in exhibit.claimed.model.init_states().into_iter().enumerate() {
+            graph.node(exhibit, state, initial.to_string())?;
         }
         let mut from = 0;
-        while let Some(node) = graph.nodes.get(from) {
-            let (state, run) = (node.state.clone(), node.run.clone());
-            for (number, (action, next)) in exhibit.successors(&state).enumerate() {
-                let has_room = graph.edges.len() < EDGES_MAX && model.within_boundary(&next);
-                let to = has_room.then(|| graph.node(exhibit, next, format!("{run}/{number}")));
-                match to.flatten() {
-                    Some(to) => graph.edge(from, to, exhibit.typed.action(&state, &action).words),
-                    None => (graph.nodes[from].is_cut_off, graph.is_complete) = (true, false),
-                }
+        while from < graph.nodes.len() {
+            graph.expand(exhibit, from);
+            if graph.nodes[from].is_cut_off {
+                return None;
             }
+            from += 1;
+        }
+        graph.lay_out();
+        Some(graph)
+    }
+
+    /// The states of `end`, which is the last part of the run of `numbers`, and the nearest
+    /// successors of its last state.
+    pub fn around(exhibit: &Exhibit, end: &Run<ErasedModel>, numbers: &RunNumbers) -> Self {
+        let mut graph = Self {
+            nodes_max: NEARBY_MAX,
+            ..Self::default()
+        };
+        let mut add = |(state, length): (&ErasedState, usize)| {
+            let run = RunNumbers {
+                initial: numbers.initial,
+                actions: numbers.actions[..length].to_vec(),
+                cycle: None,
+            };
+            let node = graph.node(exhibit, state.clone(), run.to_string());
+            node.expect("the graph has room for the end of the run")
+        };
+        let lengths = numbers.actions.len() - end.steps.len()..;
+        let path = end.states().zip(lengths).map(&mut add).collect_vec();
+        for ((from, to), (state, action, _)) in path.iter().tuple_windows().zip(steps(end)) {
+            graph.edge(*from, *to, exhibit.typed.action(state, action).words);
+        }
+        let mut from = graph.nodes.len();
+        graph.expand(exhibit, path[end.steps.len()]);
+        while from < graph.nodes.len() {
+            graph.expand(exhibit, from);
             from += 1;
         }
         graph.lay_out();
         graph
     }
 
-    /// The node of a run's last state, if the graph has it.
-    pub fn node_of(&self, exhibit: &Exhibit, numbers: &RunNumbers) -> Option<usize> {
-        let run = numbers.follow(&exhibit.claimed.model).ok()?;
-        self.nodes.iter().position(|node| node.state == *run.last())
+    pub fn node_of(&self, state: &ErasedState) -> Option<usize> {
+        self.nodes.iter().position(|node| node.state == *state)
+    }
+
+    /// Adds as many of a node's transitions as fit. Faults come last.
+    fn expand(&mut self, exhibit: &Exhibit, from: usize) {
+        let (state, run) = (self.nodes[from].state.clone(), self.nodes[from].run.clone());
+        let successors = exhibit.successors(&state).enumerate();
+        let successors = successors
+            .map(|(number, (action, next))| (number, exhibit.typed.action(&state, &action), next))
+            .sorted_by_key(|(_, action, _)| action.kind == ActionKind::Fault);
+        self.nodes[from].is_cut_off = false;
+        for (number, action, next) in successors {
+            let fits = self.edges.len() < EDGES_MAX && exhibit.claimed.model.within_boundary(&next);
+            let to = fits.then(|| self.node(exhibit, next, format!("{run}/{number}")));
+            match to.flatten() {
+                Some(to) => self.edge(from, to, action.words),
+                None => self.nodes[from].is_cut_off = true,
+            }
+        }
     }
 
     /// Finds or adds a state's node. `None` if the graph is full.
     fn node(&mut self, exhibit: &Exhibit, state: ErasedState, run: String) -> Option<usize> {
-        let known = self.nodes.iter().position(|node| node.state == state);
-        if known.is_some() || self.nodes.len() == STATES_MAX {
+        let known = self.node_of(&state);
+        if known.is_some() || self.nodes.len() == self.nodes_max {
             return known;
         }
         let claimed = &exhibit.claimed;
         let violates = claimed.properties.iter().positions(|property| {
             matches!(&property.condition, Condition::Always(holds) if !holds(&claimed.model, &state))
         });
-        let panels = exhibit.typed.panels(&state).into_iter();
-        let panels = panels.filter(|panel| !panel.facts.is_empty());
-        let words =
-            panels.map(|panel| format!("{}: {}", panel.name, panel.facts.iter().join(", ")));
+        let mut panels = exhibit.typed.panels(&state);
+        let words = panels.iter().filter(|panel| !panel.facts.is_empty());
+        let words = words.map(|panel| format!("{}: {}", panel.name, panel.facts.iter().join(", ")));
+        let words = words.collect();
+        panels.retain(|panel| !panel.around);
+        // A line for each process, one for the messages, and one for the padding.
+        let lines = panels.len().max(3) + 2;
         self.nodes.push(Node {
             violates: violates.collect(),
-            words: words.collect(),
+            words,
+            processes: panels,
+            messages: exhibit.typed.scene(&state).map(|it| it.messages.len()),
             state,
             run,
-            is_cut_off: false,
+            is_cut_off: true,
             centre: (0.0, 0.0),
+            size: (NODE_WIDTH, lines as f64 * LINE_HEIGHT),
         });
         Some(self.nodes.len() - 1)
     }
 
     fn edge(&mut self, from: usize, to: usize, action: String) {
         match (self.edges.iter_mut()).find(|edge| (edge.from, edge.to) == (from, to)) {
+            Some(edge) if edge.actions.contains(&action) => {}
             Some(edge) => edge.actions.push(action),
             None => self.edges.push(Edge {
                 from,
                 to,
                 actions: vec![action],
                 points: Vec::new(),
+                centre: (0.0, 0.0),
+                size: EDGE_LABEL,
             }),
         }
     }
@@ -125,22 +199,28 @@ impl StateGraph {
             multigraph: true,
             compound: true,
         });
-        for number in 0..self.nodes.len() {
+        for (number, node) in self.nodes.iter().enumerate() {
             let label = NodeLabel {
-                width: NODE_SIZE,
-                height: NODE_SIZE,
+                width: node.size.0,
+                height: node.size.1,
                 ..NodeLabel::default()
             };
             graph.set_node(number.to_string(), Some(label));
         }
-        for Edge { from, to, .. } in &self.edges {
-            let label = Some(EdgeLabel::default());
-            graph.set_edge(from.to_string(), to.to_string(), label, None);
+        for Edge { from, to, size, .. } in &self.edges {
+            let label = EdgeLabel {
+                width: size.0,
+                height: size.1,
+                labelpos: LabelPos::Center,
+                ..EdgeLabel::default()
+            };
+            graph.set_edge(from.to_string(), to.to_string(), Some(label), None);
         }
         let options = LayoutOptions {
-            nodesep: 14.0,
+            rankdir: RankDir::LR,
+            nodesep: 10.0,
             edgesep: 6.0,
-            ranksep: 44.0,
+            ranksep: 60.0,
             marginx: 8.0,
             marginy: 8.0,
             ranker: Ranker::TightTree,
@@ -155,6 +235,7 @@ impl StateGraph {
             let placed = graph.edge(&edge.from.to_string(), &edge.to.to_string(), None);
             let points = placed.into_iter().flat_map(|it| &it.points);
             edge.points = points.map(|point| (point.x, point.y)).collect();
+            edge.centre = placed.and_then(|it| it.x.zip(it.y)).unwrap_or_default();
         }
     }
 }

@@ -245,11 +245,19 @@ impl<F: Family> Entry for F {
     }
 
     fn instances(&self) -> Vec<InstanceSummary> {
-        let mut instances = F::instances();
-        for generated in Generated::by_default(self) {
-            instances.push(instance_of(self, &generated).expect("its flags were validated"));
-        }
-        instances.iter().map(|i| i.summary(F::NAME)).collect()
+        let written = F::instances();
+        let mut instances: Vec<_> = written.iter().map(|it| it.summary(F::NAME)).collect();
+        let default = instance(F::NAME, DEFAULT, written);
+        // Building a parser costs much more than using it, so all instances share one.
+        let mut parser = self.flags(Command::new(F::NAME).no_binary_name(true));
+        instances.extend(Generated::by_default(self, &mut |flags| {
+            let flags = parser.try_get_matches_from_mut(flags.split_whitespace());
+            let flags = flags.map_err(|error| UsageError(error.to_string()))?;
+            let parameters = with_flags(default.clone()?.parameters, &flags)?;
+            F::validate(&parameters).map_err(UsageError)?;
+            Ok(json(&parameters))
+        }));
+        instances
     }
 
     fn mutants(&self) -> Vec<MutantSummary> {

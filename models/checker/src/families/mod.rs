@@ -6,6 +6,7 @@ pub(crate) mod family;
 pub mod features;
 pub mod instances;
 pub mod request;
+pub(crate) mod sections;
 pub(crate) mod selection;
 pub(crate) mod swarm;
 

@@ -133,6 +133,8 @@ pub(crate) trait Typed: Send + Sync {
     fn events(&self, state: &ErasedState, action: &ErasedAction) -> Vec<String>;
     fn scene(&self, state: &ErasedState) -> Option<Scene>;
     fn intervention(&self, action: &ErasedAction) -> Option<Intervention>;
+    fn is_disruptive(&self, state: &ErasedState, action: &ErasedAction) -> bool;
+    fn limit(&self, state: &ErasedState) -> Option<&'static str>;
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String>;
     fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found;
 }
@@ -171,6 +173,15 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
 
     fn intervention(&self, action: &ErasedAction) -> Option<Intervention> {
         self.shows.intervention(&self.model, action.revealed())
+    }
+
+    fn is_disruptive(&self, state: &ErasedState, action: &ErasedAction) -> bool {
+        let (state, action) = (state.revealed(), action.revealed());
+        self.shows.is_disruptive(&self.model, state, action)
+    }
+
+    fn limit(&self, state: &ErasedState) -> Option<&'static str> {
+        self.shows.limit(&self.model, state.revealed())
     }
 
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String> {
@@ -377,7 +388,7 @@ impl Exhibit {
         (self.actions(state).into_iter()).filter_map(|action| self.step(state, action))
     }
 
-    fn actions(&self, state: &ErasedState) -> Vec<ErasedAction> {
+    pub(crate) fn actions(&self, state: &ErasedState) -> Vec<ErasedAction> {
         let mut actions = Vec::new();
         self.claimed.model.actions(state, &mut actions);
         actions
@@ -430,7 +441,7 @@ impl Exhibit {
         self.typed.search(claim, options)
     }
 
-    fn next(&self, state: &ErasedState) -> Vec<Next> {
+    pub(crate) fn next(&self, state: &ErasedState) -> Vec<Next> {
         let Claimed {
             model, fairness, ..
         } = &self.claimed;

@@ -2,6 +2,8 @@
 
 use serde_json::Value;
 
+use super::opened::About;
+
 /// The texts with which the command line and the Explorer present a model.
 ///
 /// Programs identify properties by name, and names never change. People see titles.
@@ -38,6 +40,32 @@ pub struct Presentation {
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
     /// The instance that `explore --stateright` opens if none is named.
     pub actor_instance: Option<&'static str>,
+    /// The instances that `list`, `--help` and the Explorer show first.
+    pub headline_instances: Vec<&'static str>,
+    /// The groups of parameters in `--help` and in the Explorer, with the main one first. Each is
+    /// a heading, and flags without dashes that are separated by spaces. A flag belongs to the
+    /// first group that has it, and flags that the model lacks are ignored.
+    pub parameter_groups: Vec<(&'static str, &'static str)>,
+    /// The Explorer's free play of an instance or a mutant, given its parameters. Without it, the
+    /// Explorer offers only bounded instances.
+    pub free_play: Option<fn(&About, &Value) -> FreePlay>,
+    /// The instance on which the front page's card bases free play, if not the default one.
+    pub free_play_instance: Option<&'static str>,
+}
+
+/// The flags that turn an instance into free play. Every flag needs a value: `--terms 1000`.
+///
+/// If the model draws diagrams, it must also draw a run that begins in a state other than an
+/// initial one.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct FreePlay {
+    /// The flags that lift the bounds. They override the user's flags.
+    pub fixed: String,
+    /// The flags that the user may override.
+    pub defaults: String,
+    /// The limits that remain, in sentences.
+    pub limits: String,
 }
 
 impl Default for Presentation {
@@ -51,6 +79,10 @@ impl Default for Presentation {
             bounds: all_parameters,
             largest_bounds: None,
             actor_instance: None,
+            headline_instances: Vec::new(),
+            parameter_groups: Vec::new(),
+            free_play: None,
+            free_play_instance: None,
         }
     }
 }
@@ -61,6 +93,23 @@ impl Presentation {
         let mut lines = self.titles.lines().skip_while(|line| *line != name);
         let title = lines.nth(1).filter(|line| line.starts_with(' '));
         title.map_or(name, str::trim)
+    }
+
+    /// The position of a flag's group, and its position in that group. Flags without a group come
+    /// last.
+    pub(crate) fn rank_of_parameter(&self, flag: &str) -> (usize, usize) {
+        let flag = flag.trim_start_matches('-');
+        let mut groups = self.parameter_groups.iter().enumerate();
+        let rank = groups.find_map(|(group, (_, flags))| {
+            Some((group, flags.split(' ').position(|other| other == flag)?))
+        });
+        rank.unwrap_or((usize::MAX, 0))
+    }
+
+    /// The heading of a flag's group.
+    pub(crate) fn group_of_parameter(&self, flag: &str) -> Option<&'static str> {
+        let (group, _) = self.rank_of_parameter(flag);
+        Some(self.parameter_groups.get(group)?.0)
     }
 }
 

@@ -68,19 +68,19 @@ pub struct Environment {
     /// Effect of sending on a full FIFO link
     #[arg(long, value_enum)]
     pub full_links: FullLinks,
-    /// Maximum number of messages that the network drops
+    /// Maximum number of messages that the network drops (255: no limit)
     #[arg(long, value_name = "COUNT")]
     pub drops: u8,
-    /// Maximum number of crashes
+    /// Maximum number of crashes (255: no limit)
     #[arg(long, value_name = "COUNT")]
     pub crashes: u8,
-    /// Maximum number of processes that are down at once
+    /// Maximum number of processes that are down at once (255: no limit)
     #[arg(long, value_name = "COUNT")]
     pub down_max: u8,
     /// Let crashed processes restart
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub recovery: bool,
-    /// Maximum number of network partitions, each into two groups
+    /// Maximum number of network partitions, each into two groups (255: no limit)
     #[arg(long, value_name = "COUNT")]
     pub partitions: u8,
     /// Make partitions asymmetric: block messages in one direction only
@@ -134,6 +134,15 @@ impl Default for Environment {
 }
 
 impl Environment {
+    /// The value of `drops`, `crashes`, `down_max` or `partitions` that sets no limit.
+    pub const UNLIMITED: u8 = u8::MAX;
+
+    /// Counts a fault. A counter stops below [`Self::UNLIMITED`], so it never reaches that bound.
+    #[inline]
+    pub(crate) fn count(faults: &mut u8) {
+        *faults += u8::from(*faults < Self::UNLIMITED - 1);
+    }
+
     /// Whether an [`ActorSystem`](crate::ActorSystem) lets only the first process campaign: that is
     /// [`Campaigns::Leader`] with timers that never become accurate. A `System` ignores this.
     pub fn has_one_campaigner(&self) -> bool {
@@ -188,7 +197,7 @@ impl Environment {
                     .into(),
             );
         }
-        if usize::from(self.down_max) > processes {
+        if usize::from(self.down_max) > processes && self.down_max != Self::UNLIMITED {
             return Err(format!(
                 "--down-max {} is more than the {processes} processes of this instance",
                 self.down_max

@@ -7,7 +7,7 @@ use super::spent::Touched;
 use super::state::{self, Counters, State, VIEW, cut_bits, parts, parts_mut};
 use super::{Action, Id, IdSystem, Input, Message, News, Note, Scratch, link};
 use crate::environment::cuts::{cuts, one_way_cuts};
-use crate::environment::{FullLinks, NetworkKind};
+use crate::environment::{Environment, FullLinks, NetworkKind};
 
 impl IdSystem<'_> {
     /// The state in which all processes have started.
@@ -240,18 +240,18 @@ impl IdSystem<'_> {
                     link::remove_last(in_flight, &tables.messages_of(tables.list(lost)));
                 });
                 if tables.counts_crashes {
-                    Counters::update(state, |counters| counters.crashes += 1);
+                    Counters::update(state, |counters| Environment::count(&mut counters.crashes));
                 }
             }
             Action::Drop(message) => {
                 let outbox = &mut parts_mut(state).1[message.from.index()];
                 *outbox = self.without(*outbox, message);
-                Counters::update(state, |counters| counters.drops += 1);
+                Counters::update(state, |counters| Environment::count(&mut counters.drops));
             }
             Action::Partition(cut) => {
                 Counters::update(state, |counters| {
                     counters.cut = cut;
-                    counters.partitions += 1;
+                    Environment::count(&mut counters.partitions);
                 });
                 scratch.note(Note::Partitioned(cut));
             }

@@ -348,7 +348,12 @@ impl IdSystem<'_> {
         let outbox = self.outbox(outbox);
         self.tables
             .list(outbox.derived.derive(Derived::CrashLosses, 0, || {
-                let losses = link::crash_losses(&outbox.in_flight, self.tables.environment.network);
+                let environment = &self.tables.environment;
+                let losses = match environment.drops {
+                    // Drops can lose the same messages, without an action for each subset.
+                    Environment::UNLIMITED => vec![Vec::new()],
+                    _ => link::crash_losses(&outbox.in_flight, environment.network),
+                };
                 let lists = losses.iter().map(|lost| {
                     let ids: Vec<Id> = lost.iter().map(|message| message.id).collect();
                     self.tables.intern_list(&ids)

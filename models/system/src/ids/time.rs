@@ -196,6 +196,13 @@ impl IdSystem<'_> {
         }
     }
 
+    /// Whether a timer is set, and would not fire if timers were accurate.
+    pub fn is_premature(&self, state: &[Id], owner: ProcessId, timer: Id) -> bool {
+        let process = parts(state).0[owner.index()];
+        let mut timers = set_timers(process, self.process(process));
+        timers.any(|set| set.timer.id == timer && !self.is_justified(state, set))
+    }
+
     /// Whether a timer suspects no process that is up and reachable, and no heartbeat restarts it.
     fn is_justified(&self, state: &[Id], set: SetTimer) -> bool {
         let counters = Counters::read(state);

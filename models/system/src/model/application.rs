@@ -57,6 +57,18 @@ pub trait Application<P: Protocol> {
         Vec::new()
     }
 
+    /// Whether a request gets in the way of others, as an abort does. The Explorer's Play button
+    /// avoids such requests unless it injects faults.
+    fn is_disruptive(&self, _view: &Self::View, _to: ProcessId, _request: &P::Request) -> bool {
+        false
+    }
+
+    /// Whether the clients have started all the operations that the parameters allow. The
+    /// Explorer's free play says so.
+    fn is_exhausted(&self, _view: &Self::View) -> bool {
+        false
+    }
+
     /// Whether a step between these states of a process exercises a feature. This is asked about
     /// each [declared](quorate_checker::entry::Family::FEATURES) feature that names no predicate.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {

@@ -65,6 +65,7 @@ pub fn sequence_diagram<P: Protocol + 'static>(
         lost: step.lost.iter().map(Envelope::text).collect(),
     });
     let script = Script {
+        down: Vec::new(),
         start: texts(&recording.start),
         steps: steps.collect(),
         held_back: recording.held_back,
@@ -79,6 +80,8 @@ fn texts<P: Protocol>(events: &[Event<P>]) -> Vec<EventText> {
 
 /// A [`Recording`] in words.
 struct Script {
+    /// The processes that are down in the first state.
+    down: Vec<ProcessId>,
     start: Vec<EventText>,
     steps: Vec<StepText>,
     held_back: Vec<(ProcessId, String)>,
@@ -152,7 +155,9 @@ impl Script {
                 held_back.extend(waits.map(|text| (tables.process(process).id, text)));
             }
         }
+        let processes = parts(&run.initial).0.iter().map(|id| tables.process(*id));
         Self {
+            down: processes.filter(|it| !it.is_up).map(|it| it.id).collect(),
             start,
             steps,
             held_back,
@@ -163,6 +168,11 @@ impl Script {
     fn draw(self, narrator: Narrator<'_>, width: u16, colours: Colours) -> String {
         let mut story = Story::new(narrator.environment, &narrator.names);
         story.begin(0);
+        story.outages.extend(self.down.iter().map(|id| Outage {
+            lane: id.index(),
+            from: 0,
+            to: None,
+        }));
         story.happened(self.start);
         let steps = self.steps.len();
         for (number, step) in (1..).zip(self.steps) {
@@ -220,7 +230,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     pub(crate) fn draw(&self, run: &IdRun, width: u16, colours: Colours) -> String {
-        let (narrator, begins_late) = (self.narrator(), self.beginning.is_some());
+        let narrator = self.narrator();
+        let begins_late = self.beginning.is_some() || !self.initial_ids().contains(&run.initial);
         let script = Script::of((self.on_ids(), self), run, begins_late, &narrator.names);
         script.draw(narrator, width, colours)
     }

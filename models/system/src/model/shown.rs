@@ -15,6 +15,7 @@ use quorate_checker::words::words;
 use stateright::Model;
 
 use super::{Application, System, SystemState, journal};
+use crate::ids;
 use crate::ids::state::{Counters, cut_bits};
 use crate::processes::text::{ActionText, LinkText, Narrator, PendingText, Text};
 use crate::processes::{Action, Envelope};
@@ -119,6 +120,24 @@ impl<M: OfSystem> Shows<M> for Processes {
 
     fn intervention(&self, model: &M, action: &M::Action) -> Option<Intervention> {
         intervention(&model.system().narrator(), action.text())
+    }
+
+    fn is_disruptive(&self, model: &M, state: &M::State, action: &M::Action) -> bool {
+        let (system, state) = (model.system(), M::of_system(state));
+        match (action, system.id_of_action(*action)) {
+            (Action::Submit(to, request), _) => {
+                system.application.is_disruptive(&state.view, *to, request)
+            }
+            (_, ids::Action::Timeout(owner, timer)) => {
+                (system.on_ids()).is_premature(&system.ids_of(state), owner, timer)
+            }
+            _ => false,
+        }
+    }
+
+    fn limit(&self, model: &M, state: &M::State) -> Option<&'static str> {
+        let is_exhausted = (model.system().application).is_exhausted(&M::of_system(state).view);
+        is_exhausted.then_some("The clients have no new operation left.")
     }
 
     fn diagram(&self, model: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {

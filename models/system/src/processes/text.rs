@@ -262,7 +262,11 @@ impl Narrator<'_> {
         ];
         let budgets = budgets.into_iter().filter(|(_, _, most)| *most > 0);
         let mut facts: Vec<_> = budgets
-            .map(|(name, used, most)| (name, format!("{used} of {most}")))
+            .map(|(name, used, most)| match most {
+                Environment::UNLIMITED if used == most - 1 => (name, format!("{used} or more")),
+                Environment::UNLIMITED => (name, used.to_string()),
+                _ => (name, format!("{used} of {most}")),
+            })
             .collect();
         if counters.cut != 0 {
             facts.push(("partitioned", self.sides(cut_set(counters.cut))));

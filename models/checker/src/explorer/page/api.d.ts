@@ -35,13 +35,19 @@ type State = {
   next: Next[];
   /** The page adds this from `/api/scenes`. */
   scene?: Scene | null;
+  /** The limit of free play that the run has reached. */
+  limit?: string | null;
 };
 type Run = {
+  /** In free play, only a window of the states, which begins at `first`. */
   states: State[];
+  first?: number;
   cycle?: number;
   fairness?: { title: string; strength: string; kept: boolean; words: string }[];
   initial_states: number;
 };
+type RunWindow = { states: (State & Picture)[]; initial_states: number };
+type Played = { actions: number[]; halt: "violation" | "idle" | null };
 
 type Property = { name: string; title: string; kind: string; expected: boolean };
 type Mutant = { mutant: string; summary: string; breaks: string; breaks_title: string };
@@ -49,8 +55,13 @@ type Subject = {
   about: { model: string; instance: string; summary: string; mutant?: Mutant };
   claims: Property[];
 };
-type Parameter = { flag: string; help: string; value: Change["from"]; choices: string[] };
-type ModelParameters = { query: string; all: Parameter[] };
+type Parameter = { flag: string; group: string | null; help: string; value: Change["from"]; choices: string[] };
+type ModelParameters = {
+  query: string;
+  all: Parameter[];
+  offers_free_play: boolean;
+  free_play: { limits: string } | null;
+};
 
 type Verdict = { holds: boolean; vacuous: boolean; states: number; run?: string };
 type Search = {
@@ -69,12 +80,14 @@ type Tour = { title: string; stops: Stop[] };
 type ListedModel = {
   model: string;
   instances: { instance: string; summary: string }[];
+  sections: { headline: string[]; other: string[]; generated: string[] };
   mutants: Mutant[];
 };
 type Card = {
   model: string;
   heading: string;
   summary: string;
+  query: string;
   tours: { tour: string; title: string; stops: number }[];
 };
 type Front = { shows_cards: boolean; cards: Card[] };
@@ -83,11 +96,14 @@ type Point = [x: number, y: number];
 type GraphNode = {
   run: string;
   words: string[];
+  processes: Panel[];
+  messages: number | null;
   violates: number[];
   is_cut_off: boolean;
   centre: Point;
+  size: Point;
 };
-type GraphEdge = { from: number; to: number; actions: string[]; points: Point[] };
+type GraphEdge = { from: number; to: number; actions: string[]; points: Point[]; centre: Point; size: Point };
 type StateGraph = { is_complete: boolean; nodes: GraphNode[]; edges: GraphEdge[] };
 
 /** The responses that a page of a report contains. */

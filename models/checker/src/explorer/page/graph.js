@@ -1,59 +1,101 @@
-// The dialog with the graph of the instance's states. The server computes the layout.
+// The dialog with the graph of states, centred on the current one. The server computes the layout.
 
-import { $, count, fill, h, svg } from "./dom.js";
+import { $, count, fill, h, newTickets, svg } from "./dom.js";
+import { statusOf } from "./picture.js";
 import { ask, runUrl } from "./source.js";
-import { page, subscribe } from "./store.js";
+import { announce, page, subscribe } from "./store.js";
 
-const RADIUS = 14;
 const dialog = /** @type {HTMLDialogElement} */ ($("graph-dialog"));
+const requests = newTickets();
+
+/**
+ * @param {{ centre: Point, size: Point }} box
+ * @param {HTMLElement} label
+ */
+const placed = ({ centre: [x, y], size: [width, height] }, label) =>
+  svg("foreignObject", { x: x - width / 2, y: y - height / 2, width, height }, label);
 
 /** @param {GraphEdge} edge */
-function drawEdge({ points, actions }) {
+function drawEdge({ points }) {
   // Each inner point becomes the control point of a curve.
   const curves = points.slice(1, -1).map(([x, y], place) => {
     const [nextX, nextY] = points[place + 2];
     return `Q${x} ${y} ${(x + nextX) / 2} ${(y + nextY) / 2}`;
   });
   const d = `M${points[0]} ${curves.join(" ")} L${points.at(-1)}`;
-  return svg("path", { class: "edge", d, "marker-end": "url(#arrowhead)" }, svg("title", {}, actions.join("\n")));
+  return svg("path", { class: "edge", d, "marker-end": "url(#arrowhead)" });
+}
+
+/** @param {GraphEdge} edge */
+function drawAction(edge) {
+  const [first, ...others] = edge.actions;
+  const text = others.length ? `${first} (or ${others.length} more)` : first;
+  return placed(edge, h("div", { class: "action", title: edge.actions.join("\n") }, h("span", {}, text)));
+}
+
+/** @param {Panel} panel */
+function summaryOf(panel) {
+  const log = panel.facts.find(({ value }) => value.log)?.value.log;
+  const last = log ? log.snapshot + log.entries.length : 0;
+  const marks = last ? [`log ${last}`, ...(log?.marks ?? []).slice(0, 1).map(({ name, index }) => `${name} ${index}`)] : [];
+  return [statusOf(panel), ...marks].filter(Boolean).join(", ");
 }
 
 /**
  * @param {GraphNode} node
- * @param {number} number
- * @param {boolean} isCurrent
+ * @param {GraphNode} current
  */
-function drawNode({ run, words, violates, is_cut_off: isCutOff, centre: [x, y] }, number, isCurrent) {
+function drawNode(node, current) {
+  const { run, words, processes, messages, violates } = node;
   const violations = violates.map((place) => `violates: ${page.subject.claims[place].title}`);
-  const classes = ["node", violates.length && "bad", isCutOff && "cut-off"].filter(Boolean).join(" ");
-  return svg("a", { href: `#/steps/${run}`, class: classes, "aria-current": isCurrent && "true" },
-    svg("title", {}, [`state ${number}`, ...violations, ...words].join("\n")),
-    svg("circle", { cx: x, cy: y, r: RADIUS }),
-    svg("text", { x, y }, String(number)));
+  const classes = ["node", violates.length && "bad", node.is_cut_off && "cut-off"].filter(Boolean).join(" ");
+  const lines = processes.map((panel, place) => {
+    const differs = JSON.stringify(panel) !== JSON.stringify(current.processes[place]);
+    // A model without processes has one card, which has room for all its values.
+    const [name, text] = processes.length > 1 ? [`${panel.name} `, summaryOf(panel)] : ["", words[0]];
+    return h("div", { class: processes.length > 1 && "line" }, h("b", {}, name), differs ? h("mark", {}, text) : text);
+  });
+  const network = messages != null && `${messages} ${messages === 1 ? "message" : "messages"} in flight`;
+  const footer = violations[0] ?? [node === current && "current state", network].filter(Boolean).join(", ");
+  const attributes = { href: `#/steps/${run}`, class: classes, "aria-current": node === current && "true" };
+  return placed(node, h("a", { ...attributes, title: [...violations, ...words].join("\n") }, lines, h("div", { class: "line why" }, footer)));
 }
 
-/** @param {{ graph: StateGraph, current: number | null }} response */
+/** @param {{ graph: StateGraph, current: number }} response */
 function drawGraph({ graph: { nodes, edges, is_complete: isComplete }, current }) {
-  const points = [...nodes.map(({ centre }) => centre), ...edges.flatMap((edge) => edge.points)];
-  const [width, height] = [0, 1].map((axis) => Math.max(...points.map((point) => point[axis])) + 2 * RADIUS);
+  const boxes = [...nodes, ...edges, ...edges.flatMap(({ points }) => points.map((centre) => ({ centre, size: [2, 2] })))];
+  const [width, height] = [0, 1].map((axis) => Math.max(...boxes.map(({ centre, size }) => centre[axis] + size[axis] / 2)));
   const arrowhead = svg("marker", { id: "arrowhead", viewBox: "0 0 8 8", refX: 8, refY: 4, markerWidth: 6, markerHeight: 6, orient: "auto" },
     svg("path", { d: "M0 0L8 4L0 8z" }));
   const size = isComplete
     ? `All ${count(nodes.length)} reachable states.`
-    : `The first ${count(nodes.length)} states of a larger instance. A dashed state has transitions that are not shown. Lower the parameters to see a whole graph.`;
-  fill($("graph-size"), `${size} The current state is blue, and a state that violates an invariant is red. Click a state to open it.`);
+    : "The last steps of the run, the current state and its nearest successors. A dashed state has transitions that are not shown.";
+  fill($("graph-size"), `${size} Highlighted processes differ from the current state. Click a state to go there.`);
   fill($("graph"), svg("svg", { width, height, viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "States" },
-    arrowhead, edges.map(drawEdge), nodes.map((node, number) => drawNode(node, number, number === current))));
-  ($("graph").querySelector("[aria-current]") ?? $("graph").querySelector(".node"))?.scrollIntoView({ block: "center", inline: "center" });
+    arrowhead, edges.map(drawEdge), edges.map(drawAction), nodes.map((node) => drawNode(node, nodes[current]))));
+  const centre = /** @type {HTMLElement} */ ($("graph").querySelector("[aria-current]"));
+  centre.focus({ preventScroll: true });
+  const [outer, inner] = [$("graph").getBoundingClientRect(), centre.getBoundingClientRect()];
+  $("graph").scrollBy(inner.x + inner.width / 2 - outer.x - outer.width / 2, inner.y + inner.height / 2 - outer.y - outer.height / 2);
 }
 
-async function openGraph() {
+async function showGraph() {
+  if (!dialog.open) return;
+  const [isLatest, run] = [requests(), { numbers: page.numbers.slice(0, page.at + 1), cycle: null }];
+  await ask(runUrl("graph", page.selection ?? "", run)).then(
+    (response) => isLatest() && drawGraph(response),
+    (error) => fill($("graph"), error.message));
+}
+
+function openGraph() {
+  announce("user");
   fill($("graph-size"), "Laying out the states.");
   fill($("graph"), h("progress", { "aria-label": "laying out" }));
   dialog.showModal();
-  const run = { numbers: page.numbers.slice(0, page.at + 1), cycle: null };
-  await ask(runUrl("graph", page.selection ?? "", run)).then(drawGraph, (error) => fill($("graph"), error.message));
+  showGraph();
 }
 
 $("show-graph").onclick = openGraph;
-subscribe("user", () => dialog.close());
+subscribe("step", showGraph);
+subscribe("subject", () => dialog.close());
+subscribe("front", () => dialog.close());

@@ -2,14 +2,17 @@
 
 import { $, attempt, fill, h } from "./dom.js";
 import { visit } from "./navigation.js";
-import { ask, recording, runUrl } from "./source.js";
-import { page, subscribe } from "./store.js";
+import { apiUrl, ask, recording, runUrl } from "./source.js";
+import { isFree, page, subscribe } from "./store.js";
 
 const modelChoice = /** @type {HTMLSelectElement} */ ($("model"));
 const subjectChoice = /** @type {HTMLSelectElement} */ ($("subject"));
 
-/** @type {Promise<ListedModel[]> | undefined} */
-let catalogue;
+/** An ITF trace has every state in full, so that of a longer run of free play would be huge. */
+const ITF_STEPS_MAX = 1000;
+
+/** @type {Card[]} */
+let cards = [];
 
 /**
  * @param {string} value
@@ -19,28 +22,41 @@ let catalogue;
 const option = (value, text, selected) => h("option", { value, selected }, text);
 
 async function showChoices() {
-  /** @type {ListedModel[]} */
-  const models = await (catalogue ??= ask("/api/models"));
-  const { model, instance, mutant } = page.subject.about;
-  const listed = models.find((it) => it.model === model);
-  const { instances = [], mutants = [] } = listed ?? {};
-  fill(modelChoice, !listed && option("", model, true), models.map((it) => option(it.model, it.model, it === listed)));
-  const isListed = mutant || instances.some((it) => it.instance === instance);
+  const { about } = page.subject;
+  const { model, instance, mutant } = about;
+  if (!cards.length) ({ cards } = await ask("/api/front"));
+  const isKnown = cards.some((it) => it.model === model);
+  /** @type {(ListedModel | undefined)[]} */
+  const [listed] = isKnown ? await ask(apiUrl("models", "", { model })) : [];
+  if (about !== page.subject.about) return;
+  const { instances = [], mutants = [], sections = { headline: [], other: [], generated: [] } } = listed ?? {};
+  fill(modelChoice, !isKnown && option("", model, true), cards.map((it) => option(it.model, it.model, it.model === model)));
+  const summaries = new Map(instances.map((it) => [it.instance, it.summary]));
+  /** @param {string} name */
+  const instanceOption = (name) => option(`instance=${encodeURIComponent(name)}`, `${name}: ${summaries.get(name)}`, !mutant && name === instance);
+  /**
+   * @param {string} label
+   * @param {HTMLElement[]} options
+   */
+  const group = (label, options) => options.length > 0 && h("optgroup", { label }, options);
+  const others = sections.other.map(instanceOption);
+  const hasHeadlines = sections.headline.length > 0;
   fill(subjectChoice,
-    h("optgroup", { label: "instances" },
-      !isListed && option("", instance, true),
-      instances.map((it) => option(`instance=${encodeURIComponent(it.instance)}`, `${it.instance}: ${it.summary}`, !mutant && it.instance === instance))),
-    h("optgroup", { label: "mutants" },
-      mutants.map((it) => option(`mutant=${encodeURIComponent(it.mutant)}`, `${it.mutant}: ${it.summary}`, it.mutant === mutant?.mutant))));
+    !mutant && !summaries.has(instance) && option("", instance, true),
+    hasHeadlines ? group("headline instances", sections.headline.map(instanceOption)) : group("instances", others),
+    group("mutants", mutants.map((it) => option(`mutant=${encodeURIComponent(it.mutant)}`, `${it.mutant}: ${it.summary}`, it.mutant === mutant?.mutant))),
+    hasHeadlines && group("other instances", others),
+    group("generated instances", sections.generated.map(instanceOption)));
 }
 
 function showSubject() {
   const { model, instance, summary, mutant } = page.subject.about;
-  const name = `${model}, ${mutant ? `mutant ${mutant.mutant}` : instance}`;
+  const name = `${model}, ${mutant ? `mutant ${mutant.mutant}` : instance}${isFree() ? ", free play" : ""}`;
   document.title = `${name} – Explorer`;
   fill($("name"), name);
   // The name lists any changed parameters, and the summary may then be false.
-  fill($("about"), mutant ? `Bug: ${mutant.summary}. Instance: ${instance}.` : !instance.includes("=") && summary);
+  const isChanged = instance.includes("=") || isFree();
+  fill($("about"), mutant ? `Bug: ${mutant.summary}. Instance: ${instance}.` : !isChanged && summary);
   if (!recording) attempt(showChoices)();
 }
 
@@ -48,13 +64,18 @@ function showLinks() {
   const selection = page.selection ?? "";
   $("stateright").setAttribute("href", `/stateright/?${selection}#/steps/${page.numbers.join("/")}`);
   $("itf").setAttribute("href", runUrl("itf", selection, page));
+  $("itf").hidden = isFree() && page.numbers.length > ITF_STEPS_MAX + 1;
 }
 
 if (recording) {
   fill($("brand"), "Back to the report");
   $("brand").setAttribute("href", recording.back);
 }
-modelChoice.onchange = () => modelChoice.value && visit(`?model=${encodeURIComponent(modelChoice.value)}`);
-subjectChoice.onchange = () => subjectChoice.value && visit(`?model=${encodeURIComponent(page.subject.about.model)}&${subjectChoice.value}`);
+modelChoice.onchange = () => {
+  const card = cards.find(({ model }) => model === modelChoice.value);
+  if (card) visit(isFree() ? `?${card.query}` : `?model=${encodeURIComponent(card.model)}`);
+};
+subjectChoice.onchange = () => subjectChoice.value
+  && visit(`?model=${encodeURIComponent(page.subject.about.model)}&${subjectChoice.value}${isFree() ? "&play=free" : ""}`);
 subscribe("subject", showSubject);
 subscribe("run", showLinks);

@@ -5,7 +5,7 @@ import { ask } from "./source.js";
 import { subscribe } from "./store.js";
 
 /**
- * @param {Record<string, string>} query
+ * @param {string | Record<string, string>} query
  * @param {string} heading
  * @param {string} text
  */
@@ -19,7 +19,8 @@ async function showFront() {
   document.title = "Explorer";
   fill($("tour-cards"), tours);
   // A summary says more than a bare name such as "t-connected".
-  fill($("model-cards"), cards.map(({ model, heading, summary }) => (heading === model ? card({ model }, summary, `model ${model}`) : card({ model }, heading, summary))));
+  fill($("model-cards"), cards.map(({ model, heading, summary, query }) => (heading === model ? card(query, summary, `model ${model}`) : card(query, heading, summary))));
+  $("free-play-note").hidden = !cards.some(({ query }) => new URLSearchParams(query).has("play"));
   $("tours").hidden = !tours.length;
 }
 

@@ -1,7 +1,7 @@
 // Replicated logs as one table: a row for each process, and a column for each index.
 
 import { $, fill, h } from "./dom.js";
-import { currentState, previousState, subscribe } from "./store.js";
+import { currentState, isFree, previousState, subscribe } from "./store.js";
 
 const TERM_COLOURS = 6;
 
@@ -78,6 +78,7 @@ function showLogs() {
     })));
   const caption = h("caption", {}, "A thick border marks a committed entry, and a dashed border an entry that is not on disk.");
   fill($("logs"), h("table", {}, caption, h("thead", {}, head), h("tbody", {}, body)));
+  if (isFree()) $("logs").scrollLeft = $("logs").scrollWidth;
 }
 
 subscribe("step", showLogs);

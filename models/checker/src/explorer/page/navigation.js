@@ -26,11 +26,11 @@ export async function load() {
   }
 }
 
-/** An instance, a mutant or a parameter without a model refers to the model on the command line. */
+/** An instance, a mutant, a parameter or free play without a model refers to the model on the command line. */
 async function completeQuery() {
   const given = new URLSearchParams(location.search);
   const isNamed = given.has("instance") || given.has("mutant");
-  if (given.has("model") || !(isNamed || [...given.keys()].some((key) => key.startsWith("--")))) return;
+  if (given.has("model") || !(isNamed || [...given.keys()].some((key) => key.startsWith("--") || key === "play"))) return;
   const first = new URLSearchParams((await ask("/api/parameters"))?.query);
   const query = new URLSearchParams([...first].filter(([key]) => key === "model" || !isNamed));
   for (const [key, value] of given) query.set(key, value);
@@ -61,11 +61,12 @@ async function prepare() {
   if (numbers.some(Number.isNaN)) throw new Error(`Invalid run “${location.hash}”: expected numbers such as #/steps/0/3/1.`);
   // Without a run, the subject opens again, so that a mutant goes to its counterexample.
   const opened = selection === page.selection && location.hash ? null : await fetchSubject(selection);
-  const run = await fetchRun(selection, { numbers, cycle });
+  const shown = Math.min(at ?? Infinity, numbers.length - 1);
+  const shared = selection === page.selection ? [...numbers, NaN].findIndex((number, step) => number !== page.numbers[step]) : 0;
+  const run = await fetchRun(selection, { numbers, cycle }, shown, page.run.states.slice(0, shared));
   return () => {
-    Object.assign(page, { selection, query, tour, run, numbers, cycle, bounds: null });
+    Object.assign(page, { selection, query, tour, run, numbers, cycle, at: shown, bounds: null });
     document.body.dataset.view = "model";
-    page.at = Math.min(at ?? Infinity, lastStep());
     if (opened) {
       [page.subject, page.parameters, page.search] = opened;
       announce("subject");
@@ -92,12 +93,30 @@ export function visit(target) {
  */
 export function showStep(at) {
   if (!isOpen()) return;
-  page.at = Math.max(0, Math.min(at, lastStep()));
-  page.bounds = null;
+  const step = Math.max(0, Math.min(at, lastStep()));
+  history.replaceState(null, "", addressOf(fragmentOf(page, step)));
+  const { states } = page.run;
+  if (!states[step] || (step > 0 && !states[step - 1])) return load();
+  Object.assign(page, { at: step, bounds: null });
   // The latest input wins, so a load that is under way is abandoned.
   loads();
   complain(null);
-  history.replaceState(null, "", addressOf(fragmentOf(page, page.at)));
+  announce("step");
+}
+
+/**
+ * Appends actions to the run, and shows its new end.
+ * @param {number[]} actions
+ * @param {() => boolean} isWanted Asked when the states have arrived.
+ */
+export async function extend(actions, isWanted) {
+  const [isLatest, longer] = [loads(), { numbers: [...page.numbers, ...actions], cycle: null }];
+  const at = longer.numbers.length - 1;
+  const run = await fetchRun(page.selection ?? "", longer, at, page.run.states);
+  if (!isLatest() || !isWanted()) return;
+  Object.assign(page, longer, { run, at, bounds: null });
+  history.replaceState(null, "", addressOf(fragmentOf(page)));
+  announce("run");
   announce("step");
 }
 

@@ -2,7 +2,20 @@
 
 import { $, fill, h, refill } from "./dom.js";
 import { marked } from "./logs.js";
-import { currentState, previousState, subscribe } from "./store.js";
+import { currentState, isFree, previousState, subscribe } from "./store.js";
+
+/** Histories grow with a run of free play, so it shows only their last lines and characters. */
+const [LINES_MAX, CHARACTERS_MAX] = [5, 90];
+
+/**
+ * @param {boolean} isNew
+ * @param {string} text
+ */
+function shortened(isNew, text) {
+  if (!isFree() || text.length <= CHARACTERS_MAX) return marked(isNew, text);
+  const [start, end] = [text.split(" ", 1)[0].slice(0, 20), text.slice(-CHARACTERS_MAX / 2).replace(/^\S*\s/, "")];
+  return h("span", { title: text }, marked(isNew, `${start} … ${end}`));
+}
 
 /**
  * @param {Tree} tree
@@ -26,8 +39,14 @@ function showTree(tree, old) {
  * @param {Value | null} old
  */
 function showValue({ words, lines, tree }, old) {
-  if (words != null) return [marked(old != null && old.words !== words, words)];
-  if (lines) return lines.map((line) => h("p", {}, marked(old != null && !old.lines?.includes(line), line)));
+  if (words != null) return [shortened(old != null && old.words !== words, words)];
+  if (lines) {
+    const omitted = isFree() ? lines.slice(0, -LINES_MAX) : [];
+    return [
+      omitted.length > 0 && h("p", { class: "why", title: omitted.join("\n") }, `${omitted.length} more …`),
+      ...lines.slice(omitted.length).map((line) => h("p", {}, shortened(old != null && !old.lines?.includes(line), line))),
+    ];
+  }
   return showTree(tree ?? "", old && (old.tree ?? ""));
 }
 

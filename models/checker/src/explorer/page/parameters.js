@@ -3,7 +3,7 @@
 import { $, fill, h } from "./dom.js";
 import { visit } from "./navigation.js";
 import { apiUrl, ask } from "./source.js";
-import { page, subscribe } from "./store.js";
+import { announce, page, subscribe } from "./store.js";
 
 const dialog = /** @type {HTMLDialogElement} */ ($("parameters-dialog"));
 const form = /** @type {HTMLFormElement} */ ($("parameters-form"));
@@ -18,8 +18,23 @@ function field({ flag, help, value, choices }) {
   return h("div", {}, h("label", { for: attributes.id }, flag.slice(2)), input, h("p", { id: `help${flag}`, class: "why" }, help));
 }
 
+/** The first group is open, and so is each group with a parameter that the URL changes. */
+function groups() {
+  const [all, query] = [page.parameters?.all ?? [], new URLSearchParams(page.parameters?.query)];
+  const names = [...new Set(all.map(({ group }) => group))];
+  return names.map((name, place) => {
+    const members = all.filter(({ group }) => group === name);
+    const fields = h("div", { class: "fields" }, members.map(field));
+    if (names.length === 1) return fields;
+    const open = place === 0 || members.some(({ flag }) => query.has(flag));
+    const summary = h("summary", {}, h("b", {}, name ?? "Other parameters"), " ", h("span", { class: "why" }, members.map(({ flag }) => flag.slice(2)).join(", ")));
+    return h("details", { open }, summary, fields);
+  });
+}
+
 function openParameters() {
-  fill($("parameters"), page.parameters?.all.map(field));
+  announce("user");
+  fill($("parameters"), groups());
   fill($("parameters-error"));
   dialog.showModal();
 }

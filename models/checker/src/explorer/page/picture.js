@@ -24,7 +24,7 @@ function roleOf(panel) {
 }
 
 /** @param {Panel} panel The role and the term, or else the first facts. */
-function statusOf(panel) {
+export function statusOf(panel) {
   if (panel.down) return "down";
   const term = panel.facts.find(({ name }) => name === "currentTerm");
   if (term) return `${roleOf(panel)}, term ${headline(term)}`;

@@ -1,36 +1,24 @@
-// The Play button. It replays the run, and at the end of the run it takes random fair steps.
+// The Play button. It replays the run, and at the end of the run the server takes random steps.
 
-import { $, fill } from "./dom.js";
-import { addressOf, continued, load, requestBounds, showStep } from "./navigation.js";
-import { recording } from "./source.js";
-import { announce, currentState, lastStep, page, previousState, subscribe } from "./store.js";
+import { $, complain, count, fill, h, newTickets } from "./dom.js";
+import { extend, requestBounds, showStep } from "./navigation.js";
+import { ask, recording, runUrl } from "./source.js";
+import { announce, isFree, lastStep, page, subscribe } from "./store.js";
 
-const STEP_MILLISECONDS = 800;
-/** Each step fetches the whole run, so a run must not grow without limit. */
+/** A higher speed takes several steps per frame. Browsers limit how often the URL may change. */
+const FRAMES_PER_SECOND = 8;
+/** Each step of a bounded instance fetches the whole run. */
 const STEPS_MAX = 300;
-/** Timers have a low weight, so that an election usually ends before the next one starts. */
-const WEIGHTS = { delivery: 12, flush: 12, other: 4, request: 4, fault: 2, timer: 0.5 };
+/** The URL holds the run, and the server keeps its states. */
+export const FREE_STEPS_MAX = 10000;
 
-let timer = 0;
+const speed = /** @type {HTMLSelectElement} */ ($("speed"));
+const faults = /** @type {HTMLInputElement} */ ($("faults"));
+const plays = newTickets();
 
-/**
- * Any action but a new fault may be chosen, so none is postponed forever.
- * @param {Next[]} actions
- */
-function randomAction(actions) {
-  /** @param {Next} next */
-  const isRepair = ({ intervention }) => !intervention || ["recover", "heal"].includes(intervention.type);
-  const fair = actions.filter((next) => next.number != null && (next.kind !== "fault" || isRepair(next)));
-  let rest = Math.random() * fair.reduce((sum, next) => sum + WEIGHTS[next.kind], 0);
-  return fair.find((next) => (rest -= WEIGHTS[next.kind]) < 0)?.number;
-}
-
-/** @param {State | null} state */
-const violations = (state) => state?.claims.filter(({ standing }) => standing === "violated").length ?? 0;
-
-/** @param {string} why */
-function pause(why = "") {
-  clearTimeout(timer);
+/** @param {...import("./dom.js").Child} why */
+function pause(...why) {
+  plays();
   fill($("paused"), why);
   fill($("play"), "play");
   if (!page.isPlaying) return;
@@ -38,23 +26,45 @@ function pause(why = "") {
   requestBounds();
 }
 
+/**
+ * Pauses at the end of what Play can do, with a link to a way forward.
+ * @param {string} why
+ */
+function finish(why) {
+  const { parameters } = page;
+  pause(`${why} `, parameters?.offers_free_play && !isFree()
+    ? h("a", { href: `?${parameters.query}&play=free` }, "Lift the bounds in free play.")
+    : h("a", { href: `#/steps/${page.numbers[0]}` }, "Start a new run."));
+}
+
+/**
+ * @param {number} steps
+ * @param {() => boolean} isPlaying
+ */
+async function takeRandomSteps(steps, isPlaying) {
+  const most = isFree() ? FREE_STEPS_MAX : STEPS_MAX;
+  if (page.at >= most) return finish(`Play has reached its limit of ${count(most)} steps.`);
+  const query = `${page.selection}&steps=${Math.min(steps, most - page.at)}&faults=${faults.checked}`;
+  /** @type {Played} */
+  const { actions, halt } = await ask(runUrl("play", query, page));
+  if (actions.length && isPlaying()) await extend(actions, isPlaying);
+  if (!halt || !isPlaying()) return;
+  if (halt === "violation") return pause("A property is violated.");
+  finish(isFree() ? "The protocol has no work left." : "No fair action is enabled in this instance.");
+}
+
 /** @param {boolean} isReplay */
-async function step(isReplay) {
-  const loops = page.cycle != null && page.cycle < lastStep();
-  if (page.at < lastStep()) showStep(page.at + 1);
-  else if (loops) showStep((page.cycle ?? 0) + 1);
-  else if (isReplay) return pause();
-  else if (page.at >= STEPS_MAX) return pause(`Play stops after ${STEPS_MAX} steps.`);
-  else {
-    const [number, before] = [randomAction(currentState().next), page.at];
-    if (number == null) return pause("No fair action is enabled.");
-    history.replaceState(null, "", addressOf(continued(number)));
-    await load();
-    if (page.at === before) return pause();
-    if (violations(currentState()) > violations(previousState())) return pause("A property is violated.");
+async function play(isReplay) {
+  const isPlaying = plays();
+  while (isPlaying()) {
+    const steps = Math.ceil(Number(speed.value) / FRAMES_PER_SECOND);
+    const frame = new Promise((resolve) => setTimeout(resolve, (1000 * steps) / Number(speed.value)));
+    if (page.at < lastStep()) await showStep(page.at + steps);
+    else if (page.cycle != null && page.cycle < lastStep()) await showStep(page.cycle + 1);
+    else if (isReplay) pause();
+    else await takeRandomSteps(steps, isPlaying);
+    await frame;
   }
-  clearTimeout(timer);
-  if (page.isPlaying) timer = setTimeout(step, STEP_MILLISECONDS, isReplay);
 }
 
 export function togglePlay() {
@@ -65,10 +75,17 @@ export function togglePlay() {
   // The back button returns to the run without the random steps.
   if (!isReplay) history.pushState(null, "", location.href);
   page.isPlaying = true;
-  fill($("paused"));
   fill($("play"), "pause");
-  step(isReplay);
+  play(isReplay).catch((error) => {
+    pause();
+    complain(error);
+  });
 }
 
 $("play").onclick = togglePlay;
+if (recording) $("play").title = "Replay the run (space)";
+// A step would replace the button under the pointer before the click ends.
+for (const id of ["cluster", "next"]) $(id).addEventListener("pointerdown", () => page.isPlaying && pause());
 subscribe("user", () => pause());
+// Most planted bugs need a fault or a false timeout to do harm.
+subscribe("subject", () => (faults.checked = page.subject.about.mutant != null));

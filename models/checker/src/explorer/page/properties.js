@@ -86,8 +86,10 @@ function showProperties() {
   const places = [...page.subject.claims.keys()];
   /** @param {number} place */
   const rank = (place) => ["violated", "refuted", "undecided", standingOf(place)].indexOf(standingOf(place));
+  /** @param {number} place */
+  const surprise = (place) => (place === mutantProperty() ? 2 : Number(shouldHold(place)));
   refill($("claims"), places.toSorted((one, other) => rank(one) - rank(other)).map(propertyItem));
-  const [first, ...others] = places.filter((place) => standingOf(place) === "violated");
+  const [first, ...others] = places.filter((place) => standingOf(place) === "violated").sort((one, other) => surprise(other) - surprise(one));
   const more = others.length > 0 && ` (and ${others.length} more)`;
   fill($("violated"), first != null && [h("strong", {}, `${violation(first)}: `), page.subject.claims[first].title, more]);
   showExamples();

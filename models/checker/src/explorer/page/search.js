@@ -85,7 +85,7 @@ function mutantFinding(search) {
 
 function showSearch() {
   const { search } = page;
-  if (!search) return fill($("search"));
+  if (!search) return [$("search"), $("finding")].forEach((part) => fill(part));
   const outcome = search.exhausted ? "visited every state" : search.stopped && `stopped ${search.stopped}`;
   const check = h("button", { "data-key": "check", onclick: attempt(() => find(null)) }, "check all properties");
   refill($("search"), search.running ? progress(search) : [outcome && `The search ${outcome}: ${size(search)}. `, check]);
@@ -96,7 +96,7 @@ function showSearch() {
 function resume() {
   const [{ search }, place] = [page, mutantProperty()];
   followed = null;
-  if (!search) return;
+  if (!search) return watches();
   const wantsRun = place >= 0 && !location.hash;
   if (wantsRun) followed = place;
   return wantsRun && !search.verdicts[place] ? find(place) : watch(Promise.resolve(search));

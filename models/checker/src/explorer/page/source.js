@@ -4,6 +4,12 @@ import { selectionOf, writeRun } from "./address.js";
 
 /** @typedef {import("./address.js").RunNumbers} RunNumbers */
 
+/** In free play, the page holds this many states before and after the current one. */
+const WINDOW = { before: 20, after: 10 };
+
+/** @param {string} selection */
+const selectsFreePlay = (selection) => new URLSearchParams(selection).has("play");
+
 /** @type {Recording | null} */
 export const recording = JSON.parse(document.getElementById("recording")?.textContent ?? "null");
 
@@ -55,14 +61,40 @@ export async function fetchSubject(selection) {
   if (recording) return [recorded(selection).subject, null, null];
   /** @param {string} route */
   const get = (route) => ask(apiUrl(route, selection));
-  return Promise.all([get("subject"), get("parameters"), get("search")]);
+  return Promise.all([get("subject"), get("parameters"), selectsFreePlay(selection) ? null : get("search")]);
+}
+
+/**
+ * The states of a run of free play around a step. The others are holes in the array.
+ * @param {string} selection
+ * @param {number[]} numbers
+ * @param {number} at
+ * @param {State[]} known
+ * @returns {Promise<Run>}
+ */
+async function fetchWindow(selection, numbers, at, known) {
+  const [first, last] = [Math.max(0, at - WINDOW.before), Math.min(at + WINDOW.after, numbers.length - 1)];
+  /** @type {State[]} */
+  const states = [];
+  let from = first;
+  for (; from < last && known[from]; from++) states[from] = known[from];
+  /** @type {RunWindow} */
+  const rest = await ask(runUrl("window", `${selection}&from=${from}`, { numbers: numbers.slice(0, last + 1), cycle: null }));
+  for (const state of rest.states) {
+    state.next.forEach((next, place) => (next.intervention = state.interventions[place]));
+    states[from++] = state;
+  }
+  return { states, first, initial_states: rest.initial_states };
 }
 
 /**
  * @param {string} selection
  * @param {RunNumbers} numbers
+ * @param {number} shown The step whose state the page needs.
+ * @param {State[]} known States of this run that the page already has.
  */
-export async function fetchRun(selection, numbers) {
+export async function fetchRun(selection, numbers, shown, known) {
+  if (!recording && selectsFreePlay(selection)) return fetchWindow(selection, numbers.numbers, shown, known);
   /** @type {[Run, Picture[]]} */
   const [run, pictures] = recording
     ? [recorded(selection, numbers).run, recorded(selection, numbers).scenes]

@@ -50,11 +50,18 @@ function fairnessNote(loops) {
 }
 
 function showSteps() {
-  const items = page.run.states.map(stepItem);
+  const { states, first = 0 } = page.run;
+  const items = states.map(stepItem).slice(first);
   const cycle = items.splice((page.run.cycle ?? lastStep()) + 1);
   const bracket = cycle.length > 0
     && h("li", { class: "cycle" }, h("p", {}, "these steps repeat forever"), h("ol", { class: "steps" }, cycle));
-  refill($("steps"), initialStates(), h("ol", { class: "steps" }, items, bracket), fairnessNote(cycle.length > 0));
+  /**
+   * @param {string} label
+   * @param {number} at
+   */
+  const more = (label, at) => at >= 0 && at <= lastStep() && h("button", { "data-key": label, onclick: () => move(at) }, label);
+  refill($("steps"), initialStates(), more("earlier steps", first - 1), h("ol", { class: "steps" }, items, bracket),
+    more("later steps", states.length), fairnessNote(cycle.length > 0));
 }
 
 function showCurrentStep() {

@@ -1,11 +1,13 @@
 //! The instance of a combination, and its check.
 
+use serde_json::Value;
+
 use super::array::{Array, Row};
 use super::{Combination, Declaration};
 use crate::families::check::AnyModel;
 use crate::families::entry::Entry;
 use crate::reports::exhibit::ShownClaim;
-use crate::reports::listed::{Named, UsageError};
+use crate::reports::listed::{InstanceSummary, Named, UsageError};
 use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
 use crate::search::Settings;
 use crate::search::together::Sign;
@@ -36,9 +38,18 @@ impl Generated {
         declaration: &Declaration,
         combination: Combination,
     ) -> Result<(Self, Box<dyn AnyModel>), UsageError> {
-        let with = |uses_symmetry| {
+        Self::built(declaration, combination, |flags| entry.model_with(flags))
+    }
+
+    /// Like [`Generated::new`], with the result of `build` for the instance's flags.
+    fn built<T>(
+        declaration: &Declaration,
+        combination: Combination,
+        mut build: impl FnMut(&str) -> Result<T, UsageError>,
+    ) -> Result<(Self, T), UsageError> {
+        let mut with = |uses_symmetry| {
             let flags = declaration.flags(combination, uses_symmetry)?;
-            let model = entry.model_with(&flags)?;
+            let model = build(&flags)?;
             let generated = Self {
                 name: "",
                 summary: "",
@@ -55,16 +66,28 @@ impl Generated {
         }
     }
 
-    /// The generated instances of the default run.
+    /// The generated instances of the default run. `parameters` parses and validates flags.
     ///
     /// # Panics
     ///
     /// If one is invalid, because the array is a part of the program.
-    pub fn by_default(entry: &dyn Entry) -> Vec<Self> {
+    pub fn by_default(
+        entry: &dyn Entry,
+        parameters: &mut dyn FnMut(&str) -> Result<Value, UsageError>,
+    ) -> Vec<InstanceSummary> {
         let (declaration, array) = declared(entry);
         let rows = array.rows.iter().map(|row| {
-            let generated = Self::listed(entry, &declaration, row);
-            generated.unwrap_or_else(|error| panic!("{} {}: {error}", entry.name(), row.name))
+            let (generated, parameters) =
+                Self::built(&declaration, row.combination, &mut *parameters)
+                    .unwrap_or_else(|error| panic!("{} {}: {error}", entry.name(), row.name));
+            InstanceSummary {
+                model: entry.name(),
+                instance: row.name,
+                summary: row.summary,
+                flags: generated.flags,
+                by_default: true,
+                parameters,
+            }
         });
         rows.collect()
     }

@@ -46,6 +46,17 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         None
     }
 
+    /// Whether an action would not occur in a healthy system: a false timeout, say, or a request to
+    /// abort. The Explorer's Play button avoids such actions unless it injects faults.
+    fn is_disruptive(&self, _model: &M, _state: &M::State, _action: &M::Action) -> bool {
+        false
+    }
+
+    /// A sentence that names the limit of free play that a state has reached, if any.
+    fn limit(&self, _model: &M, _state: &M::State) -> Option<&'static str> {
+        None
+    }
+
     /// A sequence diagram of a run, as SVG, about as wide as given, in pixels.
     fn diagram(&self, _model: &M, _run: &Run<M>, _width: u16, _colours: Colours) -> Option<String> {
         None

@@ -10,7 +10,7 @@ use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Id, Lossy
 use stateright::{Model, Path};
 
 use super::actor::ActorTimer;
-use crate::environment::{Campaigns, Disk, NetworkKind};
+use crate::environment::{Campaigns, Disk, Environment, NetworkKind};
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System, SystemState};
 use crate::processes::{Action, Envelope, Process};
@@ -157,7 +157,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 }
             }
             Action::Crash(id, lost) => {
-                history.crashes += 1;
+                Environment::count(&mut history.crashes);
                 lost.iter()
                     .for_each(|lost| network::lose(&mut next.network, Sent(*lost)));
                 let disk = next.actor_storages[id.index()].as_deref();
@@ -165,9 +165,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 Arc::make_mut(&mut next.actor_states[id.index()]).process =
                     system.intern_process(down);
             }
-            Action::Drop(_) => history.drops += 1,
+            Action::Drop(_) => Environment::count(&mut history.drops),
             Action::Partition(cut) => {
-                history.partitions += 1;
+                Environment::count(&mut history.partitions);
                 history.cut = cut;
             }
             Action::Heal | Action::Stabilise => {

@@ -1,0 +1,39 @@
+//! The help of a model's command: its headline instances, and its parameters in groups.
+
+use clap::Command;
+use itertools::Itertools;
+
+use crate::families::entry::Entry;
+
+/// Clap's own template, with the text of `before_help` after the usage.
+const TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}\n\n{before-help}{all-args}";
+
+/// A model's command, with a flag for each parameter.
+pub fn with_parameters(entry: &dyn Entry) -> Command {
+    let (name, presentation) = (entry.name(), entry.presentation());
+    let ungrouped = match presentation.parameter_groups.is_empty() {
+        true => "Parameters (these override the instance's)",
+        false => "Other parameters",
+    };
+    let command = entry.flags(Command::new(name).next_help_heading(ungrouped));
+    let mut command = command.next_help_heading(None);
+    if !presentation.parameter_groups.is_empty() {
+        let flags = command.get_arguments();
+        let flags = flags.filter_map(|flag| Some((flag.get_id().clone(), flag.get_long()?)));
+        let flags = flags.sorted_by_cached_key(|(_, long)| presentation.rank_of_parameter(long));
+        let flags = flags.map(|(id, long)| (id, presentation.group_of_parameter(long)));
+        // Clap orders the headings by their first flags, and `mut_arg` moves a flag to the end.
+        for (order, (id, group)) in flags.collect_vec().into_iter().enumerate() {
+            let heading = group.unwrap_or(ungrouped);
+            command = command.mut_arg(id, |flag| flag.help_heading(heading).display_order(order));
+        }
+    }
+    if presentation.headline_instances.is_empty() {
+        return command;
+    }
+    command.help_template(TEMPLATE).before_help(format!(
+        "Headline instances: {}.\n\n`list {name}` describes the instances. Choose one with \
+         --instance, and override its parameters with the flags below.",
+        presentation.headline_instances.join(", ")
+    ))
+}

@@ -1,0 +1,114 @@
+//! Free play: a model whose bounds are lifted, and whose runs are shown a few states at a time.
+//!
+//! It is the checker's own model with other parameters, which [`FreePlay`] gives.
+
+use itertools::Itertools;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::families::entry::Entry;
+use crate::families::selection::Selection;
+use crate::properties::validate::steps;
+use crate::properties::{Condition, Run};
+use crate::reports::claims::along;
+use crate::reports::exhibit::{Exhibit, Next, ShownState};
+use crate::reports::listed::UsageError;
+use crate::reports::opened::Opened;
+use crate::reports::presentation::FreePlay;
+use crate::reports::shown::{ActionKind, Intervention, Scene};
+use crate::search::erased::ErasedModel;
+
+/// The part of a URL's query that selects free play.
+pub const QUERY: &str = "play=free";
+
+/// The settings of a model that is open for free play.
+pub struct Free {
+    /// The user's selection, with the flags of free play.
+    pub selection: Selection,
+    pub play: FreePlay,
+}
+
+impl Free {
+    /// Opens a selection for free play. The model keeps only its safety properties.
+    pub fn open(entry: &dyn Entry, chosen: &Selection) -> Result<(Opened, Self), UsageError> {
+        let missing = || UsageError(format!("{} has no free play", entry.name()));
+        let declared = entry.presentation().free_play.ok_or_else(missing)?;
+        // The user's flags may be valid only together with those of free play.
+        let plain = Selection {
+            flags: Vec::new(),
+            ..chosen.clone()
+        };
+        let about = plain.open(entry)?.about;
+        let parameters = entry.parameters(plain.subject(), &plain.matches(entry)?);
+        let mut parameters = parameters.filter(Value::is_object).ok_or_else(missing)?;
+        for (flag, value) in &chosen.flags {
+            parameters[flag.trim_start_matches('-').replace('-', "_")] =
+                serde_json::from_str(value).unwrap_or_else(|_| value.as_str().into());
+        }
+        let play = declared(&about, &parameters);
+        let is_given = |flag: &str| chosen.flags.iter().any(|(given, _)| given == flag);
+        let defaults = pairs(&play.defaults).filter(|(flag, _)| !is_given(flag));
+        let flags = defaults.chain(pairs(&play.fixed));
+        let selection = flags.fold(chosen.clone(), |it, (flag, value)| it.with(flag, value));
+        let mut exhibit = selection.open(entry)?.exhibit;
+        (exhibit.claimed.properties)
+            .retain(|it| matches!(it.condition, Condition::Always(_) | Condition::EveryStep(_)));
+        Ok((Opened { about, exhibit }, Self { selection, play }))
+    }
+
+    /// Whether the user cannot change this flag.
+    pub fn fixes(&self, flag: &str) -> bool {
+        pairs(&self.play.fixed).any(|(fixed, _)| fixed == flag)
+    }
+}
+
+fn pairs(flags: &str) -> impl Iterator<Item = (&str, &str)> {
+    flags.split_whitespace().tuples()
+}
+
+/// A state with its picture, in the response of `/api/window`.
+#[derive(Serialize)]
+pub struct WindowState {
+    #[serde(flatten)]
+    state: ShownState,
+    scene: Option<Scene>,
+    /// One for each of the next actions.
+    interventions: Vec<Option<Intervention>>,
+    /// The limit of the model that the run has reached.
+    limit: Option<&'static str>,
+}
+
+impl Exhibit {
+    /// The states of a part of a run, except for the first `skipped`.
+    pub(super) fn window(&self, part: &Run<ErasedModel>, skipped: usize) -> Vec<WindowState> {
+        let arrivals = steps(part).map(|(from, action, _)| Some((from, action)));
+        let arrivals = [None].into_iter().chain(arrivals);
+        let states = part.states().zip(arrivals).zip(along(&self.claimed, part));
+        let states = states.skip(skipped).map(|((state, arrival), claims)| {
+            // A long run accumulates thousands of requests that change nothing.
+            let is_listed = |(_, next): &(_, Next)| {
+                next.number.is_some()
+                    || next.panic.is_some()
+                    || next.action.kind != ActionKind::Request
+            };
+            let actions = self.actions(state).into_iter().zip(self.next(state));
+            let (interventions, next) = (actions.filter(is_listed))
+                .map(|(action, next)| (self.typed.intervention(&action), next))
+                .unzip();
+            WindowState {
+                state: ShownState {
+                    action: arrival.map(|(from, action)| self.typed.action(from, action)),
+                    events: (arrival.map(|(from, action)| self.typed.events(from, action)))
+                        .unwrap_or_default(),
+                    panels: self.typed.panels(state),
+                    claims,
+                    next,
+                },
+                scene: self.typed.scene(state),
+                interventions,
+                limit: self.typed.limit(state),
+            }
+        });
+        states.collect()
+    }
+}

@@ -1,0 +1,167 @@
+//! Chooses the random steps of the Play button.
+//!
+//! A uniform choice makes no progress, because timers then fire about as often as messages arrive.
+//! The scheduler first draws a class of actions by weight, and then one action of that class.
+
+use fastrand::Rng;
+use itertools::Itertools;
+use serde::Serialize;
+
+use crate::properties::Condition;
+use crate::reports::exhibit::Exhibit;
+use crate::reports::shown::{ActionKind, InFlight, Intervention};
+use crate::search::erased::{ErasedAction, ErasedState};
+
+/// In free play, a link that cannot deliver loses the messages beyond this many.
+const STUCK_MAX: usize = 2;
+
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+enum Class {
+    /// Deliveries, disk writes, and the actions of models that do not classify theirs.
+    Work,
+    Request,
+    Timer,
+    Repair,
+    /// A false timeout, or a request that gets in the way of others.
+    Disruption,
+    Crash,
+    Partition,
+    /// Message loss, and any other fault.
+    Loss,
+}
+
+/// Why Play has stopped before its last step.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Halt {
+    /// The last step violated a property.
+    Violation,
+    /// No action is left that Play may take.
+    Idle,
+}
+
+/// The response of `/api/play`.
+#[derive(Serialize)]
+pub struct Played {
+    /// The numbers of the actions that were taken.
+    actions: Vec<usize>,
+    halt: Option<Halt>,
+}
+
+pub struct Scheduler<'a> {
+    pub exhibit: &'a Exhibit,
+    pub is_free: bool,
+    pub injects_faults: bool,
+    pub random: Rng,
+}
+
+impl Scheduler<'_> {
+    /// Takes at most `steps` steps, and evaluates the safety properties at each.
+    pub fn play(&mut self, mut state: ErasedState, steps: usize) -> Played {
+        let (mut actions, mut halt) = (Vec::new(), None);
+        while halt.is_none() && actions.len() < steps {
+            let mut successors = self.exhibit.successors(&state).collect_vec();
+            let Some(number) = self.choose(&state, &successors) else {
+                halt = Some(Halt::Idle);
+                break;
+            };
+            let (action, next) = successors.swap_remove(number);
+            halt = (self.violates(&state, &action, &next)).then_some(Halt::Violation);
+            actions.push(number);
+            state = next;
+        }
+        Played { actions, halt }
+    }
+
+    fn choose(
+        &mut self,
+        state: &ErasedState,
+        successors: &[(ErasedAction, ErasedState)],
+    ) -> Option<usize> {
+        let classes = self.classes(state, successors);
+        let is_busy = classes.contains(&Class::Work);
+        let present = classes.iter().copied().sorted().dedup();
+        let weighted = present.map(|class| (class, self.weight(class, is_busy)));
+        let weighted = weighted.collect_vec();
+        let class = match weighted.iter().map(|(_, weight)| weight).sum() {
+            0 if self.is_free && self.exhibit.typed.limit(state).is_some() => return None,
+            // A disruption may be the only way forward, as when it aborts a stalled transaction.
+            0 => Class::Disruption,
+            total => {
+                let (drawn, mut sum) = (self.random.u32(..total), 0);
+                let chosen = weighted.into_iter().find(|(_, weight)| {
+                    sum += weight;
+                    drawn < sum
+                });
+                chosen?.0
+            }
+        };
+        let numbers = classes.iter().positions(|other| *other == class);
+        self.random.choice(numbers.collect_vec())
+    }
+
+    /// Work has the weight 1,000, so the others are about their frequencies per 1,000 steps.
+    fn weight(&self, class: Class, is_busy: bool) -> u32 {
+        match class {
+            Class::Work => 1000,
+            Class::Request if is_busy => 40,
+            Class::Request => 800,
+            Class::Timer if !is_busy => 200,
+            Class::Repair => 20,
+            _ if !self.injects_faults => 0,
+            Class::Timer | Class::Crash | Class::Partition => 6,
+            Class::Disruption | Class::Loss => 15,
+        }
+    }
+
+    fn classes(
+        &self,
+        state: &ErasedState,
+        successors: &[(ErasedAction, ErasedState)],
+    ) -> Vec<Class> {
+        let typed = &self.exhibit.typed;
+        let effects = successors.iter().map(|(it, _)| typed.intervention(it));
+        let effects = effects.collect_vec();
+        let link = |message: &InFlight| (message.from, message.to);
+        let scene = self.is_free.then(|| typed.scene(state)).flatten();
+        let mut stuck = (scene.iter().flat_map(|it| &it.messages)).counts_by(link);
+        stuck.retain(|_, messages| *messages > STUCK_MAX);
+        for effect in &effects {
+            if let Some(Intervention::Deliver(message)) = effect {
+                stuck.remove(&link(message));
+            }
+        }
+        let classes = successors.iter().zip(effects).map(|((action, _), effect)| {
+            let is_disruptive = typed.is_disruptive(state, action);
+            match effect {
+                Some(Intervention::Drop(it)) if stuck.contains_key(&link(&it)) => Class::Work,
+                Some(Intervention::Deliver(_)) => Class::Work,
+                Some(Intervention::Drop(_)) => Class::Loss,
+                Some(Intervention::Crash) => Class::Crash,
+                Some(Intervention::Partition { .. }) => Class::Partition,
+                Some(Intervention::Recover | Intervention::Heal) => Class::Repair,
+                None => match typed.action(state, action).kind {
+                    ActionKind::Fault if is_disruptive => Class::Loss,
+                    ActionKind::Fault => Class::Repair,
+                    _ if is_disruptive => Class::Disruption,
+                    ActionKind::Request => Class::Request,
+                    ActionKind::Timer => Class::Timer,
+                    ActionKind::Delivery | ActionKind::Flush | ActionKind::Other => Class::Work,
+                },
+            }
+        });
+        classes.collect()
+    }
+
+    /// Whether a step begins a violation. Free play continues through the expected ones, because a
+    /// weakly consistent object violates a dozen guarantees by design.
+    fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
+        let (model, properties, _) = self.exhibit.claimed.parts();
+        let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);
+        watched.any(|property| match &property.condition {
+            Condition::Always(holds) => !holds(model, to) && holds(model, from),
+            Condition::EveryStep(holds) => !holds(model, from, action, to),
+            _ => false,
+        })
+    }
+}

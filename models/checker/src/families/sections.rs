@@ -1,0 +1,36 @@
+//! The order in which lists present a model's instances.
+
+use super::entry::Entry;
+use super::features::declared;
+use crate::reports::listed::InstanceSummary;
+
+/// A model's instances, by importance. Each is in one section.
+pub struct Sections {
+    /// In the order of the model's presentation.
+    pub headline: Vec<InstanceSummary>,
+    /// The other instances that are written in the model's source.
+    pub other: Vec<InstanceSummary>,
+    /// The combinations of features and faults.
+    pub generated: Vec<InstanceSummary>,
+}
+
+impl Sections {
+    /// `instances` are those of the entry.
+    pub fn of(entry: &dyn Entry, instances: Vec<InstanceSummary>) -> Self {
+        let (names, rows) = (
+            entry.presentation().headline_instances,
+            declared(entry).1.rows,
+        );
+        let rank = |it: &InstanceSummary| names.iter().position(|name| *name == it.instance);
+        let (mut headline, rest): (Vec<_>, Vec<_>) =
+            instances.into_iter().partition(|it| rank(it).is_some());
+        headline.sort_by_key(rank);
+        let is_generated = |it: &InstanceSummary| rows.iter().any(|row| row.name == it.instance);
+        let (generated, other) = rest.into_iter().partition(is_generated);
+        Self {
+            headline,
+            other,
+            generated,
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! The parameters of the Explorer's free play. "Free play" in `docs/exploring.md` lists the limits.
+
+use itertools::Itertools;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::FreePlay;
+use serde_json::Value;
+
+use crate::system::Environment;
+
+/// A bound on terms and ballots that no run of the Explorer is long enough to reach.
+const TERMS: u32 = 1_000_000;
+/// The models count requests in one byte.
+const REQUESTS: u8 = u8::MAX;
+/// The operations per client where each step checks the whole history, which takes exponential time
+/// at worst.
+const OPERATIONS: usize = 16;
+
+/// The free play of any model in the catalogue.
+pub(super) fn of(about: &About, parameters: &Value) -> FreePlay {
+    let mut play = FreePlay::default();
+    if about.model == "roster" {
+        // This model has its own environment, and it adds both counters in one byte.
+        play.fixed = "--commands 6 --crashes 120 --drops 120 --recovery true".into();
+        play.limits = "The client makes 6 writes, and the operators make the changes in \
+                       --operators. Nodes crash up to 120 times, connections break up to 120 \
+                       times, and the network does not partition."
+            .into();
+        return play;
+    }
+    let (fixed, defaults, limits) = of_protocol(about, parameters);
+    play.fixed = format!("{} {fixed}", faults(about, parameters));
+    play.defaults = format!("--network bag --copies-max 1 {defaults}");
+    if !needs_synchrony(about, parameters) {
+        play.defaults += " --timers asynchronous";
+    }
+    // A model has only some of these flags.
+    for (name, value) in [
+        ("framework", "system"),
+        ("requests", "orderly"),
+        ("symmetry", "false"),
+        ("refinement", "false"),
+        ("any-restarts", "false"),
+        ("forgets-spent", "false"),
+        ("terms-left", "0"),
+    ] {
+        if parameters.get(name.replace('-', "_")).is_some() {
+            play.fixed += &format!(" --{name} {value}");
+        }
+    }
+    play.limits = limits;
+    if needs_synchrony(about, parameters) {
+        play.limits += " This mutant has accurate timeouts and no partitions, because otherwise \
+                        even the correct protocol violates agreement.";
+    }
+    play
+}
+
+/// Whether the property of a mutant of three-phase commit holds only in a synchronous system.
+fn needs_synchrony(about: &About, parameters: &Value) -> bool {
+    let is_three_phase = about.model == "three-phase-commit";
+    is_three_phase && about.mutant.is_some() && parameters["timers"] == "accurate"
+}
+
+fn faults(about: &About, parameters: &Value) -> String {
+    let any = Environment::UNLIMITED;
+    let partitions = match needs_synchrony(about, parameters) {
+        true => 0,
+        false => any,
+    };
+    format!(
+        "--crashes {any} --down-max {any} --recovery true --drops {any} --partitions {partitions} \
+         --heals true --link-max 0 --full-links push-out --stabilises false"
+    )
+}
+
+/// The fixed flags, the default flags and the limits that depend on the protocol.
+fn of_protocol(about: &About, parameters: &Value) -> (String, String, String) {
+    let none = String::new;
+    match about.model {
+        "two-phase-commit" | "three-phase-commit" => (
+            format!("--transactions {REQUESTS}"),
+            none(),
+            format!("The application begins {REQUESTS} transactions."),
+        ),
+        "paxos" => (
+            format!("--ballots {TERMS} --live-ballots 0 --inquiries true"),
+            none(),
+            "Single-decree Paxos chooses one value, and each proposer has one to propose.".into(),
+        ),
+        "raft" => {
+            let (flags, limits) = of_raft(parameters);
+            let elections = "--absent 0 --hub false --first-lags false --ahead-max 0";
+            (
+                format!("{flags} {elections} --replicates true"),
+                none(),
+                limits,
+            )
+        }
+        "membership" => {
+            let (flags, limits) = of_raft(parameters);
+            let limits = limits + " The operator asks for each of the --goals once.";
+            (flags, "--early all".into(), limits)
+        }
+        "registers" => (
+            format!("--rounds {TERMS}"),
+            none(),
+            "The register is written once, and each client makes one request.".into(),
+        ),
+        "ledger" => (
+            "--transfers 2".into(),
+            none(),
+            "The clients make 2 transfers.".into(),
+        ),
+        "sketches" => of_sketch(parameters),
+        _ => of_replicated_object(about, parameters),
+    }
+}
+
+fn of_raft(parameters: &Value) -> (String, String) {
+    let commands = match parameters["proposals"] == 0 {
+        true => REQUESTS.into(),
+        false => OPERATIONS,
+    };
+    (
+        format!("--terms {TERMS} --heartbeats true --commands {commands}"),
+        format!(
+            "The clients write {commands} commands. The parameters set the numbers of reads, \
+             snapshots and transfers."
+        ),
+    )
+}
+
+/// The sketches offer an action for each round or value, so these remain few.
+fn of_sketch(parameters: &Value) -> (String, String, String) {
+    let (fixed, limits) = match &parameters["sketch"] {
+        sketch if sketch.get("raft").is_some() => (
+            format!("--rounds {REQUESTS} --values {OPERATIONS}"),
+            format!("The sketch has {REQUESTS} terms and {OPERATIONS} commands."),
+        ),
+        sketch if sketch.get("paxos").is_some() => (
+            format!("--rounds {OPERATIONS}"),
+            format!("The sketch chooses one value, in {OPERATIONS} rounds."),
+        ),
+        _ => (
+            format!("--rounds {OPERATIONS}"),
+            format!("The sketch has one transaction, and {OPERATIONS} attempts to commit it."),
+        ),
+    };
+    (fixed, String::new(), limits)
+}
+
+fn of_replicated_object(about: &About, parameters: &Value) -> (String, String, String) {
+    let fixed = match parameters["terms"] == 0 {
+        true => String::new(),
+        false => format!("--terms {TERMS}"),
+    };
+    let crash = "A client waits forever if its process crashes during its operation.";
+    // Other instances may expect guarantees that hold only for their own short workloads.
+    if about.instance != "default" {
+        let limits = format!(
+            "The clients run this instance’s workloads. Its guarantees are expected only with its \
+             own faults. {crash}"
+        );
+        return (fixed, String::new(), limits);
+    }
+    let operations: &[&str] = match parameters["objects"].as_str() {
+        Some("set") => &["+xa", "rx", "+xb", "-xa", "rx", "-xb"],
+        Some("counter") => &["+x", "rx", "-x", "rx"],
+        _ => &["wx", "ry", "wy", "rx"],
+    };
+    let processes = ["processes", "replicas", "nodes"].into_iter();
+    let processes = processes
+        .filter_map(|name| parameters[name].as_u64())
+        .sum::<u64>();
+    let clients = (0..processes.clamp(1, 3)).zip(0..).map(|(process, place)| {
+        let own = operations.iter().cycle().skip(2 * place).take(OPERATIONS);
+        format!("{process}:{}", own.format(","))
+    });
+    (
+        fixed,
+        format!("--clients {}", clients.format("/")),
+        format!("Each client makes {OPERATIONS} operations. {crash}"),
+    )
+}
