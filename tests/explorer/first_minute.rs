@@ -131,6 +131,9 @@ async fn plays(page: &Page) -> Result {
         "{steps}"
     );
     assert!(page.text("#next .faults").await?.contains("crashes"));
+    page.browser.click("Lift the bounds in free play.").await?;
+    page.browser.see("raft, election, free play").await?;
+    assert_eq!(page.browser.count(".process").await?, 2);
     Ok(())
 }
 
@@ -170,6 +173,18 @@ async fn changes_parameters(page: &Page) -> Result {
     page.show("?model=raft&instance=election").await?;
     browser.click("parameters").await?;
     assert_eq!(browser.axe_violations().await?, json!([]));
+    assert_eq!(
+        browser.texts("#parameters details[open] label").await?,
+        ["servers", "terms", "commands", "crashes", "network"]
+    );
+    browser.wait_for("//*[@id='subject']/optgroup").await?;
+    let groups = "return [...subject.children].map((it) => [it.label, it.firstChild.value])";
+    let groups = browser.value(groups).await?;
+    assert_eq!(
+        groups[0],
+        json!(["headline instances", "instance=replication"])
+    );
+    assert_eq!(groups[3], json!(["generated instances", "instance=mix-1"]));
     set("--servers", "5").await?;
     set("--link-max", "1").await?;
     browser.click("apply").await?;

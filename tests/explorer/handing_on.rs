@@ -9,7 +9,7 @@ use serde_json::json;
 use url::Url;
 
 use super::browser::{Result, Scheme};
-use super::page::DUEL;
+use super::page::{DUEL, FIGURE_8};
 use super::{Page, Test, TwoPhaseCommit};
 
 pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
@@ -24,6 +24,10 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
     (
         "a_small_instance_is_drawn_as_a_graph_whose_states_can_be_opened",
         |page| Box::pin(draws_a_graph(page)),
+    ),
+    (
+        "the_graph_of_a_large_instance_is_labelled_and_centred_on_the_current_state",
+        |page| Box::pin(centres_the_graph(page)),
     ),
 ];
 
@@ -66,6 +70,9 @@ async fn reports(page: &Page) -> Result {
             .starts_with("violated (expected): ")
     );
     assert_eq!(browser.count(".process.down").await?, 1);
+    let offered = "return [...document.querySelectorAll('#mode, #faults, #speed, #show-graph')]
+        .filter((it) => it.checkVisibility()).map((it) => it.id)";
+    assert_eq!(browser.value(offered).await?, json!(["speed"]));
     let to_the_dead = ".message[title$='to coordinator']";
     assert!(browser.count(&format!("{to_the_dead}.idle")).await? > 0);
     assert_eq!(
@@ -118,18 +125,41 @@ async fn draws_a_graph(page: &Page) -> Result {
         .see(&format!("All {states} reachable states."))
         .await?;
     assert_eq!(browser.count("#graph .node").await?, states);
-    assert_eq!(browser.texts("#graph [aria-current] text").await?, ["0"]);
+    let current = page.text("#graph [aria-current]").await?;
+    assert_eq!(current.matches("follower, term 0").count(), 2, "{current}");
     assert_eq!(browser.axe_violations().await?, json!([]));
-    browser.click_on("#graph .node:nth-of-type(2)").await?;
+    browser.click_on("#graph .node[href='#/steps/0/0']").await?;
     page.wait_for_step(1, 1).await?;
-    browser.click("state graph").await?;
-    browser
-        .wait_for("//*[@aria-current='true']/*[name()='text'][.='1']")
-        .await?;
+    let moved = "//*[@id='graph']//*[@aria-current][contains(., 'server 1 candidate, term 1')]";
+    browser.wait_for(moved).await?;
+    Ok(())
+}
 
-    page.show("?model=two-phase-commit&instance=small").await?;
-    browser.click("state graph").await?;
-    browser
-        .see("The first 120 states of a larger instance")
-        .await
+/// The distance of the current state from the centre of the graph's frame, in pixels.
+const OFF_CENTRE: &str = "
+    const [frame, state] = ['#graph', '#graph [aria-current]'].map((it) => document.querySelector(it).getBoundingClientRect());
+    return Math.hypot(frame.left + frame.right - state.left - state.right, frame.top + frame.bottom - state.top - state.bottom) / 2";
+
+async fn centres_the_graph(page: &Page) -> Result {
+    let browser = &page.browser;
+    for (width, height, scheme) in [(390, 844, Scheme::Dark), (1440, 900, Scheme::Light)] {
+        browser.resize(width, height, scheme).await?;
+        page.show(FIGURE_8).await?;
+        let last_step = page.text("#steps [aria-current] span:last-child").await?;
+        browser.click("state graph").await?;
+        browser.see("its nearest successors").await?;
+        let current = page.text("#graph .bad[aria-current]").await?;
+        assert!(current.contains("server 3 leader, term 4"), "{current}");
+        assert!(
+            current.contains("violates: Leader Completeness"),
+            "{current}"
+        );
+        let distance = browser.value(OFF_CENTRE).await?;
+        assert!(distance.as_f64().is_some_and(|it| it < 5.0), "{distance}");
+        let labels = browser.texts("#graph .action").await?;
+        assert_eq!(labels.len(), browser.count("#graph .edge").await?);
+        assert!(labels.contains(&last_step), "{last_step}: {labels:?}");
+        assert_eq!(browser.axe_violations().await?, json!([]));
+    }
+    Ok(())
 }

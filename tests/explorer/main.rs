@@ -33,6 +33,7 @@ use stateright::Model as _;
 mod actor_models;
 mod browser;
 mod first_minute;
+mod free_play;
 mod handing_on;
 mod page;
 
@@ -106,6 +107,7 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
         page::TESTS,
         page::LARGE,
         first_minute::TESTS,
+        free_play::TESTS,
         handing_on::TESTS,
         actor_models::TESTS,
     ]

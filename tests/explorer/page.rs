@@ -356,7 +356,7 @@ async fn fits(page: &Page) -> Result {
 }
 
 /// The page has nothing that overlaps, is faint, lacks a name or is wider than the window.
-async fn is_readable(page: &Page, shown: &str) -> Result {
+pub async fn is_readable(page: &Page, shown: &str) -> Result {
     let none: Value = json!([]);
     for (what, script) in [("diagram", OVERLAPS), ("picture", COLLISIONS)] {
         let found = page.browser.value(script).await?;

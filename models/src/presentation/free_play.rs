@@ -14,6 +14,8 @@ const REQUESTS: u8 = u8::MAX;
 /// The operations per client where each step checks the whole history, which takes exponential time
 /// at worst.
 const OPERATIONS: usize = 16;
+/// The same for read/write registers, whose histories are quicker to check.
+const REGISTER_OPERATIONS: usize = 64;
 
 /// The free play of any model in the catalogue.
 pub(super) fn of(about: &About, parameters: &Value) -> FreePlay {
@@ -28,11 +30,13 @@ pub(super) fn of(about: &About, parameters: &Value) -> FreePlay {
         return play;
     }
     let (fixed, defaults, limits) = of_protocol(about, parameters);
-    play.fixed = format!("{} {fixed}", faults(about, parameters));
-    play.defaults = format!("--network bag --copies-max 1 {defaults}");
-    if !needs_synchrony(about, parameters) {
-        play.defaults += " --timers asynchronous";
-    }
+    let (exception, caveat) = exception(about, parameters);
+    let any = Environment::UNLIMITED;
+    play.fixed = format!(
+        "--crashes {any} --down-max {any} --recovery true --drops {any} --partitions {any} \
+         --heals true --link-max 0 --full-links push-out --stabilises false {fixed}"
+    );
+    play.defaults = format!("--network bag --copies-max 1 --timers asynchronous {defaults}");
     // A model has only some of these flags.
     for (name, value) in [
         ("framework", "system"),
@@ -47,30 +51,26 @@ pub(super) fn of(about: &About, parameters: &Value) -> FreePlay {
             play.fixed += &format!(" --{name} {value}");
         }
     }
-    play.limits = limits;
-    if needs_synchrony(about, parameters) {
-        play.limits += " This mutant has accurate timeouts and no partitions, because otherwise \
-                        even the correct protocol violates agreement.";
-    }
+    play.fixed += &format!(" {exception}");
+    play.limits = format!("{limits} {caveat}").trim_end().to_owned();
     play
 }
 
-/// Whether the property of a mutant of three-phase commit holds only in a synchronous system.
-fn needs_synchrony(about: &About, parameters: &Value) -> bool {
-    let is_three_phase = about.model == "three-phase-commit";
-    is_three_phase && about.mutant.is_some() && parameters["timers"] == "accurate"
-}
-
-fn faults(about: &About, parameters: &Value) -> String {
-    let any = Environment::UNLIMITED;
-    let partitions = match needs_synchrony(about, parameters) {
-        true => 0,
-        false => any,
-    };
-    format!(
-        "--crashes {any} --down-max {any} --recovery true --drops {any} --partitions {partitions} \
-         --heals true --link-max 0 --full-links push-out --stabilises false"
-    )
+/// The flags that a mutant needs for its property to be defined, and the reason.
+fn exception(about: &About, parameters: &Value) -> (&'static str, &'static str) {
+    match about.mutant.as_ref().map(|_| about.model) {
+        Some("three-phase-commit") if parameters["timers"] == "accurate" => (
+            "--timers accurate --partitions 0",
+            "This mutant has accurate timeouts and no partitions, because otherwise even the \
+             correct protocol violates agreement.",
+        ),
+        Some("paxos") if parameters["network"] == "set" => (
+            "--network set --drops 0 --forgets-spent true",
+            "This mutant’s network keeps its messages, because the properties refer to all that \
+             were sent. To lose one, do not deliver it.",
+        ),
+        _ => ("", ""),
+    }
 }
 
 /// The fixed flags, the default flags and the limits that depend on the protocol.
@@ -163,22 +163,27 @@ fn of_replicated_object(about: &About, parameters: &Value) -> (String, String, S
         );
         return (fixed, String::new(), limits);
     }
-    let operations: &[&str] = match parameters["objects"].as_str() {
-        Some("set") => &["+xa", "rx", "+xb", "-xa", "rx", "-xb"],
-        Some("counter") => &["+x", "rx", "-x", "rx"],
-        _ => &["wx", "ry", "wy", "rx"],
+    let (operations, count): (&[&str], _) = match parameters["objects"].as_str() {
+        Some("set") => (&["+xa", "rx", "+xb", "-xa", "rx", "-xb"], OPERATIONS),
+        Some("counter") => (&["+x", "rx", "-x", "rx"], OPERATIONS),
+        // A register takes only its first write, so the clients move on to others.
+        _ if about.model == "write-once" => (
+            &["wx", "rx", "wy", "ry", "wz", "rz", "wv", "rv"],
+            OPERATIONS,
+        ),
+        _ => (&["wx", "ry", "wy", "rx"], REGISTER_OPERATIONS),
     };
     let processes = ["processes", "replicas", "nodes"].into_iter();
     let processes = processes
         .filter_map(|name| parameters[name].as_u64())
         .sum::<u64>();
     let clients = (0..processes.clamp(1, 3)).zip(0..).map(|(process, place)| {
-        let own = operations.iter().cycle().skip(2 * place).take(OPERATIONS);
+        let own = operations.iter().cycle().skip(2 * place).take(count);
         format!("{process}:{}", own.format(","))
     });
     (
         fixed,
         format!("--clients {}", clients.format("/")),
-        format!("Each client makes {OPERATIONS} operations. {crash}"),
+        format!("Each client makes {count} operations. {crash}"),
     )
 }

@@ -11,6 +11,8 @@ mod combinations;
 mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
+mod ordering;
+mod playing;
 mod proofs;
 mod reports;
 mod searches;

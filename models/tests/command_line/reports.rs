@@ -100,14 +100,22 @@ fn reports_fit_the_terminal_and_keep_numbers_whole() {
 }
 
 #[test]
-fn list_takes_one_line_for_each_instance_and_mutant() {
-    let items = json_lines(&models(&["list", "raft", "--format", "json"])).len();
+fn list_takes_one_line_for_each_written_instance_and_mutant() {
+    let items = json_lines(&models(&["list", "raft", "--format", "json"]));
+    let is_generated = |item: &&Value| {
+        item["mutant"].is_null() && item["instance"].as_str().unwrap().starts_with("mix-")
+    };
+    let generated = items.iter().filter(is_generated).count();
+    let items = items.len() - generated;
     let text = printed("list raft");
     let indented = text.lines().filter(|line| line.starts_with("  "));
     assert_eq!(indented.count(), items);
-    assert!(text.lines().count() < items + 10);
+    assert!(text.lines().count() < items + 15);
+    assert!(text.contains(&format!("Generated instances: {generated} ")));
     assert!(text.lines().all(|line| line.chars().count() <= 80));
-    assert!(printed("list raft --verbose").contains("flags: --crashes 1"));
+    let verbose = printed("list raft --verbose");
+    assert!(verbose.contains("flags: --crashes 1"));
+    assert_eq!(verbose.matches("\n  mix-").count(), generated);
 }
 
 #[test]

@@ -11,13 +11,13 @@ use super::{assert_refused, models};
 /// An instance that no test can exhaust.
 const HUGE: &str = "raft --servers 5 --terms 9 --commands 3";
 
-struct Explorer {
+pub struct Explorer {
     process: Child,
     host: String,
 }
 
 impl Explorer {
-    fn start(arguments: &str) -> Self {
+    pub fn start(arguments: &str) -> Self {
         Self::start_after(":", arguments)
     }
 
@@ -43,7 +43,7 @@ impl Explorer {
         response
     }
 
-    fn json(&self, request: &str) -> Value {
+    pub fn json(&self, request: &str) -> Value {
         let response = self.send(request, &format!("Host: {}", self.host));
         let (_, body) = response.split_once("\r\n\r\n").unwrap();
         serde_json::from_str(body).unwrap_or_default()

@@ -47,7 +47,7 @@ pub fn paragraph(text: &str) {
 }
 
 /// Splits text into lines at spaces. A word that is wider than `width` gets a line of its own.
-fn wrap(text: &str, width: usize) -> Vec<String> {
+pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for given in text.split('\n') {
         let mut words = given.split(' ');

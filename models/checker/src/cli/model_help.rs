@@ -3,10 +3,12 @@
 use clap::Command;
 use itertools::Itertools;
 
+use super::layout::wrap;
 use crate::families::entry::Entry;
 
 /// Clap's own template, with the text of `before_help` after the usage.
 const TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}\n\n{before-help}{all-args}";
+const WIDTH: usize = 80;
 
 /// A model's command, with a flag for each parameter.
 pub fn with_parameters(entry: &dyn Entry) -> Command {
@@ -31,9 +33,10 @@ pub fn with_parameters(entry: &dyn Entry) -> Command {
     if presentation.headline_instances.is_empty() {
         return command;
     }
-    command.help_template(TEMPLATE).before_help(format!(
-        "Headline instances: {}.\n\n`list {name}` describes the instances. Choose one with \
+    let text = format!(
+        "Headline instances: {}.\n`list {name}` describes the instances. Choose one with \
          --instance, and override its parameters with the flags below.",
         presentation.headline_instances.join(", ")
-    ))
+    );
+    (command.help_template(TEMPLATE)).before_help(wrap(&text, WIDTH).join("\n"))
 }

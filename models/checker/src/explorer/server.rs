@@ -7,8 +7,9 @@ use std::str::FromStr;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use fastrand::Rng;
+use itertools::Itertools;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use stateright::Model;
 
 use super::assets;
@@ -66,7 +67,7 @@ pub struct Server {
     /// By selection, and by whether they are open for free play.
     others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
     /// Each model's item of `/api/models`, computed on first use.
-    listed: Vec<OnceLock<Value>>,
+    listed: Vec<OnceLock<String>>,
     /// The latest search. One runs at a time.
     search: Mutex<Option<Arc<Search>>>,
     front: Front,
@@ -129,7 +130,7 @@ impl Server {
             ("GET", "/") => Ok(Response::new("text/html", assets::INDEX)),
             ("GET", "/page.css") => Ok(Response::new("text/css", assets::STYLE)),
             ("GET", "/page.js") => Ok(Response::new("text/javascript", assets::script())),
-            ("GET", "/api/models") => json_response(&self.listed(query_value(query, "model"))?),
+            ("GET", "/api/models") => self.listed(query_value(query, "model")),
             ("GET", "/api/front") => json_response(&json!({
                 "shows_cards": self.front == Front::Cards,
                 "cards": Vec::from_iter(self.models.iter().map(|model| card(*model))),
@@ -151,11 +152,15 @@ impl Server {
     }
 
     /// All models, or only the one with this name.
-    fn listed(&self, name: Option<String>) -> Result<Vec<&Value>, Refused> {
+    fn listed(&self, name: Option<String>) -> Result<Response, Refused> {
         let only = name.map(|name| find(self.models, &name)).transpose()?;
         let models = self.models.iter().zip(&self.listed);
         let wanted = models.filter(|(model, _)| only.is_none_or(|it| it.name() == model.name()));
-        Ok((wanted.map(|(model, item)| item.get_or_init(|| listed(*model)))).collect())
+        let mut items = wanted.map(|(model, item)| item.get_or_init(|| json_line(&listed(*model))));
+        Ok(Response::new(
+            "application/json",
+            format!("[{}]", items.join(",")),
+        ))
     }
 
     fn route_of_model(

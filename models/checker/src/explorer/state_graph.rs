@@ -25,7 +25,7 @@ pub const STEPS_BEFORE: usize = 2;
 const EDGES_MAX: usize = 400;
 
 /// The sizes of the labels, in pixels. They match the page's style sheet.
-const NODE_WIDTH: f64 = 250.0;
+const NODE_WIDTH: f64 = 320.0;
 const LINE_HEIGHT: f64 = 15.0;
 const EDGE_LABEL: (f64, f64) = (170.0, 3.0 * LINE_HEIGHT);
 
@@ -220,7 +220,7 @@ impl StateGraph {
             rankdir: RankDir::LR,
             nodesep: 10.0,
             edgesep: 6.0,
-            ranksep: 60.0,
+            ranksep: 44.0,
             marginx: 8.0,
             marginy: 8.0,
             ranker: Ranker::TightTree,

@@ -53,7 +53,8 @@ pub struct Presentation {
     pub free_play_instance: Option<&'static str>,
 }
 
-/// The flags that turn an instance into free play. Every flag needs a value: `--terms 1000`.
+/// The flags that turn an instance into free play. Every flag needs a value, as in
+/// `--terms 1000`, and a later value replaces an earlier one.
 ///
 /// If the model draws diagrams, it must also draw a run that begins in a state other than an
 /// initial one.
