@@ -116,7 +116,7 @@ async fn reaches_a_limit(page: &Page) -> Result {
     is_readable(page, "the start of free play").await?;
     assert_eq!(page.text("#limit").await?, "");
     page.play_fast().await?;
-    page.browser.see("The protocol has no work left.").await?;
+    page.browser.see("Play has no step left").await?;
     assert!(page.text("#limit").await?.contains("no new operation"));
     page.browser.click("Start a new run.").await?;
     page.wait_for_step(0, 0).await

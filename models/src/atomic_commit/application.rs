@@ -173,7 +173,8 @@ where
         }
     }
 
-    /// Undisturbed, the application runs one transaction at a time, and asks for its commit.
+    /// Undisturbed, the application runs one transaction at a time, and asks for its commit. It
+    /// aborts only the remaining work of an aborted transaction.
     fn is_disruptive(&self, view: &View, to: ProcessId, request: &Request) -> bool {
         let is_open = |told: &Told| told.committed.is_empty() && told.aborted.is_empty();
         let open = |transaction| view.transactions.get(transaction).filter(|it| is_open(it));
@@ -181,7 +182,9 @@ where
             Request::Begin => view.transactions.values().next_back().is_some_and(is_open),
             Request::Work(of) => open(of).is_none_or(|told| told.working.contains(to)),
             Request::Commit { transaction, .. } => open(transaction).is_none(),
-            Request::Abort(_) | Request::Abandon(_) => true,
+            Request::Abort(of) | Request::Abandon(of) => {
+                (view.transactions.get(of)).is_none_or(|told| told.aborted.is_empty())
+            }
         }
     }
 

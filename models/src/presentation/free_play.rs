@@ -17,6 +17,9 @@ const OPERATIONS: usize = 16;
 /// The same for read/write registers, whose histories are quicker to check.
 const REGISTER_OPERATIONS: usize = 64;
 
+/// Each partition is an action, and n processes have 2<sup>n-1</sup>-1 of them.
+const PARTITIONED_MAX: u64 = 9;
+
 /// The free play of any model in the catalogue.
 pub(super) fn of(about: &About, parameters: &Value) -> FreePlay {
     let mut play = FreePlay::default();
@@ -53,7 +56,20 @@ pub(super) fn of(about: &About, parameters: &Value) -> FreePlay {
     }
     play.fixed += &format!(" {exception}");
     play.limits = format!("{limits} {caveat}").trim_end().to_owned();
+    if processes(parameters) > PARTITIONED_MAX {
+        play.fixed += " --partitions 0";
+        play.limits += &format!(" More than {PARTITIONED_MAX} processes have no partitions.");
+    }
     play
+}
+
+/// The number of processes that the parameters count. `membership` lists its servers instead.
+fn processes(parameters: &Value) -> u64 {
+    let roles = "servers participants proposers acceptors learners nodes processes replicas \
+                 coordinators members";
+    let counts = roles.split(' ').filter_map(|it| parameters[it].as_u64());
+    let coordinator = parameters.get("participants").is_some();
+    counts.fold(coordinator.into(), u64::saturating_add)
 }
 
 /// The flags that a mutant needs for its property to be defined, and the reason.
@@ -173,14 +189,12 @@ fn of_replicated_object(about: &About, parameters: &Value) -> (String, String, S
         ),
         _ => (&["wx", "ry", "wy", "rx"], REGISTER_OPERATIONS),
     };
-    let processes = ["processes", "replicas", "nodes"].into_iter();
-    let processes = processes
-        .filter_map(|name| parameters[name].as_u64())
-        .sum::<u64>();
-    let clients = (0..processes.clamp(1, 3)).zip(0..).map(|(process, place)| {
-        let own = operations.iter().cycle().skip(2 * place).take(count);
-        format!("{process}:{}", own.format(","))
-    });
+    let clients = (0..processes(parameters).clamp(1, 3))
+        .zip(0..)
+        .map(|(process, place)| {
+            let own = operations.iter().cycle().skip(2 * place).take(count);
+            format!("{process}:{}", own.format(","))
+        });
     (
         fixed,
         format!("--clients {}", clients.format("/")),

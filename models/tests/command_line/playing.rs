@@ -127,6 +127,17 @@ fn faults_remain_available_after_more_than_a_byte_can_count() {
 }
 
 #[test]
+fn a_large_cluster_has_no_partitions_and_its_limits_say_so() {
+    let explorer = Explorer::start("2pc");
+    let query = "model=raft&--servers=16&play=free";
+    let end = play(&explorer, query);
+    assert!(end.offers("crash") && !end.offers("partition"));
+    let parameters = explorer.json(&format!("GET /api/parameters?{query}"));
+    let limits = parameters["free_play"]["limits"].to_string();
+    assert!(limits.contains("no partitions"), "{limits}");
+}
+
+#[test]
 fn a_run_says_when_it_has_reached_the_limit_of_its_clients() {
     let explorer = Explorer::start("2pc");
     let limit = |steps| {

@@ -106,7 +106,7 @@ impl Scheduler<'_> {
             Class::Work => 1000,
             Class::Request if is_busy => 40,
             Class::Request => 800,
-            Class::Timer if !is_busy => 200,
+            Class::Timer if !is_busy => 100,
             Class::Repair => 20,
             _ if !self.injects_faults => 0,
             Class::Timer | Class::Crash | Class::Partition => 6,

@@ -221,17 +221,17 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
                 actions.push(self.id_of_action(action));
             }
         }
-        self.draw(&IdRun::of(states, actions), WIDTH, Colours::Dark)
+        self.draw(&IdRun::of(states, actions), false, WIDTH, Colours::Dark)
     }
 
     /// The sequence diagram of a run, as SVG, about as wide as given, in pixels.
     pub fn diagram(&self, run: &Run<Self>, width: u16, colours: Colours) -> String {
-        self.draw(&self.ids_of_run(run, |state| state), width, colours)
+        self.draw(&self.ids_of_run(run, |state| state), false, width, colours)
     }
 
-    pub(crate) fn draw(&self, run: &IdRun, width: u16, colours: Colours) -> String {
-        let narrator = self.narrator();
-        let begins_late = self.beginning.is_some() || !self.initial_ids().contains(&run.initial);
+    /// `is_part` says that the run begins in a state other than an initial one.
+    pub(crate) fn draw(&self, run: &IdRun, is_part: bool, width: u16, colours: Colours) -> String {
+        let (narrator, begins_late) = (self.narrator(), is_part || self.beginning.is_some());
         let script = Script::of((self.on_ids(), self), run, begins_late, &narrator.names);
         script.draw(narrator, width, colours)
     }

@@ -142,7 +142,10 @@ impl<M: OfSystem> Shows<M> for Processes {
 
     fn diagram(&self, model: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
         let system = model.system();
-        Some(system.draw(&system.ids_of_run(run, M::of_system), width, colours))
+        let run = system.ids_of_run(run, M::of_system);
+        let is_first = |state: &M::State| system.ids_of(M::of_system(state)) == run.initial;
+        let is_part = !model.init_states().iter().any(is_first);
+        Some(system.draw(&run, is_part, width, colours))
     }
 }
 

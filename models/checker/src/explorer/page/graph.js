@@ -53,7 +53,7 @@ function drawNode(node, current) {
     const differs = JSON.stringify(panel) !== JSON.stringify(current.processes[place]);
     // A model without processes has one card, which has room for all its values.
     const [name, text] = processes.length > 1 ? [`${panel.name} `, summaryOf(panel)] : ["", words[0]];
-    return h("div", { class: processes.length > 1 && "line" }, h("b", {}, name), differs ? h("mark", {}, text) : text);
+    return h("div", { class: processes.length > 1 && "line" }, h(differs ? "mark" : "span", {}, h("b", {}, name), text));
   });
   const network = messages != null && `${messages} ${messages === 1 ? "message" : "messages"} in flight`;
   const footer = violations[0] ?? [node === current && "current state", network].filter(Boolean).join(", ");

@@ -4,7 +4,7 @@ import { $, h, refill, svg } from "./dom.js";
 import { describeMessage, hasLink, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
 import { placeMessages, placeProcesses } from "./placement.js";
 import { recording } from "./source.js";
-import { announce, currentState, isOpen, page, subscribe } from "./store.js";
+import { announce, currentState, isFree, isOpen, page, subscribe } from "./store.js";
 
 /** @typedef {import("./placement.js").Box} Box */
 
@@ -28,7 +28,9 @@ export function statusOf(panel) {
   if (panel.down) return "down";
   const term = panel.facts.find(({ name }) => name === "currentTerm");
   if (term) return `${roleOf(panel)}, term ${headline(term)}`;
-  const facts = panel.facts.filter((fact) => !["", "nothing", "none"].includes(headline(fact)));
+  // In a long run, the finished transactions would hide the current one.
+  const current = panel.facts.filter(({ name }) => !isFree() || !["forgotten", "retired"].includes(name));
+  const facts = current.filter((fact) => !["", "nothing", "none"].includes(headline(fact)));
   const fact = facts.find(({ name }) => name === "phase") ?? facts.findLast(({ name }) => !name.startsWith("pending"));
   return fact ? `${fact.name} ${headline(fact)}` : "";
 }

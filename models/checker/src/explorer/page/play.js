@@ -50,7 +50,7 @@ async function takeRandomSteps(steps, isPlaying) {
   if (actions.length && isPlaying()) await extend(actions, isPlaying);
   if (!halt || !isPlaying()) return;
   if (halt === "violation") return pause("A property is violated.");
-  finish(isFree() ? "The protocol has no work left." : "No fair action is enabled in this instance.");
+  finish(isFree() ? "Play has no step left within the limits above." : "No fair action is enabled in this instance.");
 }
 
 /** @param {boolean} isReplay */
