@@ -71,7 +71,7 @@ async fn makes_progress(page: &Page) -> Result {
     browser.wait_for("//*[@class='process down acted']").await?;
     let entries = browser.count("#logs thead .index").await?;
     page.play_until_committed(entries + 3).await?;
-    assert!(page.text("#logs").await?.contains("term 2"));
+    assert!(browser.count("#logs .entry:not(.term1)").await? > 0);
     assert_eq!(page.text("#violated").await?, "");
 
     // The address holds the whole run, although the page holds only a window of it.
