@@ -138,6 +138,16 @@ fn a_large_cluster_has_no_partitions_and_its_limits_say_so() {
 }
 
 #[test]
+fn a_single_server_has_free_play() {
+    let explorer = Explorer::start("2pc");
+    let end = play(
+        &explorer,
+        "model=raft&--servers=1&play=free&steps=20&seed=1",
+    );
+    assert!(end.panel("application").contains("entry 5"));
+}
+
+#[test]
 fn a_run_says_when_it_has_reached_the_limit_of_its_clients() {
     let explorer = Explorer::start("2pc");
     let limit = |steps| {

@@ -240,7 +240,7 @@ impl Environment {
 
     fn validate_partitions(&self, processes: usize) -> Result<(), String> {
         let partitions = self.partitions;
-        if processes < 2 {
+        if processes < 2 && partitions != Self::UNLIMITED {
             return Err(format!(
                 "--partitions {partitions} needs at least 2 processes: use --partitions 0"
             ));
