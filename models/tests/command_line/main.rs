@@ -13,6 +13,8 @@ mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
 mod http;
+mod ordering;
+mod playing;
 mod proofs;
 mod reports;
 mod searches;

@@ -35,6 +35,7 @@ mod list;
 mod liveness;
 mod merge;
 pub(crate) mod model_check;
+mod model_help;
 mod output;
 mod part;
 mod plan;
