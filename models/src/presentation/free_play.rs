@@ -99,7 +99,7 @@ fn of_protocol(about: &About, parameters: &Value) -> (String, String, String) {
             format!("The application begins {REQUESTS} transactions."),
         ),
         "paxos" => (
-            format!("--ballots {TERMS} --live-ballots 0 --inquiries true"),
+            format!("--ballots {TERMS} --live-ballots 0 --ballots-left 0 --inquiries true"),
             none(),
             "Single-decree Paxos chooses one value, and each proposer has one to propose.".into(),
         ),
