@@ -301,7 +301,7 @@ pub fn totals(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reports::report::{PropertyReport, States};
+    use crate::reports::report::{Engine, PropertyReport, States};
 
     fn report(instance: &str, verdicts: &[(&'static str, bool, Option<bool>)]) -> CheckReport {
         let property = |&(name, expected, holds)| PropertyReport {
