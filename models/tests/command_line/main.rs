@@ -621,7 +621,9 @@ fn a_history_that_holds_is_exit_code_0_and_one_that_does_not_is_1_with_a_picture
     0  ├─ write 1 ─┤
     1                ├─ read nil ─┤
 ";
-    assert_eq!(said, expected);
+    let (picture, note) = said.split_once("  note: ").expect("it has a note on nil");
+    assert_eq!(picture, expected);
+    assert!(note.contains("--ignore-nil-reads"), "{note}");
     let sequential = history(&events("nil"), &["--consistency", "sequential"]);
     assert_eq!(code(&sequential), 0, "{sequential:?}");
 }

@@ -1,7 +1,7 @@
 //! The line of a report that says whether liveness was checked.
 
 use super::layout::{count, counted};
-use super::plan::Plan;
+use super::plan::{Plan, Planned};
 use crate::families::assumptions::for_liveness;
 use crate::reports::report::{CheckReport, Engine};
 
@@ -37,18 +37,25 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a CheckReport>) -> String {
     text.to_owned()
 }
 
-/// [`line`] for a run, with the flag that would check liveness if there is one.
+/// [`line()`] for a run, with the flag that would check liveness if there is one.
 pub fn of_run(plan: &Plan<'_>, reports: &[CheckReport]) -> String {
     let next = match (&plan.instances[..], reports) {
         (_, [report, ..]) if report.engine != Engine::Quorate => "",
         _ if reports.iter().any(CheckReport::has_liveness) => "",
         ([first, ..], _) if first.properties.is_some() => " --property selects no such property.",
-        ([only], _) => match for_liveness(only.entry, &only.instance, &only.flags) {
-            Ok(_) => " Add --liveness to check it.",
-            Err(_) if reports.iter().any(|it| !it.unchecked.is_empty()) => "",
-            Err(_) => " These parameters have no liveness property.",
+        ([only], _) => match can_add_liveness(only) {
+            true => " Add --liveness to check it.",
+            false if reports.iter().any(|it| !it.unchecked.is_empty()) => "",
+            false => " These parameters have no liveness property.",
         },
         _ => "",
     };
     format!("{}{next}", line(reports))
+}
+
+/// A model without assumptions to add is not built again.
+fn can_add_liveness(planned: &Planned<'_>) -> bool {
+    let (entry, instance, flags) = (planned.entry, &planned.instance, &planned.flags);
+    !entry.liveness_assumptions(instance, flags).is_empty()
+        && for_liveness(entry, instance, flags).is_ok()
 }
