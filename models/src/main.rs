@@ -19,7 +19,33 @@ fn name() -> &'static str {
     }
 }
 
+/// glibc reserves 64 MiB of address space for each thread's arena. Under `ulimit -v`, that can leave
+/// too little to start a thread, so the program restarts with one arena for each GiB of the limit.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+fn limit_arenas() {
+    use std::os::unix::process::CommandExt;
+
+    const VARIABLE: &str = "MALLOC_ARENA_MAX";
+    let limit = quorate_checker::MemoryLimit::of_address_space();
+    let (Some(bytes), None, Ok(program)) =
+        (limit, std::env::var_os(VARIABLE), std::env::current_exe())
+    else {
+        return;
+    };
+    let mut arguments = std::env::args_os();
+    let mut command = std::process::Command::new(program);
+    command
+        .arg0(arguments.next().unwrap_or_default())
+        .args(arguments);
+    // This returns only if it fails, and the program then continues with the default.
+    let _ = command
+        .env(VARIABLE, (bytes >> 30).max(1).to_string())
+        .exec();
+}
+
 fn main() -> ExitCode {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    limit_arenas();
     let line = CommandLine {
         name: name(),
         about: "Model checker for Quorate's Stateright models of Paxos, Raft and atomic commit",

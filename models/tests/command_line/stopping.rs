@@ -72,7 +72,7 @@ fn the_time_limit_stops_a_search_of_stateright() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_search_under_a_limit_on_address_space_stops_and_names_the_limit() {
-    let script = r#"ulimit -v 100000 && exec "$0" --threads 1 check 2pc --participants 8"#;
+    let script = r#"ulimit -v 100000 && exec "$0" --threads 4 check 2pc --participants 8"#;
     let mut shell = Command::new("sh");
     shell.args(["-c", script, env!("CARGO_BIN_EXE_quorate-models")]);
     let output = shell.output().unwrap();

@@ -71,6 +71,11 @@ impl Ceilings {
         self.resident.into_iter().chain(self.address_space).min()
     }
 
+    /// The limit on the address space, in bytes.
+    pub fn address_space(&self) -> Option<usize> {
+        self.address_space.map(|it| it.bytes)
+    }
+
     /// Whether a search that has grown by so many bytes must stop. The allocator maps far more than
     /// it uses, so the address space needs a reserve in proportion to the search instead.
     pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {

@@ -54,6 +54,11 @@ impl MemoryLimit {
         (lowest.filter(|ceiling| ceiling.usable() < bytes_max)).map(|it| it.to_string())
     }
 
+    /// The operating system's limit on the address space, in bytes.
+    pub fn of_address_space() -> Option<usize> {
+        Ceilings::of_process().address_space()
+    }
+
     /// A share of `bytes_max`, or of the operating system's limit if that is lower.
     pub(crate) fn share(bytes_max: usize, divisor: usize) -> usize {
         let lowest = Ceilings::of_process().lowest();

@@ -46,7 +46,11 @@ function verdictOf(place) {
   if (!page.search) return [];
   const verdict = page.search.verdicts[place];
   const run = isReachability(page.subject.claims[place]) ? "an example" : "a counterexample";
-  if (!verdict) return ["Search verdict: undecided. ", findButton(place, `search for ${run}`)];
+  if (!verdict) {
+    const isShown = ["violated", "example"].includes(currentState().claims[place].standing);
+    const text = isShown ? `This run is ${run}. ` : "Search verdict: undecided. ";
+    return [text, findButton(place, `search for ${run}`)];
+  }
   const outcome = verdict.vacuous ? "holds vacuously" : verdict.holds ? "holds" : violation(place);
   // A mutant may also violate other properties.
   const isExpected = verdict.holds === shouldHold(place) || (!verdict.holds && mutantProperty() >= 0);
