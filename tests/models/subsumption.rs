@@ -472,7 +472,8 @@ fn a_counterexample_is_shortest_or_says_that_it_may_not_be() {
     let entry = model("raft").unwrap();
     let [full, subsumed] = [Search::Full, Search::Subsumption]
         .map(|search| (entry.check_mutant_with("ignores-voted-for", &settings(search))).unwrap());
-    assert_eq!((subsumed.steps, subsumed.reason), (full.steps, Vec::new()));
+    assert_eq!(subsumed.steps, full.steps);
+    assert_eq!(subsumed.reason[0], "These facts break the property:");
     let listed = entry
         .mutants()
         .into_iter()
