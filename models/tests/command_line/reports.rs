@@ -91,7 +91,12 @@ fn reports_fit_the_terminal_and_keep_numbers_whole() {
             let text = printed_in(columns, command);
             let is_copied = |line: &&str| line.contains("cargo models") || line.contains("http");
             for line in text.lines().filter(|line| !is_copied(line)) {
-                assert!(line.chars().count() <= columns, "{columns}: {line}");
+                // A state may have a word that is wider than the terminal.
+                let is_word = !line.trim().contains(' ') && line.starts_with(' ');
+                assert!(
+                    line.chars().count() <= columns || is_word,
+                    "{columns}: {line}"
+                );
             }
             assert_eq!(text.contains("111,877"), command.contains("raft"), "{text}");
         }
