@@ -48,8 +48,8 @@ Before(t, u) == t[1] < u[1] \/ (t[1] = u[1] /\ t[2] < u[2])
 (***************************************************************************)
 (* What processes send each other.                                         *)
 (*                                                                         *)
-(* Prepare      The coordinator asks for a vote, and says that it has      *)
-(*              nothing unfinished before retiredBelow.                    *)
+(* Prepare      The coordinator asks for a vote, and lets the receiver     *)
+(*              forget the outcomes before retiredBelow.                   *)
 (* Vote         A participant's answer.  Yes is a promise.                 *)
 (* Decision     The outcome, from the coordinator or from a peer.          *)
 (* Acknowledge  A participant's commit is durable.                         *)
@@ -288,15 +288,18 @@ HasWorked(t) == told[t]["working"] = Participants
 
 (***************************************************************************)
 (* The first phase.  The application asks to commit what all participants  *)
-(* have worked on.  Nothing before the oldest transaction that is known    *)
-(* here will ever be asked about again, since names only grow; so          *)
-(* participants may forget their outcomes.                                 *)
+(* have worked on.  A participant may forget the outcomes before the       *)
+(* oldest transaction about which it may still be asked, because names     *)
+(* only grow.  After its acknowledgement, only a peer could ask it.        *)
 (***************************************************************************)
 Prepare(t) ==
-  LET known == {u \in Transactions : phase[u] # "unknown"}
-      oldest == Head(TransactionsInOrder(known))
+  LET MayBeAsked(p, u) ==
+        /\ phase[u] # "unknown"
+        /\ phase[u] = "committed" => Cooperative \/ p \in unacknowledged[u]
+      Oldest(p) ==
+        Head(TransactionsInOrder({u \in Transactions : MayBeAsked(p, u)}))
       Ask(p) == [type |-> "Prepare", from |-> Coordinator, to |-> p,
-                 transaction |-> t, retiredBelow |-> oldest]
+                 transaction |-> t, retiredBelow |-> Oldest(p)]
   IN  /\ HasBegun(t) /\ HasWorked(t)
       /\ TakesInput(Coordinator)
       /\ phase[t] = "working"

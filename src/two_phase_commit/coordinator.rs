@@ -102,9 +102,17 @@ impl Coordinator {
         }
     }
 
-    /// Every transaction below this id is finished. Ids only grow, so that this stays true.
-    fn watermark(&self) -> TransactionId {
-        let oldest = self.transactions.first_key_value();
+    /// The participant may forget every outcome below this id. Ids only grow, so this stays true.
+    fn watermark(&self, participant: ProcessId, keeps_for_peers: bool) -> TransactionId {
+        let oldest = self
+            .transactions
+            .iter()
+            .find(|(_, progress)| match progress {
+                Progress::Working | Progress::Voting { .. } => true,
+                Progress::Committed { unacknowledged, .. } => {
+                    keeps_for_peers || unacknowledged.contains(&participant)
+                }
+            });
         oldest.map_or(self.next(), |(&transaction, _)| transaction)
     }
 
@@ -189,7 +197,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         if participants.is_empty() || !participants.iter().all(|&p| protocol.is_participant(p)) {
             return self.refuse(transaction, Refusal::Participants);
         }
-        let retired_below = self.state.watermark();
+        let keeps_for_peers = protocol.rules.keeps_for_peers(protocol.cooperative);
         for &participant in &participants {
             let mut peers = BTreeSet::new();
             if protocol.cooperative {
@@ -199,7 +207,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
             let prepare = Message::Prepare {
                 transaction,
                 peers,
-                retired_below,
+                retired_below: self.state.watermark(participant, keeps_for_peers),
             };
             self.send(participant, prepare);
         }

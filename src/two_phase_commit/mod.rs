@@ -29,10 +29,11 @@
 //!   durable; a Prepare for a transaction that a participant does not know is answered No, and that No is
 //!   forced, so that work redone later cannot turn it into a Yes.
 //! * **A finished transaction is never prepared again**, though networks deliver late: outcomes are kept
-//!   until the coordinator says, on its Prepares, that it has no unfinished transaction below some id.
-//!   The participant then retires them all with one record: it forgets outcomes below the *watermark*
-//!   and refuses every transaction below it that it does not know. So it keeps the outcomes since its
-//!   last Prepare, and of that time.
+//!   until the coordinator says, on its Prepares, that it has decided every transaction below some id,
+//!   and needs no acknowledgement of them from this participant. The participant then retires them all
+//!   with one record: it forgets outcomes below the *watermark* and refuses every transaction below it
+//!   that it does not know. Under cooperative termination, the watermark also waits for the
+//!   acknowledgements of the other participants ([`Rules::keeps_for_peers`]).
 //! * **An id is never reused**: it is the coordinator's *epoch*, forced at each start before any id of it is
 //!   told, and a number within it.
 //!

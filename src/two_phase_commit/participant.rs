@@ -251,6 +251,10 @@ impl<R: Rules> ParticipantStep<'_, R> {
     /// Cooperative termination: a peer is in doubt. A participant that has not voted aborts, durably, before it responds.
     fn on_peer_inquire(&mut self, peer: ProcessId, transaction: TransactionId) {
         let standing = self.standing(transaction);
+        // The peer may have prepared before cooperative termination was turned off.
+        if standing == Standing::Retired && !self.protocol.cooperative {
+            return;
+        }
         let Some(decision) = self.protocol.rules.answer_peer(standing) else {
             return;
         };

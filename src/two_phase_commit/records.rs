@@ -142,5 +142,6 @@ pub(super) fn forget_finished(
     statuses: &mut BTreeMap<TransactionId, Status>,
     below: TransactionId,
 ) {
-    statuses.retain(|&transaction, status| transaction >= below || !status.is_finished());
+    let finished = statuses.extract_if(..below, |_, status| status.is_finished());
+    finished.for_each(drop);
 }

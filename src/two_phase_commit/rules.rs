@@ -79,6 +79,14 @@ pub trait Rules: Send + Sync {
         }
     }
 
+    /// Whether a participant must keep the outcome of a commit that only other participants have not
+    /// acknowledged. It must under cooperative termination, because they may still ask it, and
+    /// [`Rules::answer_peer`] presumes abort. Otherwise a participant that is down would keep all
+    /// others from retiring any later transaction.
+    fn keeps_for_peers(&self, is_cooperative: bool) -> bool {
+        is_cooperative
+    }
+
     /// Whether a transaction that a participant has no trace of is refused for good, because it may be
     /// one whose outcome has been forgotten.
     fn retired(&self, transaction: TransactionId, watermark: TransactionId) -> bool {

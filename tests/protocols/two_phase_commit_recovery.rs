@@ -6,7 +6,7 @@ use crate::harness::{Cluster, ONE, decided, fold, id, ids, prepare};
 use quorate::protocol::{Input, ProcessId, Protocol};
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Message, Output, Progress, Record, Refusal, Request, State, Status,
-    Timer, TwoPhaseCommit, Vote,
+    Timer, TransactionId, TwoPhaseCommit, Vote,
 };
 
 /// A cluster whose disks have seen every kind of record, with transactions in every phase.
@@ -244,6 +244,43 @@ fn the_watermark_stays_below_a_commit_that_is_not_acknowledged_by_all() {
     cluster.deliver_all();
     cluster.commit([1]);
     assert!(cluster.participant(1).watermark > held_up);
+}
+
+/// Participant 2 misses a commit and stays down, while participant 1 commits 100 more.
+fn commit_without_two(is_cooperative: bool) -> (Cluster, TransactionId) {
+    let mut cluster = Cluster::of(TwoPhaseCommit::new(2).unwrap().cooperative(is_cooperative));
+    let missed = cluster.prepare([1, 2]);
+    cluster.deliver();
+    cluster.deliver();
+    cluster.crash(ProcessId(2));
+    cluster.deliver_all();
+    for _ in 0..100 {
+        cluster.commit([1]);
+    }
+    (cluster, missed)
+}
+
+#[test]
+fn a_participant_that_is_down_does_not_keep_the_others_from_retiring_outcomes() {
+    let (mut cluster, missed) = commit_without_two(false);
+    assert_eq!(cluster.participant(1).statuses.len(), 1);
+    let inquiry = Message::Inquire {
+        transaction: missed,
+    };
+    cluster.receive(ProcessId(2), ONE, inquiry);
+    assert_eq!(cluster.network, [], "a retired commit is no abort");
+    cluster.restart(COORDINATOR);
+    cluster.restart(ProcessId(2));
+    cluster.fire(COORDINATOR, Timer::Resend(missed));
+    cluster.deliver_all();
+    assert_eq!(cluster.status(2, missed), Some(Status::Committed));
+    assert!(cluster.coordinator().transactions.is_empty());
+}
+
+#[test]
+fn under_cooperative_termination_a_participant_keeps_a_commit_that_its_peer_has_missed() {
+    let (cluster, missed) = commit_without_two(true);
+    assert_eq!(cluster.status(1, missed), Some(Status::Committed));
 }
 
 #[test]

@@ -145,6 +145,12 @@ wrong_rule!(
     }
 );
 wrong_rule!(
+    RetiresDespitePeers,
+    fn keeps_for_peers(&self, _: bool) -> bool {
+        false
+    }
+);
+wrong_rule!(
     NothingRetired,
     fn retired(&self, _: TransactionId, _: TransactionId) -> bool {
         false
@@ -216,6 +222,13 @@ pub const MUTANTS: &[Mutant] = &[
         breaks: atomic_commit::STABILITY,
         instance: "successive",
         bug: NothingRetired::BUG,
+    },
+    Mutant {
+        name: "retires-despite-peers",
+        summary: "a participant forgets a commit about which a peer may still inquire",
+        breaks: atomic_commit::AGREEMENT,
+        instance: "cooperative-retiring",
+        bug: RetiresDespitePeers::BUG,
     },
     Mutant {
         name: "in-doubt-aborts",

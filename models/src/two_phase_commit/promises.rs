@@ -77,9 +77,12 @@ fn prepares_correctly<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool 
         let Some(Progress::Voting { participants, .. }) = progress(step.after, *transaction) else {
             return false;
         };
+        let is_finished_there = |progress: &Progress| {
+            matches!(progress, Progress::Committed { unacknowledged, .. } if !unacknowledged.contains(&to))
+        };
         participants.contains(&to)
             && (peers.iter()).all(|peer| *peer != to && participants.contains(peer))
-            && open(step.after).all(|(id, _)| id >= *retired_below)
+            && open(step.after).all(|(id, it)| id >= *retired_below || peers.is_empty() && is_finished_there(it))
     })
 }
 
