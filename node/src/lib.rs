@@ -41,3 +41,4 @@ pub mod storage;
 #[expect(clippy::disallowed_methods, reason = "TLS is not simulated")]
 pub mod tls;
 pub mod transport;
+mod window;

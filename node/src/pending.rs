@@ -1,20 +1,27 @@
 //! The requests of clients that a node has not answered yet, and the limits on further ones.
+//!
+//! An accepted request waits in the queue of its *lane* until the lane's window lets it start. The
+//! requests of a lane need the same nodes, so a node that is down holds up no other lane.
 
-use std::collections::HashMap;
-use std::time::Instant;
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::time::{Duration, Instant};
 
+use derive_where::derive_where;
 use metrics::{Gauge, Histogram, gauge, histogram};
 use serde::Serialize;
 
-use crate::environment::{elapsed, now};
+use crate::environment::{Tunable, elapsed, now};
 use crate::storage::DiskSpace;
 use crate::transport::Caller;
+use crate::window::{ACCEPTED, Arrival, STARTED, Window, count_shed};
 
-/// The most requests that may be pending at a node.
-const PENDING_MAX: usize = 1 << 16;
+/// The most requests that may be pending at a node, over all lanes.
+const PENDING_MAX: Tunable = Tunable::new("pending requests", 1 << 8, 1 << 16);
 /// The size of pending requests, in bytes, at which a node refuses further writes. Their messages must fit the outbox for a peer several times:
 /// otherwise those that are resent displace the answers.
-const PENDING_BYTES_MAX: usize = 16 << 20;
+const PENDING_BYTES_MAX: Tunable = Tunable::new("bytes of pending requests", 1 << 20, 16 << 20);
+/// The time after which a request that has not started is refused, and an idle lane is forgotten.
+const WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// The error message for a request that is refused because of these limits.
 pub(crate) const FULL: &str = "the node is overloaded with pending requests: try again later";
@@ -22,11 +29,16 @@ pub(crate) const FULL: &str = "the node is overloaded with pending requests: try
 pub(crate) const DISK_NEARLY_FULL: &str =
     "the node's disk is nearly full: free some space to resume writes";
 
-/// The pending requests of a node's clients, by the ticket that its process knows each by. Their number and latency are
-/// metrics of the node.
-#[derive(Debug)]
-pub(crate) struct PendingRequests {
-    requests: HashMap<u64, PendingRequest>,
+/// The pending requests `R` of a node's clients. Their number and latency are metrics of the node.
+#[derive_where(Debug)]
+pub(crate) struct PendingRequests<R> {
+    #[derive_where(skip)]
+    lanes: BTreeMap<u64, Lane<R>>,
+    /// By the ticket under which the process knows each.
+    started: HashMap<u64, Started>,
+    queued: usize,
+    /// The number of requests that were ever accepted.
+    accepted: u64,
     /// The bytes of all of them.
     bytes: usize,
     count: Gauge,
@@ -35,17 +47,53 @@ pub(crate) struct PendingRequests {
     pub(crate) disk: DiskSpace,
 }
 
+struct Lane<R> {
+    queue: VecDeque<(Accepted, R)>,
+    started: usize,
+    accepted_window: Window,
+    started_window: Window,
+    last_used: Instant,
+}
+
 #[derive(Debug)]
-struct PendingRequest {
+struct Accepted {
     caller: Caller,
-    since: Instant,
+    /// Counts the requests of all lanes.
+    number: u64,
+    arrival: Arrival,
     bytes: usize,
 }
 
-impl PendingRequests {
+#[derive(Debug)]
+struct Started {
+    accepted: Accepted,
+    lane: u64,
+    arrival: Arrival,
+}
+
+impl<R> Lane<R> {
+    fn new() -> Self {
+        Self {
+            queue: VecDeque::new(),
+            started: 0,
+            accepted_window: Window::new(&ACCEPTED),
+            started_window: Window::new(&STARTED),
+            last_used: now(),
+        }
+    }
+
+    fn len(&self) -> usize {
+        self.queue.len() + self.started
+    }
+}
+
+impl<R> PendingRequests<R> {
     pub(crate) fn new() -> Self {
         Self {
-            requests: HashMap::new(),
+            lanes: BTreeMap::new(),
+            started: HashMap::new(),
+            queued: 0,
+            accepted: 0,
             bytes: 0,
             count: gauge!("quorate_requests_waiting"),
             latency: histogram!("quorate_request_seconds"),
@@ -54,7 +102,7 @@ impl PendingRequests {
     }
 
     pub(crate) fn len(&self) -> u64 {
-        self.requests.len() as u64
+        (self.queued + self.started.len()) as u64
     }
 
     /// The size of their names and values.
@@ -63,33 +111,91 @@ impl PendingRequests {
     }
 
     /// Whether the node refuses another request. Reads are small: pending writes alone keep none out.
-    pub(crate) fn is_full(&self, is_write: bool) -> bool {
-        self.requests.len() >= PENDING_MAX || is_write && self.bytes >= PENDING_BYTES_MAX
+    pub(crate) fn refuses(&self, lane: u64, is_write: bool) -> bool {
+        let is_full = |lane: &Lane<R>| !lane.accepted_window.has_room(lane.len());
+        let refuses = self.lanes.get(&lane).is_some_and(is_full)
+            || self.len() >= PENDING_MAX.get() as u64
+            || is_write && self.bytes >= PENDING_BYTES_MAX.get();
+        if refuses {
+            count_shed();
+        }
+        refuses
     }
 
-    /// Adds a request whose names and values have so many bytes.
-    pub(crate) fn insert(&mut self, ticket: u64, caller: Caller, bytes: usize) {
-        let since = now();
-        let request = PendingRequest {
+    /// Queues a request whose names and values have so many bytes.
+    pub(crate) fn accept(&mut self, lane: u64, caller: Caller, bytes: usize, request: R) {
+        let lane = self.lanes.entry(lane).or_insert_with(Lane::new);
+        let arrival = Arrival::beside(lane.len());
+        let accepted = Accepted {
             caller,
-            since,
+            number: self.accepted,
+            arrival,
             bytes,
         };
-        self.requests.insert(ticket, request);
+        lane.queue.push_back((accepted, request));
+        lane.last_used = arrival.since;
+        self.queued += 1;
+        self.accepted += 1;
         self.bytes += bytes;
     }
 
-    /// Answers a request, if it is pending.
+    /// Takes the requests that may start, oldest first, each with a new ticket. Requests that have waited for too
+    /// long get the answer `full` instead.
+    pub(crate) fn start(
+        &mut self,
+        mut next_ticket: impl FnMut() -> u64,
+        full: &impl Serialize,
+    ) -> Vec<(u64, R)> {
+        let (mut requests, now) = (Vec::new(), now());
+        let is_stale = |(accepted, _): &mut (Accepted, R)| now - accepted.arrival.since > WAIT_MAX;
+        self.lanes.retain(|&number, lane| {
+            self.queued -= lane.queue.len();
+            while let Some((accepted, _)) = lane.queue.pop_front_if(is_stale) {
+                self.bytes -= accepted.bytes;
+                accepted.caller.answer(full);
+                count_shed();
+            }
+            while lane.started_window.has_room(lane.started)
+                && let Some((accepted, request)) = lane.queue.pop_front()
+            {
+                let started = Started {
+                    accepted,
+                    lane: number,
+                    arrival: Arrival::beside(lane.started),
+                };
+                lane.started += 1;
+                requests.push((started, request));
+            }
+            self.queued += lane.queue.len();
+            lane.len() > 0 || now - lane.last_used <= WAIT_MAX
+        });
+        requests.sort_by_key(|(started, _)| started.accepted.number);
+        let with_ticket = |(started, request): (Started, R)| {
+            let ticket = next_ticket();
+            self.started.insert(ticket, started);
+            (ticket, request)
+        };
+        requests.into_iter().map(with_ticket).collect()
+    }
+
+    /// Answers a request, if it has started and is pending.
     pub(crate) fn answer(&mut self, ticket: u64, answer: impl Serialize) {
-        if let Some(request) = self.requests.remove(&ticket) {
-            self.bytes -= request.bytes;
-            self.latency.record(elapsed(request.since));
-            request.caller.answer(answer);
-        }
+        let Some(started) = self.started.remove(&ticket) else {
+            return;
+        };
+        let Started { accepted, .. } = &started;
+        let lane = self.lanes.get_mut(&started.lane);
+        let lane = lane.expect("a lane stays while it has requests");
+        lane.started -= 1;
+        lane.started_window.on_response(started.arrival);
+        lane.accepted_window.on_response(accepted.arrival);
+        self.bytes -= accepted.bytes;
+        self.latency.record(elapsed(accepted.arrival.since));
+        accepted.caller.answer(answer);
     }
 
     /// Updates the metric of their number.
     pub(crate) fn count(&self) {
-        self.count.set(self.requests.len() as f64);
+        self.count.set(self.len() as f64);
     }
 }

@@ -122,6 +122,8 @@ impl Service<Mutated<Server>> for MutatedService {
         Some((record, durable))
     }
 
+    fn starts(&mut self, _: &Mutated<Server>) {}
+
     fn prepared(&mut self) {
         self.service.prepared();
     }
@@ -148,6 +150,10 @@ impl Service<Mutated<Server>> for MutatedService {
 
     fn requests_shrink(&mut self, state: &State<Map>) -> bool {
         self.service.requests_shrink(state)
+    }
+
+    fn disk_space(&self) -> storage::DiskSpace {
+        self.service.disk_space()
     }
 
     fn is_ready(&self, state: &State<Map>) -> bool {

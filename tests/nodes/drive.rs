@@ -10,7 +10,14 @@ pub struct Drive {
     pub tables: ForgetfulDisk,
     /// Only store format 4 has one.
     pub log: Option<ForgetfulDisk>,
-    operations_left: Arc<Mutex<Option<usize>>>,
+    faults: Arc<Mutex<Faults>>,
+}
+
+#[derive(Debug, Default)]
+struct Faults {
+    operations_left: Option<usize>,
+    /// The syncs before the one that fails, and the percentage of sectors that it loses.
+    failing_sync: Option<(usize, u8)>,
 }
 
 /// Runs a test on store formats 2 and 4. Its argument makes an empty drive.
@@ -26,7 +33,7 @@ impl Drive {
         Self {
             tables,
             log,
-            operations_left: Arc::default(),
+            faults: Arc::default(),
         }
     }
 
@@ -51,7 +58,7 @@ impl Drive {
     }
 
     fn powered(&self, file: &ForgetfulDisk) -> Powered {
-        Powered(file.clone(), Arc::clone(&self.operations_left))
+        Powered(file.clone(), Arc::clone(&self.faults))
     }
 
     pub fn files(&self) -> impl Iterator<Item = &ForgetfulDisk> {
@@ -64,7 +71,21 @@ impl Drive {
     }
 
     pub fn fail_after(&self, operations: usize) {
-        *self.operations_left.lock().unwrap() = Some(operations);
+        self.faults.lock().unwrap().operations_left = Some(operations);
+    }
+
+    /// Fails one sync as Linux does: the lost sectors stay readable, but never become durable.
+    pub fn fail_one_sync(&self, after_syncs: usize, percent_lost: u8) {
+        self.faults.lock().unwrap().failing_sync = Some((after_syncs, percent_lost));
+    }
+
+    pub fn has_sync_failed(&self) -> bool {
+        self.faults.lock().unwrap().failing_sync.is_none()
+    }
+
+    /// The same files and page cache, for the next process.
+    pub fn restarted(&self) -> Self {
+        Self::of(self.tables.clone(), self.log.clone())
     }
 
     pub fn operations(&self) -> usize {
@@ -98,11 +119,11 @@ impl Drive {
 }
 
 #[derive(Debug)]
-struct Powered(ForgetfulDisk, Arc<Mutex<Option<usize>>>);
+struct Powered(ForgetfulDisk, Arc<Mutex<Faults>>);
 
 impl Powered {
     fn file(&self) -> io::Result<&ForgetfulDisk> {
-        match &mut *self.1.lock().unwrap() {
+        match &mut self.1.lock().unwrap().operations_left {
             Some(0) => return Err(io::Error::other("the power is off")),
             Some(left) => *left -= 1,
             None => {}
@@ -122,7 +143,16 @@ impl Disk for Powered {
         self.file()?.set_len(len)
     }
     fn sync_data(&self) -> io::Result<()> {
-        self.file()?.sync_data()
+        let file = self.file()?;
+        let failing_sync = &mut self.1.lock().unwrap().failing_sync;
+        if let Some((0, percent_lost)) = *failing_sync {
+            *failing_sync = None;
+            let mut rng = fastrand::Rng::with_seed(file.operations() as u64);
+            file.lose_sectors(|| rng.u8(..100) < percent_lost);
+            return Err(io::Error::other("the sync has failed"));
+        }
+        failing_sync.iter_mut().for_each(|(left, _)| *left -= 1);
+        file.sync_data()
     }
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.file()?.write(offset, data)

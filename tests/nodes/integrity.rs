@@ -6,7 +6,7 @@ use std::path::Path;
 use quorate::paxos::{self, Ballot, Paxos};
 use quorate::two_phase_commit::{Durable, Record, TwoPhaseCommit};
 use quorate_node::storage::{
-    Batch, Blobs, Disk, Error, FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME, Store, Survives,
+    Batch, Blobs, Disk, Error, FILE_NAME, Gap, LOG_FILE_NAME, MARK_FILE_NAME, Store, Survives,
 };
 
 use crate::drive::in_both_formats;
@@ -67,6 +67,36 @@ fn a_store_is_refused_if_and_only_if_it_is_behind_its_mark() {
                 Err(error) => panic!("{error}"),
             }
         }
+    }
+}
+
+#[test]
+fn the_gap_of_an_older_copy_covers_all_commits_that_it_lacks() {
+    for (has_log, name) in [(true, LOG_FILE_NAME), (false, FILE_NAME)] {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path();
+        drop(Store::create(path, &identity(), 1 << 16).unwrap());
+        if !has_log {
+            Store::remove_log_file(path).unwrap();
+        }
+        let first_run = fs::read(path.join(FILE_NAME)).unwrap();
+        let (mut store, _) = Store::open(path, &identity()).unwrap();
+        let ((tables, log), _) = files(path);
+        (0..100).for_each(|number| store.write(batch(ONE, [number])).unwrap());
+        let (killed, _) = files(path);
+        drop(store);
+        assert_eq!(Store::gap(path).unwrap(), None);
+        fs::write(path.join(FILE_NAME), killed.0).unwrap();
+        fs::write(path.join(name), log.unwrap_or(tables)).unwrap();
+        // Each frame has 40 bytes and one record.
+        let expected = if has_log {
+            Gap::Bytes(4100)
+        } else {
+            Gap::Records(100)
+        };
+        assert_eq!(Store::gap(path).unwrap(), Some(expected));
+        fs::write(path.join(FILE_NAME), first_run).unwrap();
+        assert!(matches!(Store::gap(path), Ok(Some(Gap::Starts(1..)))));
     }
 }
 

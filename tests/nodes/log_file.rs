@@ -85,7 +85,7 @@ fn a_batch_that_a_restart_has_read_survives_a_power_cut() {
     store.write(batch(ONE, [1])).unwrap_err();
     drop(store);
     // The process was killed before its sync, and the page cache has the frame.
-    let restarted = Drive::of(drive.tables.clone(), drive.log.clone());
+    let restarted = drive.restarted();
     let (_store, recovery) = restarted.open(&identity()).unwrap();
     assert_eq!(recovery.records, 1);
     let after_power_cut = restarted.crash(|_| Survives::Not).open(&identity());
@@ -178,6 +178,42 @@ fn the_loss_of_either_file_stops_writes_and_is_reported_as_data_loss() {
         assert!(matches!(created, Err(Error::NotEmpty)), "{created:?}");
         assert!(path.join(kept).exists());
     }
+}
+
+#[test]
+fn a_file_that_is_truncated_while_the_store_is_open_stops_writes() {
+    // Without preallocated space, the write that follows makes the log file long again.
+    for (name, room) in [
+        (LOG_FILE_NAME, 1 << 20),
+        (LOG_FILE_NAME, 0),
+        (FILE_NAME, 1 << 20),
+    ] {
+        for length in [0, 4000] {
+            let directory = tempfile::tempdir().unwrap();
+            let mut store = Store::create(directory.path(), &identity(), room).unwrap();
+            store.write(batch(ONE, [1])).unwrap();
+            let file = fs::File::options()
+                .write(true)
+                .open(directory.path().join(name));
+            file.unwrap().set_len(length).unwrap();
+            let error = store.write(batch(ONE, 0..1000)).unwrap_err();
+            let named = error.to_string().contains(&format!("{name} is truncated"));
+            assert!(named && error.is_data_loss(), "{name}, {length}: {error}");
+        }
+    }
+}
+
+#[test]
+fn an_older_log_that_is_copied_over_the_open_one_stops_writes() {
+    let directory = tempfile::tempdir().unwrap();
+    let log = directory.path().join(LOG_FILE_NAME);
+    let mut store = Store::create(directory.path(), &identity(), 4096).unwrap();
+    store.write(batch(ONE, [1])).unwrap();
+    let older = fs::read(&log).unwrap();
+    store.write(batch(ONE, [2])).unwrap();
+    fs::write(&log, older).unwrap();
+    let written = store.write(batch(ONE, [3]));
+    assert!(matches!(written, Err(Error::Damaged(_))), "{written:?}");
 }
 
 fn formats(conversion: Result<quorate_node::storage::Conversion, Error>) -> (u64, u64) {

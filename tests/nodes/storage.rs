@@ -160,6 +160,12 @@ fn whatever_a_crash_at_any_moment_leaves_a_prefix_is_read_back_with_all_that_was
                 let bits = (subset + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
                 assert(&|number| keep(bits >> (number % 64) & 1 == 1), "some");
             }
+            let mut rng = fastrand::Rng::with_seed(cut as u64);
+            for _ in 0..4 {
+                disk.files()
+                    .for_each(|it| it.lose_sectors(|| rng.u8(..8) == 0));
+                assert(&|_| Survives::Whole, "some sectors");
+            }
         }
         assert!(unsynced_max > 3, "nothing could be lost");
     });

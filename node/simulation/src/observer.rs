@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 use quorate_node::runtime::Service;
-use quorate_node::storage::{self, Version1Log};
+use quorate_node::storage::{self, DiskSpace, Version1Log};
 use quorate_node::transport::Outbox;
 
 pub(crate) trait Observer<P: Protocol>: Send + 'static {
@@ -37,6 +37,10 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O> {
         self.0.tell(output);
     }
 
+    fn starts(&mut self, protocol: &P) {
+        self.0.starts(protocol);
+    }
+
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: S::Request) {
         self.0.ask(state, client, request);
     }
@@ -55,6 +59,10 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O> {
 
     fn requests_shrink(&mut self, state: &P::State) -> bool {
         self.0.requests_shrink(state)
+    }
+
+    fn disk_space(&self) -> DiskSpace {
+        self.0.disk_space()
     }
 
     fn is_ready(&self, state: &P::State) -> bool {

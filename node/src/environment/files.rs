@@ -1,9 +1,9 @@
 //! The operations on files that a store needs.
 
 use std::ffi::OsString;
-use std::fs::{self, DirBuilder, DirEntry, File};
+use std::fs::{self, DirBuilder, DirEntry, File, Permissions};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::Path;
 
 use redb::StorageBackend as Disk;
@@ -38,6 +38,14 @@ pub trait FileSystem: Sync {
     fn remove(&self, path: &Path) -> io::Result<()>;
     /// The device and the inode of a file.
     fn file_id(&self, path: &Path) -> io::Result<(u64, u64)>;
+    /// The length of a file.
+    fn file_length(&self, path: &Path) -> io::Result<u64> {
+        self.open(path, Access::Read)?.len()
+    }
+    /// Gives a file the owner, the group and the permissions of another, if the owners differ.
+    fn copy_owner(&self, _from: &Path, _to: &Path) -> io::Result<()> {
+        Ok(())
+    }
     /// The space that a file occupies.
     fn occupied_bytes(&self, path: &Path) -> io::Result<u64>;
     /// The free space on the disk of a directory.
@@ -103,6 +111,36 @@ impl FileSystem for OsFiles {
             }
         }
         fs::metadata(path).map(|file| (file.dev(), file.ino()))
+    }
+
+    fn file_length(&self, path: &Path) -> io::Result<u64> {
+        // Without timestamps, as in `file_id`.
+        #[cfg(target_os = "linux")]
+        {
+            use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
+
+            if let Ok(file) = statx(CWD, path, AtFlags::empty(), StatxFlags::SIZE) {
+                return Ok(file.stx_size);
+            }
+        }
+        fs::metadata(path).map(|file| file.len())
+    }
+
+    fn copy_owner(&self, from: &Path, to: &Path) -> io::Result<()> {
+        let (model, found) = (fs::metadata(from)?, fs::symlink_metadata(to)?);
+        // Root must not give away a file elsewhere, to which the directory's owner has linked.
+        if found.uid() == model.uid() || !found.is_file() || found.nlink() != 1 {
+            return Ok(());
+        }
+        let file = File::open(to)?;
+        if file.metadata().map(|it| (it.dev(), it.ino()))? != (found.dev(), found.ino()) {
+            return Err(io::Error::other("the file was replaced"));
+        }
+        file.set_permissions(Permissions::from_mode(model.mode() & 0o666))?;
+        // Only root can change the owner. Another user shares the store through its group.
+        fchown(&file, Some(model.uid()), Some(model.gid()))
+            .or_else(|_| fchown(&file, None, Some(model.gid())))?;
+        file.sync_all()
     }
 
     fn occupied_bytes(&self, path: &Path) -> io::Result<u64> {

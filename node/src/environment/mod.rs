@@ -13,6 +13,7 @@ mod network;
 mod simulator;
 mod tasks;
 mod time;
+mod tunable;
 mod worker;
 
 pub(crate) use cleaner::drop_in_background;
@@ -24,4 +25,5 @@ pub(crate) use simulator::{cache_bytes, file_system, reach, roster_rules, secret
 pub(crate) use tasks::spawn;
 pub use time::{Elapsed, elapsed, now, sleep, timeout};
 pub(crate) use time::{block_for, deadline_in, sleep_until, timeout_at};
+pub use tunable::Tunable;
 pub(crate) use worker::Worker;

@@ -10,6 +10,7 @@ use quorate::roster::{Address, Rules, Standard};
 
 use super::files::{FileSystem, OsFiles};
 use super::network::{Halves, Listener};
+use super::tunable::Tunable;
 
 /// An operation that takes simulated time.
 pub type Pending<T> = Pin<Box<dyn Future<Output = T> + Send + Sync>>;
@@ -30,6 +31,10 @@ pub enum Milestone {
     FileShrunk,
     /// A batch has continued in another segment of the log file, which happens only after recycling.
     BatchSplit,
+    /// The node has postponed a snapshot or a checkpoint, because its disk lacks the space.
+    BlobPostponed,
+    /// The node has refused a request, because it is overloaded.
+    Overloaded,
 }
 
 /// Replaces the operating system. Each method acts for the simulated process that is running.
@@ -40,6 +45,14 @@ pub trait Simulator: FileSystem {
     fn sleep_until(&self, at: Instant) -> Pending<()>;
     /// Waits for as long as one write and its sync take.
     fn wait_for_disk(&self) -> Pending<()>;
+    /// Waits until the worker thread with this name performs its next group of jobs.
+    fn wait_for_worker(&self, _name: &'static str) -> Pending<()> {
+        self.wait_for_disk()
+    }
+    /// The value of a size or a limit in this run.
+    fn tune(&self, tunable: Tunable) -> usize {
+        tunable.default
+    }
     /// Starts a task that ends with the process.
     fn spawn(&self, task: BoxFuture<'static, ()>);
     /// Listens on an address.

@@ -60,7 +60,7 @@ impl<S, J> Jobs<S, J> {
 
 impl<S: Send + 'static, J: Send + 'static> Worker<S, J> {
     pub(crate) fn start(
-        name: &str,
+        name: &'static str,
         state: S,
         queue: Receiver<J>,
         group_max: usize,
@@ -85,7 +85,7 @@ impl<S: Send + 'static, J: Send + 'static> Worker<S, J> {
             loop {
                 queued.notified().await;
                 while lock(&jobs).as_mut().is_some_and(Jobs::gather) {
-                    simulator.wait_for_disk().await;
+                    simulator.wait_for_worker(name).await;
                     lock(&jobs).iter_mut().for_each(Jobs::perform);
                 }
             }

@@ -1,12 +1,13 @@
 //! Decides when a snapshot replaces the log, and takes the node through the steps.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use quorate::raft::{Durable, Entry, Index, Log, Record, Request, State, StateMachine};
 
-use super::reclaim::Reclaim;
+use super::reclaim::{Reclaim, interval};
 use super::{Command, Map};
-use crate::environment::drop_in_background;
+use crate::environment::{drop_in_background, now};
 use crate::storage::DiskSpace;
 
 /// The committed entries that no snapshot covers. Each counts at least as its size in memory, however little it changes in the map.
@@ -62,6 +63,10 @@ pub(super) struct Compaction {
     /// frees little. Another thread frees the rest.
     compacted: Option<Log<Command>>,
     reclaim: Reclaim,
+    /// The size of the keys and values when the latest snapshot was requested, in bytes.
+    live: u64,
+    /// The earliest time at which a postponed snapshot is compared with the map again.
+    next_comparison: Instant,
 }
 
 impl Compaction {
@@ -73,6 +78,8 @@ impl Compaction {
             threshold: draw_threshold(snapshot_bytes),
             compacted: None,
             reclaim: Reclaim::new(),
+            live: 0,
+            next_comparison: now(),
         }
     }
 
@@ -87,12 +94,23 @@ impl Compaction {
         }
         self.uncompacted.update(state);
         let log_bytes = self.uncompacted.bytes;
-        (self.reclaim).update(state, log_bytes, disk, self.snapshot_bytes);
+        (self.reclaim).update(state, disk, self.snapshot_bytes);
         let is_due = log_bytes >= self.threshold || self.reclaim.needs_snapshot(state);
-        if is_due && self.phase == Phase::None {
+        let is_postponed = self.phase == Phase::Writes && disk.has_postponed_write();
+        if is_due && self.phase == Phase::None || is_postponed && self.has_shrunk(state) {
             self.threshold = draw_threshold(self.snapshot_bytes);
+            self.live = state.applied.machine.bytes();
             self.phase = Phase::Begins;
         }
+    }
+
+    /// Whether a new snapshot would be smaller than the latest one, and might fit on the disk.
+    fn has_shrunk(&mut self, state: &State<Map>) -> bool {
+        if now() < self.next_comparison {
+            return false;
+        }
+        self.next_comparison = now() + interval(self.live);
+        state.applied.machine.bytes() < self.live
     }
 
     pub(super) fn take_request(&mut self, state: &State<Map>) -> Option<Request<Map>> {

@@ -10,12 +10,13 @@ use tokio::sync::Semaphore;
 
 use super::extension::{Call, Request};
 use super::{Answer, Operation, PROTOCOL, Refusal};
-use crate::environment::{Milestone, deadline_in, reach, spawn};
+use crate::environment::{Milestone, Tunable, deadline_in, reach, spawn};
 use crate::tls::Tls;
 use crate::transport::{Address, Caller, Calls};
+use crate::window::count_shed;
 
 /// The most requests that wait for the leader.
-const PENDING_MAX: usize = 1 << 10;
+const PENDING_MAX: Tunable = Tunable::new("forwarded requests", 1, 1 << 10);
 /// The time after which a forwarded request has an unknown outcome.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -31,7 +32,7 @@ impl Forwarder {
         calls.expect_disks(disks);
         Self {
             calls: Arc::new(calls),
-            slots: Arc::new(Semaphore::new(PENDING_MAX)),
+            slots: Arc::new(Semaphore::new(PENDING_MAX.get())),
         }
     }
 
@@ -44,6 +45,7 @@ impl Forwarder {
         listed: ProcessSet,
     ) {
         let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() else {
+            count_shed();
             return caller.answer(Err::<Answer, _>(Refusal::Full));
         };
         reach(Milestone::Forwarded);

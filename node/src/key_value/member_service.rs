@@ -15,14 +15,14 @@ use super::access::authorise_call;
 use super::extension::{Call, MemberRequest, Overview, Progress, Response};
 use super::forwarding::Forwarder;
 use super::{Change, Command, KeyValue, Map, Operation, Protocol, Refusal};
-use crate::environment::{elapsed, now, roster_rules};
+use crate::environment::{Tunable, elapsed, now, roster_rules};
 use crate::runtime::Service;
-use crate::storage::{self, Version1Log};
+use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::Tls;
 use crate::transport::{self, Address, Caller, Outbox, Peers, Roster};
 
 /// The most committed entries that a learner may lack when it is promoted.
-const LAG_MAX: u64 = 1 << 10;
+const LAG_MAX: Tunable = Tunable::new("lag of a promoted learner", 8, 1 << 10);
 /// How long a leader waits for members to come up or go down before it refuses a change.
 const SETTLING: Duration = Duration::from_secs(1);
 /// The time after which a leader assumes that the client of such a change has given up.
@@ -85,7 +85,9 @@ impl MemberService {
     pub fn protocol(&self, limits: Limits) -> Result<Protocol, ConfigurationError> {
         let raft = Raft::new(ProcessSet::PROCESSES_MAX, limits)?.with_voters(self.roster.first)?;
         let raft = raft.with_extensions(self.store.settings().extensions());
-        Ok(raft.with_lag_max(LAG_MAX).with_minimum_timeout())
+        Ok(raft
+            .with_lag_max(LAG_MAX.get() as u64)
+            .with_minimum_timeout())
     }
 
     fn inner(&mut self) -> &mut impl Service<Protocol> {
@@ -258,6 +260,10 @@ fn listed(roster: &Roster, file: &[Address]) -> ProcessSet {
 impl Service<Protocol> for MemberService {
     type Request = transport::Request<MemberRequest>;
 
+    fn starts(&mut self, protocol: &Protocol) {
+        self.inner().starts(protocol);
+    }
+
     fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
         let caller = Caller::new(client, request.number);
         let (version, mut call) = request.query.0.into_parts();
@@ -327,6 +333,10 @@ impl Service<Protocol> for MemberService {
 
     fn requests_shrink(&mut self, state: &State<Map>) -> bool {
         self.inner().requests_shrink(state)
+    }
+
+    fn disk_space(&self) -> DiskSpace {
+        Service::<Protocol>::disk_space(&self.store)
     }
 
     fn is_ready(&self, state: &State<Map>) -> bool {

@@ -9,10 +9,10 @@ use bytes::{Bytes, BytesMut};
 use serde::Deserializer;
 use serde::de::{SeqAccess, Visitor};
 
+use crate::environment::Tunable;
+
 /// Bytes that are allocated at once. A piece keeps all of them in memory, and so whatever was decoded beside it.
-const BLOCK_BYTES: usize = 1 << 16;
-/// Bytes of the longest piece that is packed: no more than that is left over at the end of a block.
-const PIECE_MAX: usize = BLOCK_BYTES / 16;
+const BLOCK_BYTES: Tunable = Tunable::new("bytes in a packed block", 128, 1 << 16);
 
 thread_local! {
     /// The free rest of the block that this thread packs bytes into.
@@ -21,12 +21,13 @@ thread_local! {
 
 /// A copy, which shares a block with others if it is short.
 fn pack(bytes: &[u8]) -> Bytes {
-    if bytes.len() > PIECE_MAX {
+    // At most this much is left over at the end of a block.
+    if bytes.len() > BLOCK_BYTES.get() / 16 {
         return Bytes::copy_from_slice(bytes);
     }
     BLOCK.with_borrow_mut(|block| {
         if block.capacity() < bytes.len() {
-            *block = BytesMut::with_capacity(BLOCK_BYTES);
+            *block = BytesMut::with_capacity(BLOCK_BYTES.get());
         }
         block.extend_from_slice(bytes);
         block.split().freeze()

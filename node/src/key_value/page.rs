@@ -16,12 +16,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use twox_hash::XxHash3_64;
 
 use super::packed;
-use crate::environment::drop_in_background;
+use crate::environment::{Tunable, drop_in_background};
 
 /// Bytes of keys and values in a page, before it is split. A single pair may have more.
-const BYTES_MAX: usize = 1 << 15;
+const BYTES_MAX: Tunable = Tunable::new("bytes in a page of the map", 32, 1 << 15);
 /// Pairs in a page, before it is split.
-const PAIRS_MAX: usize = 1 << 7;
+const PAIRS_MAX: Tunable = Tunable::new("pairs in a page of the map", 4, 1 << 7);
 /// More pages than this are freed in the background.
 pub(super) const FREED_AT_ONCE_MAX: usize = 1 << 3;
 
@@ -197,12 +197,12 @@ impl Page {
 
     /// Whether the page is to be split.
     pub(super) fn is_too_long(&self) -> bool {
-        self.len() > PAIRS_MAX || self.bytes > BYTES_MAX && self.len() > 1
+        self.len() > PAIRS_MAX.get() || self.bytes > BYTES_MAX.get() && self.len() > 1
     }
 
     /// Whether the page has so few pairs that it may be joined with another such page.
     pub(super) fn is_small(&self) -> bool {
-        self.len() <= PAIRS_MAX / 4 && self.bytes <= BYTES_MAX / 4
+        self.len() <= PAIRS_MAX.get() / 4 && self.bytes <= BYTES_MAX.get() / 4
     }
 
     /// Removes the second half of the pairs, and returns it.
@@ -336,7 +336,7 @@ impl<'de> Visitor<'de> for Pairs {
                 return Err(A::Error::custom("the keys are not in ascending order"));
             }
             // With some room for more.
-            if page.len() >= PAIRS_MAX / 2 || page.bytes() >= BYTES_MAX / 2 {
+            if page.len() >= PAIRS_MAX.get() / 2 || page.bytes() >= BYTES_MAX.get() / 2 {
                 pages.push(std::mem::take(&mut page));
             }
             page.push(Pair::new(&key, &value));

@@ -10,11 +10,12 @@ use smallvec::SmallVec;
 
 use super::page::{FREED_AT_ONCE_MAX, Page, Pages};
 use super::{Command, Query, Reply};
+use crate::environment::Tunable;
 use crate::environment::drop_in_background;
 use quorate::raft::StateMachine;
 
 /// Bytes of pairs in a part of a snapshot, and in an answer to a range: at least one pair, and no more than reaches this.
-const CHUNK_BYTES: usize = 1 << 20;
+const CHUNK_BYTES: Tunable = Tunable::new("bytes in a chunk", 64, 1 << 20);
 
 /// A part of a map: some of its pairs, in order.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -185,7 +186,7 @@ impl Pairs {
             if to.is_some_and(|to| key >= &to[..]) {
                 break;
             }
-            if pairs.len() as u64 >= limit || bytes >= CHUNK_BYTES {
+            if pairs.len() as u64 >= limit || bytes >= CHUNK_BYTES.get() {
                 return Reply::Pairs { pairs, more: true };
             }
             bytes += key.len() + value.len();
@@ -236,7 +237,7 @@ impl StateMachine for Pairs {
         for page in self.pages.values().filter(|page| !page.is_empty()) {
             bytes += page.bytes();
             pairs.0.push(Arc::clone(page));
-            if bytes >= CHUNK_BYTES {
+            if bytes >= CHUNK_BYTES.get() {
                 let pairs = std::mem::take(&mut pairs);
                 chunks.push(Chunk { written, pairs });
                 bytes = 0;

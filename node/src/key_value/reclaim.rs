@@ -9,13 +9,13 @@ use std::time::{Duration, Instant};
 use quorate::raft::{Chunk, Index, State, StateMachine};
 
 use super::Map;
-use crate::environment::now;
+use crate::environment::{Tunable, now};
 use crate::storage::DiskSpace;
 
 /// For each multiple of this much live data, in bytes, decisions are a further second apart.
 const BYTES_PER_SECOND: f64 = (64 << 20) as f64;
 /// The smallest gain, in bytes, that is worth a snapshot on a nearly full disk.
-const GAIN_MIN: u64 = 1 << 20;
+const GAIN_MIN: Tunable = Tunable::new("gain of an early snapshot", 1 << 16, 1 << 20);
 
 #[derive(Debug)]
 pub(super) struct Reclaim {
@@ -41,15 +41,9 @@ impl Reclaim {
         }
     }
 
-    /// Decides whether to reclaim space. `log_bytes` is the size of the committed entries behind
-    /// the snapshot, and `log_bytes_max` the size at which a regular snapshot is due.
-    pub(super) fn update(
-        &mut self,
-        state: &State<Map>,
-        log_bytes: u64,
-        disk: &DiskSpace,
-        log_bytes_max: u64,
-    ) {
+    /// Decides whether to reclaim space. `log_bytes_max` is the size of the log at which a regular
+    /// snapshot is due.
+    pub(super) fn update(&mut self, state: &State<Map>, disk: &DiskSpace, log_bytes_max: u64) {
         self.smallest_file = self.smallest_file.min(disk.occupied());
         // After a restart, the map lacks data until the node has learned the commit index.
         let is_applied = state.log.term(state.commit) == Some(state.term);
@@ -62,14 +56,13 @@ impl Reclaim {
         // Relative to the last attempt, so that overhead which cannot be freed causes no loop.
         let grown = disk.occupied().saturating_sub(self.smallest_file);
         let gain = (grown + self.live_then).saturating_sub(live);
+        let gain_min = GAIN_MIN.get() as u64;
         let is_worthwhile = match disk.is_low() {
-            true => gain > live / 8 + GAIN_MIN,
+            true => gain > live / 8 + gain_min,
             // Not by the file's size, which includes the preallocated space.
-            false => self.largest_snapshot > log_bytes_max.max(GAIN_MIN).saturating_add(2 * live),
+            false => self.largest_snapshot > log_bytes_max.max(gain_min).saturating_add(2 * live),
         };
-        // The new snapshot is written before the old data is deleted. redb adds less than an eighth.
-        let peak = (snapshot + log_bytes + live) / 8 * 9;
-        if is_worthwhile && (live < GAIN_MIN || peak <= disk.capacity(log_bytes)) {
+        if is_worthwhile {
             self.goal = Some(state.commit);
             (self.smallest_file, self.live_then) = (u64::MAX, live);
         }
@@ -92,7 +85,7 @@ impl Reclaim {
 
 /// The time until the next decision. It is random, and longer than shrinking takes, so that the
 /// nodes of a cluster seldom pause their writes at the same time.
-fn interval(live: u64) -> Duration {
+pub(super) fn interval(live: u64) -> Duration {
     let seconds = 1.0 + live as f64 / BYTES_PER_SECOND;
     Duration::from_secs_f64(seconds * (1.0 + fastrand::f64()))
 }

@@ -17,6 +17,7 @@ use super::{
 use crate::runtime::Service;
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{self, Caller, Outbox};
+use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use quorate::raft::{self, Durable, Message, Output, Record, Request, Role, State, Term, Timer};
 
@@ -29,6 +30,7 @@ pub struct KeyValue {
     /// The term in which the node led at the end of the last iteration of the event loop.
     leads: Option<Term>,
     waiting: Waiting,
+    window: Window,
     compaction: Compaction,
     backups: Backups,
     transfers: Transfers,
@@ -46,6 +48,7 @@ impl KeyValue {
             disk: DiskSpace::default(),
             leads: None,
             waiting: Waiting::default(),
+            window: Window::new(&ACCEPTED),
             backups: Backups::default(),
             transfers: Transfers::default(),
             observations: Observations::default(),
@@ -72,13 +75,18 @@ impl KeyValue {
         operation: Operation,
         known: Option<ProcessSet>,
     ) {
-        let waiting = WaitingClient::new(caller, known, self.metrics.latency.clone());
+        let arrival = Arrival::beside(self.waiting.count());
+        let waiting = WaitingClient::new(caller, known, arrival, self.metrics.latency.clone());
         if !fits(&operation) {
             let (key_max, value_max) = (KEY_MAX as u64, VALUE_MAX as u64);
             return waiting.answer(Err(Refusal::TooLong { key_max, value_max }));
         }
         if stores_a_value(&operation) && self.disk.is_low() && self.leads.is_some() {
             return waiting.answer(Err(Refusal::DiskNearlyFull));
+        }
+        if !self.window.has_room(self.waiting.count()) && self.adds_load(&operation) {
+            count_shed();
+            return waiting.answer(Err(Refusal::Full));
         }
         match operation {
             Operation::Open { client } => self.waiting.open(client, waiting),
@@ -109,6 +117,19 @@ impl KeyValue {
         }
     }
 
+    /// Whether an overloaded node refuses the operation. An operator's requests are always served.
+    fn adds_load(&self, operation: &Operation) -> bool {
+        match operation {
+            Operation::Open { .. } | Operation::Read(_) => true,
+            Operation::Execute { origin, .. } => !self.waiting.has(origin),
+            Operation::Status
+            | Operation::TransferLeadership { .. }
+            | Operation::BeginBackup { .. }
+            | Operation::CopyPart { .. }
+            | Operation::Hashes => false,
+        }
+    }
+
     fn refuse(&mut self, request: Request<Map>, why: raft::Refusal) {
         let refusal = match why {
             raft::Refusal::NotLeader { leader } => Refusal::NotLeader { leader },
@@ -130,6 +151,9 @@ impl KeyValue {
             Request::Transfer(_) => self.transfers.on_failure(),
         };
         for waiting in refused {
+            if refusal == Refusal::Full {
+                count_shed();
+            }
             waiting.answer(Err(refusal.clone()));
         }
     }
@@ -232,6 +256,7 @@ where
             Output::Committed { last, .. } => return self.waiting.on_committed(last),
         };
         if let Some(waiting) = waiting {
+            self.window.on_response(waiting.arrival);
             match waiting.purpose {
                 Purpose::Reply => waiting.answer(result),
                 Purpose::Backup(backup) => self.backups.on_confirmed(backup, waiting),
@@ -271,6 +296,10 @@ where
 
     fn requests_shrink(&mut self, state: &State<Map>) -> bool {
         self.compaction.take_shrink(state)
+    }
+
+    fn disk_space(&self) -> DiskSpace {
+        self.disk.clone()
     }
 
     fn is_ready(&self, state: &State<Map>) -> bool {

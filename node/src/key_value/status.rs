@@ -6,6 +6,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{Index, Message, Role as RaftRole, State};
 
 use super::{KeyValueSettings, Map, Role, Status};
+use crate::environment::Tunable;
 use crate::storage::DiskSpace;
 
 /// The number of rejections in a row after which a follower's disk is taken for an older copy. A single rejection may have come late, by a
@@ -13,7 +14,7 @@ use crate::storage::DiskSpace;
 const REJECTIONS: u32 = 3;
 
 /// The number of hashes that a node remembers: one for each advance of its commit index.
-const HASHES_MAX: usize = 1 << 10;
+const HASHES_MAX: Tunable = Tunable::new("remembered hashes", 1, 1 << 10);
 
 #[derive(Debug, Default)]
 pub(super) struct Observations {
@@ -53,7 +54,7 @@ impl Observations {
 
     pub(super) fn record_hash(&mut self, state: &State<Map>) {
         if self.hashes.back().map(|(index, _)| *index) != Some(state.commit) {
-            if self.hashes.len() == HASHES_MAX {
+            if self.hashes.len() == HASHES_MAX.get() {
                 self.hashes.pop_front();
             }
             let hash = state.applied.machine.pairs_hash();

@@ -1,7 +1,6 @@
 //! The clients that wait for a response, and their requests that were not submitted yet.
 
 use std::collections::{BTreeMap, HashMap};
-use std::time::Instant;
 
 use metrics::Histogram;
 use quorate::protocol::ProcessSet;
@@ -9,8 +8,9 @@ use quorate::raft::{ClientId, Index, Origin, Proposal, Request, Ticket};
 
 use super::forwarding::naming_only;
 use super::{Answer, Command, Map, Query, Refusal};
-use crate::environment::{elapsed, now};
+use crate::environment::elapsed;
 use crate::transport::Caller;
+use crate::window::Arrival;
 
 /// The reason why a client waits for the server's output.
 #[derive(Clone, Copy, Debug)]
@@ -29,23 +29,28 @@ pub(super) struct WaitingClient {
     /// The nodes that the response may name. `None` allows all.
     known: Option<ProcessSet>,
     pub(super) purpose: Purpose,
-    since: Instant,
+    pub(super) arrival: Arrival,
     latency: Histogram,
 }
 
 impl WaitingClient {
-    pub(super) fn new(caller: Caller, known: Option<ProcessSet>, latency: Histogram) -> Self {
+    pub(super) fn new(
+        caller: Caller,
+        known: Option<ProcessSet>,
+        arrival: Arrival,
+        latency: Histogram,
+    ) -> Self {
         Self {
             caller,
             known,
             purpose: Purpose::Reply,
-            since: now(),
+            arrival,
             latency,
         }
     }
 
     pub(super) fn answer(&self, result: Result<Answer, Refusal>) {
-        self.latency.record(elapsed(self.since));
+        self.latency.record(elapsed(self.arrival.since));
         self.caller.answer(match self.known {
             Some(known) => naming_only(known, result),
             None => result,
@@ -68,6 +73,11 @@ pub(super) struct Waiting {
 impl Waiting {
     pub(super) fn count(&self) -> usize {
         self.by_ticket.len() + self.by_origin.len()
+    }
+
+    /// Whether an earlier attempt of this command is waiting.
+    pub(super) fn has(&self, origin: &Origin) -> bool {
+        self.by_origin.contains_key(origin)
     }
 
     pub(super) fn open(&mut self, client: ClientId, waiting: WaitingClient) {

@@ -15,9 +15,9 @@ use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox};
 use quorate::atomic_commit::{Decision, TransactionId};
 use quorate::ledger::{
-    Amount, AtomicCommit, Change, Ledger, Obstacle, Output, Request, Role, State, Timer,
+    Amount, AtomicCommit, Change, Ledger, Obstacle, Output, Request, Role, State, Timer, shard_of,
 };
-use quorate::protocol::RecordOf;
+use quorate::protocol::{Protocol, RecordOf};
 use quorate::{three_phase_commit, two_phase_commit};
 
 /// Bytes of the longest name of an account.
@@ -173,8 +173,9 @@ impl<R: three_phase_commit::Rules> Timed for three_phase_commit::ThreePhaseCommi
 #[derive(Debug)]
 pub struct Accounts {
     settings: LedgerSettings,
-    requests: Vec<Request>,
-    pending: PendingRequests,
+    /// Each gets its ticket when it starts.
+    pending: PendingRequests<Request>,
+    shards: u16,
     /// The number of transactions in doubt, as a metric.
     in_doubt: Gauge,
     /// The number of transactions that are remembered.
@@ -186,7 +187,7 @@ impl Accounts {
     pub fn new(settings: LedgerSettings) -> Self {
         Self {
             settings,
-            requests: Vec::new(),
+            shards: 1,
             pending: PendingRequests::new(),
             in_doubt: gauge!("quorate_transactions_in_doubt"),
             remembered: gauge!("quorate_transactions_remembered"),
@@ -198,6 +199,17 @@ impl Accounts {
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.pending.disk = disk;
         self
+    }
+
+    /// The set of shards that a transfer needs, so that a shard that is down delays no others.
+    fn lane(&self, operation: &Operation) -> u64 {
+        let Operation::Transfer(changes) = operation else {
+            return 0;
+        };
+        let shards = changes
+            .iter()
+            .map(|change| shard_of(&change.account, self.shards));
+        shards.fold(0, |set, shard| set | 1 << (shard.0 % 64))
     }
 }
 
@@ -226,6 +238,10 @@ fn status<P: Timed>(state: &State<P::State>, is_disk_low: bool) -> Status {
 impl<P: Timed> Service<Ledger<P>> for Accounts {
     type Request = transport::Request<Operation>;
 
+    fn starts(&mut self, protocol: &Ledger<P>) {
+        self.shards = u16::try_from(protocol.processes() - 1).unwrap_or(u16::MAX);
+    }
+
     fn ask(&mut self, state: &State<P::State>, client: &Arc<Outbox>, request: Self::Request) {
         let role = match request.query {
             Operation::Transfer(_) => ClientRole::Write,
@@ -235,15 +251,14 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
             return;
         };
         let fits = |account: &String| account.len() <= ACCOUNT_MAX;
-        // By chance, so that none is that of before a crash.
-        let ticket = fastrand::u64(..);
+        let (ticket, lane) = (0, self.lane(&request.query));
         let is_transfer = matches!(request.query, Operation::Transfer(_));
         let request = match request.query {
             Operation::Status => {
                 let status = status::<P>(state, self.pending.disk.is_low());
                 return caller.answer(Answer::Status(status));
             }
-            _ if self.pending.is_full(is_transfer) => return caller.answer(Answer::Full),
+            _ if self.pending.refuses(lane, is_transfer) => return caller.answer(Answer::Full),
             Operation::Transfer(_) if self.pending.disk.is_low() => {
                 return caller.answer(Answer::DiskNearlyFull);
             }
@@ -265,12 +280,17 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
                 size_of_val(&changes[..]) + accounts.sum::<usize>()
             }
         };
-        self.requests.push(request);
-        self.pending.insert(ticket, caller, bytes);
+        self.pending.accept(lane, caller, bytes, request);
     }
 
     fn submit(&mut self, _: &State<P::State>) -> Vec<Request> {
-        std::mem::take(&mut self.requests)
+        // Random, so that no ticket is that of a request before a crash.
+        let started = self.pending.start(|| fastrand::u64(..), &Answer::Full);
+        let with_ticket = |(ticket, request)| match request {
+            Request::Balance { account, .. } => Request::Balance { ticket, account },
+            Request::Transfer { changes, .. } => Request::Transfer { ticket, changes },
+        };
+        started.into_iter().map(with_ticket).collect()
     }
 
     fn tell(&mut self, output: Output) {
@@ -297,6 +317,10 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
     /// The records have the same encoding and meaning as in version 1.
     fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<Ledger<P>>>, storage::Error> {
         log.decode()
+    }
+
+    fn disk_space(&self) -> DiskSpace {
+        self.pending.disk.clone()
     }
 
     fn leave(&mut self, _: &State<P::State>) -> bool {

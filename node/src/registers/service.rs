@@ -94,8 +94,7 @@ impl Default for RegisterSettings {
 #[derive(Debug)]
 pub struct Service {
     settings: RegisterSettings,
-    requests: Vec<Request<Name, Bytes>>,
-    pending: PendingRequests,
+    pending: PendingRequests<(Name, replication::Operation<Bytes>)>,
     /// The number of registers that the node has heard of.
     registers: Gauge,
 }
@@ -105,7 +104,6 @@ impl Service {
     pub fn new(settings: RegisterSettings) -> Self {
         Self {
             settings,
-            requests: Vec::new(),
             pending: PendingRequests::new(),
             registers: gauge!("quorate_registers"),
         }
@@ -131,6 +129,16 @@ impl Service {
     }
 }
 
+/// The node answers alone for a chosen register. Otherwise a read needs one round, and a write two.
+fn lane(state: &State<Name, Bytes>, operation: &Operation) -> u64 {
+    let is_chosen = |name: &Name| matches!(state.get(name), Some(Register::Chosen(_)));
+    match operation {
+        Operation::Read(name) if !is_chosen(name) => 1,
+        Operation::Write { name, .. } if !is_chosen(name) => 2,
+        Operation::Read(_) | Operation::Write { .. } | Operation::Status => 0,
+    }
+}
+
 impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service {
     type Request = transport::Request<Operation>;
 
@@ -142,12 +150,11 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
         let Some(caller) = Caller::new(client, request.number).require(role) else {
             return;
         };
-        // By chance, so that none is that of before a crash.
-        let ticket = fastrand::u64(..);
         let is_write = matches!(request.query, Operation::Write { .. });
+        let lane = lane(state, &request.query);
         let (key, operation) = match request.query {
             Operation::Status => return caller.answer(Answer::Status(self.status(state))),
-            _ if self.pending.is_full(is_write) => return caller.answer(Answer::Full),
+            _ if self.pending.refuses(lane, is_write) => return caller.answer(Answer::Full),
             Operation::Write { .. } if self.pending.disk.is_low() => {
                 return caller.answer(Answer::DiskNearlyFull);
             }
@@ -166,16 +173,18 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
             replication::Operation::Read => 0,
         };
         let bytes = key.len() + value;
-        self.requests.push(Request {
-            ticket,
-            key,
-            operation,
-        });
-        self.pending.insert(ticket, caller, bytes);
+        self.pending.accept(lane, caller, bytes, (key, operation));
     }
 
     fn submit(&mut self, _: &State<Name, Bytes>) -> Vec<Request<Name, Bytes>> {
-        std::mem::take(&mut self.requests)
+        // Random, so that no ticket is that of a request before a crash.
+        let started = self.pending.start(|| fastrand::u64(..), &Answer::Full);
+        let request = |(ticket, (key, operation))| Request {
+            ticket,
+            key,
+            operation,
+        };
+        started.into_iter().map(request).collect()
     }
 
     fn tell(&mut self, Output { ticket, response }: Output<Option<Bytes>>) {
@@ -189,6 +198,10 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
         log: Version1Log,
     ) -> Result<Vec<RecordOf<Registers<Name, Bytes, R>>>, storage::Error> {
         log.decode()
+    }
+
+    fn disk_space(&self) -> DiskSpace {
+        self.pending.disk.clone()
     }
 
     fn leave(&mut self, _: &State<Name, Bytes>) -> bool {

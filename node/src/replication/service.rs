@@ -105,8 +105,9 @@ pub struct Service<O: Objects, S> {
     tickets: Range<Ticket>,
     #[derive_where(skip)]
     has_room: Limit<S, O::Write>,
+    /// The requests that have started, but were not submitted yet.
     requests: VecDeque<Request<String, O::Write>>,
-    pending: PendingRequests,
+    pending: PendingRequests<(String, replication::Operation<O::Write>)>,
 }
 
 impl<O: Objects, S> Service<O, S> {
@@ -134,6 +135,20 @@ impl<O: Objects, S> Service<O, S> {
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.pending.disk = disk;
         self
+    }
+
+    fn next_request(&mut self) -> Option<Request<String, O::Write>> {
+        if self.requests.is_empty() {
+            let next_ticket = || (self.tickets.next()).expect("each accepted request has one");
+            let started = self.pending.start(next_ticket, &Answer::<O::Value>::Full);
+            let request = |(ticket, (key, operation))| Request {
+                ticket,
+                key,
+                operation,
+            };
+            self.requests.extend(started.into_iter().map(request));
+        }
+        self.requests.pop_front()
     }
 }
 
@@ -177,26 +192,19 @@ where
         if key.len() > NAME_MAX || size > VALUE_MAX {
             return caller.answer(Answer::<O::Value>::TooLong);
         }
-        let ticket = match self.pending.is_full(is_write) {
-            true => None,
-            false => self.tickets.next(),
-        };
-        let Some(ticket) = ticket else {
+        // Writes may wait for a node that reads do not need.
+        let lane = u64::from(is_write);
+        let has_ticket = self.tickets.end - self.tickets.start > self.pending.len();
+        if !has_ticket || self.pending.refuses(lane, is_write) {
             return caller.answer(Answer::<O::Value>::Full);
-        };
+        }
         let bytes = key.len() + size;
-        let request = Request {
-            ticket,
-            key,
-            operation,
-        };
-        self.requests.push_back(request);
-        self.pending.insert(ticket, caller, bytes);
+        self.pending.accept(lane, caller, bytes, (key, operation));
     }
 
     /// One at a time: whether there is room for a request depends on those before it.
     fn submit(&mut self, state: &P::State) -> Vec<Request<String, O::Write>> {
-        while let Some(request) = self.requests.pop_front() {
+        while let Some(request) = self.next_request() {
             if (self.has_room)(state, &request) {
                 return vec![request];
             }
@@ -208,6 +216,10 @@ where
 
     fn tell(&mut self, Output { ticket, response }: Output<O::Value>) {
         self.pending.answer(ticket, Answer::Done(response));
+    }
+
+    fn disk_space(&self) -> DiskSpace {
+        self.pending.disk.clone()
     }
 
     fn leave(&mut self, _: &P::State) -> bool {

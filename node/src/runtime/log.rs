@@ -56,12 +56,15 @@ impl<P: Protocol> DiskLog<P> {
             self.cancel_checkpoint();
             let blob = self.blobs.write(large, true);
             self.batch.reserve(process.me(), records.len());
-            self.prepared = Some(Prepared {
+            let earlier = self.prepared.replace(Prepared {
                 record,
                 records,
                 blob,
                 log_bytes,
             });
+            if let Some(earlier) = earlier.filter(|earlier| earlier.blob != blob) {
+                self.blobs.cancel(earlier.blob);
+            }
         }
     }
 

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use crate::storage::{self, Version1Log};
+use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::Outbox;
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 
@@ -45,6 +45,9 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// A client's request.
     type Request: DeserializeOwned + Send + 'static;
 
+    /// The process is about to start with this protocol.
+    fn starts(&mut self, _protocol: &P) {}
+
     /// A client asks something, and is to be answered there. What the process is asked for it is collected.
     ///
     /// With TLS, the client may have any role. The service must
@@ -66,7 +69,8 @@ pub trait Service<P: Protocol>: Send + 'static {
 
     /// A large record that sums up the log, and that the process is to write soon, with the contents of the disk behind it; or nothing. The node writes it
     /// in advance, while it goes on with other records, and then calls [`Service::prepared`]. It must not matter whether the records that the process
-    /// writes meanwhile come before this one or behind it. Asked after each turn.
+    /// writes meanwhile come before this one or behind it. Asked after each turn. A further record
+    /// cancels one that the process has not written yet.
     fn prepare(&mut self, _state: &P::State) -> Option<(RecordOf<P>, P::Durable)> {
         None
     }
@@ -78,6 +82,12 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// durable. Asked after each iteration of the event loop.
     fn requests_shrink(&mut self, _state: &P::State) -> bool {
         false
+    }
+
+    /// The node's disk. The node postpones snapshots and checkpoints for which it lacks the space.
+    /// The default sets no limit. Asked once, at the start.
+    fn disk_space(&self) -> DiskSpace {
+        DiskSpace::default()
     }
 
     /// Whether the node can expect to serve a client now. See [`Readiness`].

@@ -12,8 +12,8 @@ use tokio_util::sync::CancellationToken;
 use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::{Error, Host, Log, Process, Readiness, Service, Trace};
-use crate::environment::{Accept, Milestone, elapsed, now, reach, sleep, sleep_until};
-use crate::storage::{self, Batch, Blob, BlobId, Blobs, Refused, Store, Writer};
+use crate::environment::{Accept, Milestone, Tunable, elapsed, now, reach, sleep, sleep_until};
+use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Store, Writer};
 use crate::tls::Tls;
 use crate::transport::{
     Address, Checks, Hello, Inboxes, Peers, ReplyTo, Transport, TransportSettings,
@@ -22,7 +22,7 @@ use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf}
 use quorate::raft::ConfigurationError;
 
 /// Batches that wait for the disk, each the work of a turn.
-const BATCHES_MAX: usize = 1 << 8;
+const BATCHES_MAX: Tunable = Tunable::new("batches that wait for the disk", 1, 1 << 8);
 /// The delay of a timer from which on the node reads its sockets before the timer fires.
 const OVERDUE: Duration = Duration::from_millis(20);
 
@@ -120,6 +120,8 @@ enum Finished {
         blob: BlobId,
         bytes: usize,
     },
+    /// The disk has the space for which a blob has waited.
+    Space,
 }
 
 impl<P, S> Node<P, S>
@@ -204,6 +206,7 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
         checks: Checks,
     ) -> Result<(), Error> {
         self.settings.check()?;
+        self.service.starts(&self.protocol);
         let service = &self.service;
         if (self.store).migrate::<P>(self.me, |log| service.migrate(log))? {
             tracing::info!(version = storage::VERSION, "migrated the records");
@@ -243,8 +246,9 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
         let mut process = Process::start(self.protocol, self.me, durable, now, &mut surroundings);
         process.delay_timers(elapsed(now));
         let (to_written, written) = mpsc::unbounded_channel();
-        let to_blobs = to_written.clone();
-        let blobs = Blobs::new(&self.store, blobs, move |blob, result| {
+        let (to_blobs, to_space) = (to_written.clone(), to_written.clone());
+        let space = surroundings.service.disk_space();
+        let blobs = Blobs::within(space.clone(), &self.store, blobs, move |blob, result| {
             // If the node has ended, nobody needs to know.
             let _ = to_blobs.send(result.map(|bytes| Finished::Blob { blob, bytes }));
         });
@@ -259,10 +263,11 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
             obsolete: Vec::new(),
             replaced_by: None,
             shrinks: false,
+            space: space.clone(),
             peers: checks.members,
             process,
             surroundings,
-            writer: Writer::new(self.store, BATCHES_MAX),
+            writer: Writer::new(self.store, BATCHES_MAX.get()),
             to_written,
             batch_records: 0,
             batches: 0,
@@ -273,9 +278,18 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
             settings: self.settings,
             metrics: Metrics::new(),
         };
-        turns
-            .run(messages, requests, written, stop, readiness)
-            .await
+        let report_space = async {
+            loop {
+                space.until_resumable().await;
+                // The receiver outlives this future.
+                let _ = to_space.send(Ok(Finished::Space));
+            }
+        };
+        tokio::select! {
+            biased;
+            result = turns.run(messages, requests, written, stop, readiness) => result,
+            never = report_space => never,
+        }
     }
 }
 
@@ -344,6 +358,7 @@ struct Turns<P: Protocol, S> {
     replaced_by: Option<u64>,
     /// Whether the file is to shrink once the log has been replaced durably.
     shrinks: bool,
+    space: DiskSpace,
     /// `None` if the members are fixed.
     peers: Option<Peers>,
     writer: Writer,
@@ -458,10 +473,13 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     }
                 }
                 Finished::Blob { blob, bytes } => self.on_blob(blob, bytes),
+                Finished::Space => self.log.blobs.resume(),
             }
         }
         let host = &mut self.surroundings;
-        if self.writer_bytes + self.log.batch.bytes() > self.settings.backlog_max {
+        let waits_for_space = self.space.has_postponed_write() && !self.log.is_ready();
+        if waits_for_space || self.writer_bytes + self.log.batch.bytes() > self.settings.backlog_max
+        {
             self.metrics
                 .messages_ignored
                 .increment(received.len() as u64);

@@ -12,7 +12,7 @@ use super::tables::{
     self, FORMAT, FORMAT_KEY, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER, IDENTITY, LOG_KEY, OPENED_KEY,
     ROSTER_KEY,
 };
-use super::{Error, Store, directory};
+use super::{Error, LOG_FILE_NAME, Store, directory};
 use crate::environment::{Access, file_system};
 
 /// The format of a store before and after a conversion. Both are equal if it needed none.
@@ -40,7 +40,9 @@ impl Store {
             directory::remove_log(directory)?;
             check_room(directory, room)?;
             let file = directory::create_log(directory)?;
-            let log = Log::create(file, room, store.integrity.clone()).or_else(|error| {
+            let shared = directory::share(directory, LOG_FILE_NAME).map_err(Error::from);
+            let log = shared.and_then(|()| Log::create(file, room, store.integrity.clone()));
+            let log = log.or_else(|error| {
                 directory::remove_log(directory)?;
                 Err(error)
             })?;

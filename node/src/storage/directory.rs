@@ -47,6 +47,11 @@ pub(super) fn create_log(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     Ok(file_system().open(&directory.join(LOG_FILE_NAME), Access::Overwrite)?)
 }
 
+/// Makes a file usable by the owner of the tables, who need not be the user who created it.
+pub(super) fn share(directory: &Path, name: &str) -> io::Result<()> {
+    file_system().copy_owner(&directory.join(FILE_NAME), &directory.join(name))
+}
+
 /// Removes the log file durably, if there is one.
 pub(super) fn remove_log(directory: &Path) -> Result<(), Error> {
     match file_system().remove(&directory.join(LOG_FILE_NAME)) {

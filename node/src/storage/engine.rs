@@ -40,15 +40,6 @@ impl Engine {
             None => tables::commit_twice(&self.database, change),
         }
     }
-
-    /// Returns all unused space to the file system.
-    pub(super) fn shrink(&mut self) -> Result<(), Error> {
-        if let Some(log) = &mut self.log {
-            log.empty(&self.database)?;
-        }
-        self.database.compact()?;
-        Ok(())
-    }
 }
 
 /// Locks the engine for a read or a write.

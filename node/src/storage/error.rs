@@ -122,9 +122,10 @@ pub enum Error {
     #[error("the data is damaged ({0})")]
     Damaged(String),
     /// The store is behind its high-water mark: its last commit is damaged, or the file is an older
-    /// copy. The store opens without that commit once [`MARK_FILE_NAME`](super::MARK_FILE_NAME) is deleted.
+    /// copy, which may lack any number of commits. [`Store::gap`](super::Store::gap) measures the loss.
+    /// The store opens once [`MARK_FILE_NAME`](super::MARK_FILE_NAME) is deleted.
     #[error(
-        "the data is damaged or an older copy: it lacks a commit that was synced and may have been acknowledged"
+        "the data is damaged or an older copy: it lacks writes that were synced and may have been acknowledged"
     )]
     LostCommit,
     /// A file of an open store is no longer in its directory.

@@ -6,6 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use redb::StorageBackend;
 
+/// The bytes that a disk writes atomically.
+const SECTOR: usize = 512;
+/// The bytes that the page cache evicts together.
+const PAGE: usize = 4096;
+
 /// A disk in memory. What was written and not synced is there until [`ForgetfulDisk::crash`]; then any of it may be gone.
 ///
 /// Clones are the same disk.
@@ -138,6 +143,43 @@ impl ForgetfulDisk {
     /// All bytes that a reader sees.
     pub fn bytes(&self) -> Vec<u8> {
         self.contents().now.clone()
+    }
+
+    /// Keeps some unsynced sectors from ever reaching the disk, although reads still return them.
+    /// `is_lost` decides for each sector of each unsynced write.
+    ///
+    /// Linux does this when a sync fails: it marks the pages as clean, so later syncs skip them.
+    /// Before a [crash](Self::crash), this tears writes so that any of their sectors survive.
+    pub fn lose_sectors(&self, mut is_lost: impl FnMut() -> bool) {
+        let unsynced = &mut self.contents().unsynced;
+        for operation in std::mem::take(unsynced) {
+            let Operation::Write(mut offset, data) = operation else {
+                unsynced.push(operation);
+                continue;
+            };
+            let (first, rest) = data.split_at(data.len().min(SECTOR - offset as usize % SECTOR));
+            for sector in std::iter::once(first).chain(rest.chunks(SECTOR)) {
+                if !is_lost() {
+                    unsynced.push(Operation::Write(offset, sector.to_vec()));
+                }
+                offset += sector.len() as u64;
+            }
+            // The file system keeps the length apart from the data.
+            unsynced.push(Operation::Write(offset, Vec::new()));
+        }
+    }
+
+    /// Evicts some pages from the cache, so that reads no longer return their
+    /// [lost sectors](Self::lose_sectors). `is_evicted` decides for each page that has any.
+    pub fn evict(&self, mut is_evicted: impl FnMut() -> bool) {
+        let contents = &mut *self.contents();
+        let mut stored = contents.synced.clone();
+        (contents.unsynced.iter()).for_each(|operation| operation.apply(&mut stored));
+        for (cached, stored) in contents.now.chunks_mut(PAGE).zip(stored.chunks(PAGE)) {
+            if cached != stored && is_evicted() {
+                cached.copy_from_slice(stored);
+            }
+        }
     }
 
     /// The disk after a crash: all that was synced, and of each later operation, by its number, what survives. A change of the

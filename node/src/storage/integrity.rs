@@ -1,69 +1,111 @@
-//! Detects damage to an open store, and the removal of its files.
-//!
-//! redb verifies its checksums only when it opens a file. [`VerifiedDisk`] therefore keeps a
-//! checksum of each page in memory, and verifies it on every read. A page gets its checksum when it
-//! is written, or when it is first read, which happens while redb verifies the whole file. This
-//! covers records, blobs and redb's own index, and leaves the stored format unchanged.
+//! Detects that a file of an open store was removed or truncated, and remembers any damage.
 
-use std::hash::BuildHasher;
 use std::io;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
-use foldhash::quality::FixedState;
 use redb::BackendError;
 
 use super::{Disk, Error, FILE_NAME, LOG_FILE_NAME};
 use crate::environment::{file_system, sleep};
 
-/// The size of redb's smallest page, in bytes. Only its header is read or written in smaller units.
-const PAGE: usize = 4096;
-/// The checksum of a page that has been neither written nor read.
-const UNKNOWN: u64 = 0;
 /// The time between two checks of a store that is not being written.
 const INTERVAL: Duration = Duration::from_millis(200);
+
+/// The length that the store has given a file. It is locked for writing while the length changes.
+type Length = Arc<RwLock<u64>>;
 
 /// Reports whether an open store is intact.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Integrity {
-    /// The first damage that a read has found.
+    /// The first damage that was found.
     damage: Arc<OnceLock<String>>,
-    /// The path of each of the store's files, with its device and inode.
-    files: Vec<(PathBuf, (u64, u64))>,
+    tables: Length,
+    log: Length,
+    files: Vec<NamedFile>,
+}
+
+#[derive(Clone, Debug)]
+struct NamedFile {
+    name: &'static str,
+    path: PathBuf,
+    /// The device and the inode.
+    id: (u64, u64),
+    length: Length,
 }
 
 impl Integrity {
-    /// Requires from now on that the store's files stay in this directory.
+    pub(super) fn watch_tables(&self, disk: Box<dyn Disk>) -> Box<dyn Disk> {
+        self.watch(disk, FILE_NAME, &self.tables)
+    }
+
+    pub(super) fn watch_log(&self, disk: Box<dyn Disk>) -> Box<dyn Disk> {
+        self.watch(disk, LOG_FILE_NAME, &self.log)
+    }
+
+    fn watch(&self, disk: Box<dyn Disk>, name: &'static str, length: &Length) -> Box<dyn Disk> {
+        Box::new(WatchedDisk {
+            disk,
+            name,
+            length: Arc::clone(length),
+            integrity: self.clone(),
+        })
+    }
+
+    /// Requires from now on that the store's files stay in this directory, and stay whole.
     pub(super) fn watch_files(&mut self, directory: &Path, has_log: bool) -> io::Result<()> {
-        for name in [Some(FILE_NAME), has_log.then_some(LOG_FILE_NAME)]
-            .iter()
-            .flatten()
-        {
+        let log = has_log.then_some((LOG_FILE_NAME, &self.log));
+        for (name, length) in [(FILE_NAME, &self.tables)].into_iter().chain(log) {
             let path = std::path::absolute(directory.join(name))?;
-            let id = file_system().file_id(&path)?;
-            self.files.push((path, id));
+            let found = file_system().file_length(&path)?;
+            let mut known = length.write().unwrap_or_else(PoisonError::into_inner);
+            *known = found.max(*known);
+            self.files.push(NamedFile {
+                name,
+                id: file_system().file_id(&path)?,
+                path,
+                length: Arc::clone(length),
+            });
         }
         Ok(())
     }
 
-    /// Records damage that a read has found, so that the store stops writing.
-    pub(super) fn report(&self, damage: String) -> Error {
-        Error::Damaged(self.damage.get_or_init(|| damage).clone())
+    /// Records damage, so that the store stops writing. The result converts to [`Error::Damaged`].
+    pub(super) fn report(&self, damage: String) -> io::Error {
+        let first = self.damage.get_or_init(|| damage);
+        io::Error::new(io::ErrorKind::InvalidData, first.clone())
     }
 
-    /// Fails if a read has found damage, or if a restart would not find the open files.
+    fn report_truncation(&self, name: &str) -> io::Error {
+        self.report(format!("{name} is truncated"))
+    }
+
+    /// Fails if damage was found, or if a restart would not find the open files whole.
     pub(crate) fn check(&self) -> Result<(), Error> {
         if let Some(damage) = self.damage.get() {
             return Err(Error::Damaged(damage.clone()));
         }
         let mut files = self.files.iter();
-        files.try_for_each(|(path, id)| match file_system().file_id(path) {
-            Ok(found) if found == *id => Ok(()),
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(Error::Disk(error)),
-            Ok(_) | Err(_) => Err(Error::Removed),
+        files.try_for_each(|file| match self.is_in_place(file) {
+            Ok(true) => Ok(()),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            Ok(false) | Err(_) => Err(Error::Removed),
         })
+    }
+
+    fn is_in_place(&self, file: &NamedFile) -> io::Result<bool> {
+        if file_system().file_id(&file.path)? != file.id {
+            return Ok(false);
+        }
+        // A thread that is changing the length has checked it, and may keep the lock for long.
+        match file.length.try_read() {
+            Ok(length) if file_system().file_length(&file.path)? < *length => {
+                Err(self.report_truncation(file.name))
+            }
+            Ok(_) | Err(_) => Ok(true),
+        }
     }
 
     /// Waits until [`Integrity::check`] fails.
@@ -77,97 +119,62 @@ impl Integrity {
     }
 }
 
-/// A disk whose reads fail unless they return what was last written or read.
-#[derive(Debug)]
-pub(super) struct VerifiedDisk {
-    disk: Box<dyn Disk>,
-    /// Indexed by page number: 2 MiB of memory for each GiB of the file.
-    checksums: Mutex<Vec<u64>>,
-    damage: Arc<OnceLock<String>>,
-}
-
-impl VerifiedDisk {
-    pub(super) fn new(disk: Box<dyn Disk>) -> (Self, Integrity) {
-        let integrity = Integrity::default();
-        let verified = Self {
-            disk,
-            checksums: Mutex::default(),
-            damage: Arc::clone(&integrity.damage),
-        };
-        (verified, integrity)
-    }
-
-    /// Locks the table, and extends it to cover this many bytes.
-    fn checksums(&self, bytes: u64) -> MutexGuard<'_, Vec<u64>> {
-        let checksums = self.checksums.lock();
-        let mut checksums = checksums.unwrap_or_else(PoisonError::into_inner);
-        let pages = bytes.div_ceil(PAGE as u64) as usize;
-        if checksums.len() < pages {
-            checksums.resize(pages, UNKNOWN);
-        }
-        checksums
-    }
-}
-
-/// The number and the checksum of each page that an access touches. The checksums are [`UNKNOWN`]
-/// unless the access consists of whole pages.
-fn pages(offset: u64, bytes: &[u8]) -> impl Iterator<Item = (usize, u64)> {
-    let first = (offset / PAGE as u64) as usize;
-    let skipped = (offset % PAGE as u64) as usize;
-    let are_whole = skipped == 0 && bytes.len().is_multiple_of(PAGE);
-    (0..(skipped + bytes.len()).div_ceil(PAGE)).map(move |page| {
-        let checksum = || FixedState::default().hash_one(&bytes[page * PAGE..][..PAGE]) | 1;
-        (first + page, if are_whole { checksum() } else { UNKNOWN })
-    })
-}
-
-/// Forwards redb's methods for file locks.
+/// Forwards redb's methods for file locks to the field `disk`.
 macro_rules! forward_locks {
-    ($($method:ident -> $result:ty),*) => {$(
+    () => {
+        forward_locks! {
+            try_lock_range -> bool, try_lock_shared_range -> bool, query_lock_range -> bool,
+            lock_range -> (), lock_shared_range -> (), unlock_range -> ()
+        }
+    };
+    ($($method:ident -> $result:ty),+) => {$(
         fn $method(&self, start: Bound<u64>, end: Bound<u64>) -> Result<$result, BackendError> {
             self.disk.$method(start, end)
         }
-    )*};
+    )+};
 }
 
-impl Disk for VerifiedDisk {
+pub(super) use forward_locks;
+
+/// A file that keeps its [`Length`] up to date.
+#[derive(Debug)]
+struct WatchedDisk {
+    disk: Box<dyn Disk>,
+    name: &'static str,
+    length: Length,
+    integrity: Integrity,
+}
+
+impl WatchedDisk {
+    /// Performs a change that gives the file this length, and that would thus hide a truncation.
+    fn resize(&self, to: u64, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+        let mut length = self.length.write().unwrap_or_else(PoisonError::into_inner);
+        if self.disk.len()? < *length {
+            return Err(self.integrity.report_truncation(self.name));
+        }
+        *length = to.min(*length);
+        change().map(|()| *length = to)
+    }
+}
+
+impl Disk for WatchedDisk {
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        let damaged = |damage: String| {
-            let damage = self.damage.get_or_init(|| damage);
-            io::Error::new(io::ErrorKind::InvalidData, damage.clone())
-        };
-        match self.disk.read(offset, out) {
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                return Err(damaged(format!("{FILE_NAME} is truncated")));
-            }
-            read => read?,
-        }
-        let mut checksums = self.checksums(offset + out.len() as u64);
-        for (page, found) in pages(offset, out).filter(|(_, found)| *found != UNKNOWN) {
-            if ![UNKNOWN, found].contains(&checksums[page]) {
-                let byte = page as u64 * PAGE as u64;
-                return Err(damaged(format!(
-                    "the page at byte {byte} of {FILE_NAME} has changed on the disk"
-                )));
-            }
-            checksums[page] = found;
-        }
-        Ok(())
+        (self.disk.read(offset, out)).map_err(|error| match error.kind() {
+            io::ErrorKind::UnexpectedEof => self.integrity.report_truncation(self.name),
+            _ => error,
+        })
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.disk.write(offset, data)?;
-        let mut checksums = self.checksums(offset + data.len() as u64);
-        for (page, checksum) in pages(offset, data) {
-            checksums[page] = checksum;
+        let length = *self.length.read().unwrap_or_else(PoisonError::into_inner);
+        match offset + data.len() as u64 {
+            end if end < length => self.disk.write(offset, data),
+            end => self.resize(end, || self.disk.write(offset, data)),
         }
-        Ok(())
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.disk.set_len(len)?;
-        self.checksums(0).truncate((len / PAGE as u64) as usize);
-        Ok(())
+        self.resize(len, || self.disk.set_len(len))
     }
 
     fn len(&self) -> io::Result<u64> {
@@ -182,8 +189,5 @@ impl Disk for VerifiedDisk {
         self.disk.close()
     }
 
-    forward_locks! {
-        try_lock_range -> bool, try_lock_shared_range -> bool, query_lock_range -> bool,
-        lock_range -> (), lock_shared_range -> (), unlock_range -> ()
-    }
+    forward_locks!();
 }

@@ -10,12 +10,14 @@
 //! The file holds three little-endian `u64`: the two fields of [`Progress`], and their XXH3 hash,
 //! which is seeded with the hash of the store's incarnation.
 
+use std::fmt::{self, Display};
 use std::io;
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
 
 use twox_hash::XxHash3_64;
 
+use super::log::FRAME_MIN;
 use super::{Disk, Incarnation, MARK_FILE_NAME};
 use crate::environment::{Access, file_system};
 
@@ -29,6 +31,55 @@ pub(super) struct Progress {
     /// The number of records ever written, including those that have been replaced. Format 4 adds
     /// the position of the log's end.
     pub(super) written: u64,
+}
+
+/// How far a store is behind its high-water mark. Its text completes the sentence "The store …".
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Gap {
+    /// The store lacks this many of the node's starts, and all that was written after them.
+    Starts(u64),
+    /// A store of format 2 or 3 lacks this many records.
+    Records(u64),
+    /// The log file lacks this many bytes. The figure is too high by one for each record.
+    Bytes(u64),
+}
+
+impl Gap {
+    pub(super) fn between(store: Progress, mark: Progress, has_log: bool) -> Option<Self> {
+        (store < mark).then(|| match mark.opened - store.opened {
+            0 if has_log => Self::Bytes(mark.written - store.written),
+            0 => Self::Records(mark.written - store.written),
+            starts => Self::Starts(starts),
+        })
+    }
+}
+
+impl Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let plural = |count: u64| if count == 1 { "" } else { "s" };
+        match *self {
+            Self::Starts(starts) => write!(
+                f,
+                "is {starts} start{} of the node behind, and may lack any number of acknowledged writes",
+                plural(starts)
+            ),
+            Self::Records(records) => write!(
+                f,
+                "lacks {records} record{}, and a record can hold many acknowledged writes",
+                plural(records)
+            ),
+            Self::Bytes(bytes) => {
+                let commits = (bytes / FRAME_MIN).max(1);
+                write!(
+                    f,
+                    "lacks about {bytes} bytes of its log: up to {commits} commit{}, and a commit \
+                     can hold many acknowledged writes",
+                    plural(commits)
+                )
+            }
+        }
+    }
 }
 
 /// Writes the mark of one store.
@@ -64,17 +115,25 @@ fn warn(error: &io::Error) {
     tracing::warn!(%error, "cannot write {MARK_FILE_NAME}: damage to the last commit would go undetected");
 }
 
-/// Reads the mark. Returns `None` if it is missing, torn, or belongs to another store.
-pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> Option<Progress> {
+/// Reads the mark. Returns `None` if it is missing, torn, or belongs to another store or user.
+pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> io::Result<Option<Progress>> {
+    use io::ErrorKind::{IsADirectory, NotFound, PermissionDenied, UnexpectedEof};
+
     let mut bytes = [0; BYTES];
     let file = file_system().open(&directory.join(MARK_FILE_NAME), Access::Read);
-    file.ok()?.read(0, &mut bytes).ok()?;
+    if let Err(error) = file.and_then(|file| file.read(0, &mut bytes)) {
+        return match error.kind() {
+            NotFound | UnexpectedEof | PermissionDenied | IsADirectory => Ok(None),
+            // The start would overwrite a mark that may be ahead.
+            kind => Err(io::Error::new(kind, format!("{MARK_FILE_NAME}: {error}"))),
+        };
+    }
     let (words, _) = bytes.as_chunks();
     let progress = Progress {
         opened: u64::from_le_bytes(words[0]),
         written: u64::from_le_bytes(words[1]),
     };
-    (encode(progress, seed(incarnation)) == bytes).then_some(progress)
+    Ok((encode(progress, seed(incarnation)) == bytes).then_some(progress))
 }
 
 fn seed(incarnation: &Incarnation) -> u64 {

@@ -20,7 +20,8 @@
 //!
 //! Damage is detected when the store is opened, and whenever a page is read later. Versions that are not known are refused too: see
 //! [`Error`]. Records of version 1 are [migrated](Store::migrate). After an error nothing more is written: a sync that
-//! has failed says nothing about what is on disk, and to try it again says no more.
+//! has failed says nothing about what is on disk, and to try it again says no more. The next start
+//! therefore writes again whatever such a sync may have left only in the page cache.
 //!
 //! # On disk
 //!
@@ -43,6 +44,7 @@ use std::sync::{Arc, RwLock};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::environment::Tunable;
 use batch::Write;
 use engine::{Engine, shared};
 use entry::Numbering;
@@ -73,6 +75,7 @@ mod roster;
 mod settings;
 mod space;
 mod tables;
+mod verified;
 mod writer;
 
 pub use quorate::roster::{Disks, Incarnation};
@@ -84,12 +87,16 @@ pub use conversion::Conversion;
 pub use directory::{FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME};
 pub use error::Error;
 pub use forgetful::{ForgetfulDisk, Survives};
+pub use mark::Gap;
 pub use migration::Version1Log;
 pub use record::VERSION;
 pub use redb::StorageBackend as Disk;
 pub use settings::FixedSettings;
 pub use space::{DiskSpace, free_bytes};
 pub use writer::{Refused, Writer};
+
+/// The bytes in one sync of a bulk write. Syncs of other nodes on the same disk wait for them.
+const UNSYNCED_MAX: Tunable = Tunable::new("bytes in a bulk sync", 1 << 12, 2 << 20);
 
 /// A record, and its blob if it is one.
 pub type ReadRecord<P> = (RecordOf<P>, Option<BlobId>);

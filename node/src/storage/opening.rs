@@ -8,18 +8,19 @@ use redb::{Builder, Database};
 
 use super::engine::{Engine, shared};
 use super::entry::Numbering;
-use super::integrity::{Integrity, VerifiedDisk};
+use super::integrity::Integrity;
 use super::log::Log;
-use super::mark::{self, Mark};
+use super::mark::{self, Gap, Mark};
 use super::reader::Contents;
 use super::record::{self, Reference};
 use super::tables::{
     self, CLOSED_KEY, FORMAT, FORMAT_KEY, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER, IDENTITY,
     IDENTITY_KEY, INCARNATION_KEY, OPENED_KEY, RECORDS,
 };
+use super::verified::VerifiedDisk;
 use super::{
-    BlobId, Disk, Error, Identity, Incarnation, Recovery, Store, blobs, directory, free_bytes,
-    migration,
+    BlobId, Disk, Error, Identity, Incarnation, LOG_FILE_NAME, MARK_FILE_NAME, Recovery, Store,
+    blobs, directory, free_bytes, migration,
 };
 use crate::environment::{Access, cache_bytes, file_system};
 
@@ -92,7 +93,7 @@ impl Store {
         if disk.len()? != 0 {
             return Err(Error::NotEmpty);
         }
-        let (disk, integrity) = VerifiedDisk::new(disk);
+        let (disk, integrity) = VerifiedDisk::new(disk, Access::Write);
         let database = builder().create_with_backend(disk)?;
         let log = log()?.map(|file| Log::create(file, room, integrity.clone()));
         let log = log.transpose()?;
@@ -141,12 +142,9 @@ impl Store {
         access: Access,
         identity: Option<&Identity>,
     ) -> Result<(Self, Recovery), Error> {
-        let log = || directory::open_log(directory, access);
-        let (mut store, records) = Self::load(directory::open(directory, access)?, log, identity)?;
+        let (mut store, records) = Self::load_from(directory, access, identity)?;
         // Before this run is counted, so that the next attempt is refused too.
-        if let Some(incarnation) = store.read_identity(INCARNATION_KEY)?
-            && mark::read(directory, &incarnation) > Some(store.progress())
-        {
+        if store.gap_in(directory)?.is_some() {
             return Err(Error::LostCommit);
         }
         let recovery = store.begin_run(records)?;
@@ -157,6 +155,35 @@ impl Store {
         Ok((store, recovery))
     }
 
+    /// Measures how far a store is behind its high-water mark, after [`Error::LostCommit`]. Returns
+    /// `None` if it is not behind. The directory stays unchanged.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Store::open`].
+    pub fn gap(directory: &Path) -> Result<Option<Gap>, Error> {
+        let (store, _) = Self::load_from(directory, Access::Read, None)?;
+        store.gap_in(directory)
+    }
+
+    fn gap_in(&self, directory: &Path) -> Result<Option<Gap>, Error> {
+        let Some(incarnation) = self.read_identity(INCARNATION_KEY)? else {
+            return Ok(None);
+        };
+        let has_log = shared(&self.engine).log.is_some();
+        let mark = mark::read(directory, &incarnation)?;
+        Ok(mark.and_then(|mark| Gap::between(self.progress(), mark, has_log)))
+    }
+
+    fn load_from(
+        directory: &Path,
+        access: Access,
+        identity: Option<&Identity>,
+    ) -> Result<(Self, u64), Error> {
+        let log = || directory::open_log(directory, access);
+        Self::load(directory::open(directory, access)?, log, access, identity)
+    }
+
     /// Opens the store of a node that has run before, on its one disk.
     ///
     /// # Errors
@@ -165,7 +192,7 @@ impl Store {
     /// has format 4.
     pub fn open_on(disk: impl Disk, identity: &Identity) -> Result<(Self, Recovery), Error> {
         let log = || Err(Error::NeedsLog);
-        let (mut store, records) = Self::load(Box::new(disk), log, Some(identity))?;
+        let (mut store, records) = Self::load(Box::new(disk), log, Access::Write, Some(identity))?;
         let recovery = store.begin_run(records)?;
         Ok((store, recovery))
     }
@@ -181,7 +208,8 @@ impl Store {
         identity: &Identity,
     ) -> Result<(Self, Recovery), Error> {
         let log: Box<dyn Disk> = Box::new(log);
-        let (mut store, records) = Self::load(Box::new(tables), || Ok(log), Some(identity))?;
+        let (mut store, records) =
+            Self::load(Box::new(tables), || Ok(log), Access::Write, Some(identity))?;
         let recovery = store.begin_run(records)?;
         Ok((store, recovery))
     }
@@ -190,6 +218,7 @@ impl Store {
     fn load(
         disk: Box<dyn Disk>,
         log: impl LogFile<Box<dyn Disk>>,
+        access: Access,
         identity: Option<&Identity>,
     ) -> Result<(Self, u64), Error> {
         if disk.len()? == 0 {
@@ -198,7 +227,7 @@ impl Store {
         let mut builder = builder();
         // Otherwise redb would trust a file that was closed.
         builder.set_check_integrity_on_open(true);
-        let (disk, integrity) = VerifiedDisk::new(disk);
+        let (disk, integrity) = VerifiedDisk::new(disk, access);
         let database = builder.create_with_backend(disk)?;
         let format = check_format(&database)?;
         identity.map_or(Ok(()), |identity| check_identity(&database, identity))?;
@@ -276,6 +305,10 @@ impl Store {
         let mut mark = Mark::new(directory, &self.incarnation()?);
         mark.write(self.progress());
         self.mark = Some(mark);
+        // Root may have created either file. The store works without a mark, and has its log open.
+        for name in [MARK_FILE_NAME, LOG_FILE_NAME] {
+            let _ = directory::share(directory, name);
+        }
         // At every start, because the process that named the file may have ended before this sync.
         Ok(file_system().sync_directory(directory)?)
     }

@@ -1,10 +1,15 @@
-//! Free space on a node's disk: a node that notices early that its disk is nearly full can refuse writes, and need not fail.
+//! The free space on a node's disk, and the share of it that background writes may take.
+//!
+//! A snapshot or a checkpoint must leave the reserve free. It also frees space, because it replaces
+//! the log. It may therefore always take a third of the free space, even on a nearly full disk.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
+
+use metrics::gauge;
 
 use super::{FILE_NAME, LOG_FILE_NAME};
 use crate::environment::{file_system, sleep, spawn};
@@ -18,61 +23,116 @@ pub struct DiskSpace {
     reading: Arc<Reading>,
 }
 
-/// The result of the latest look at the disk.
-#[derive(Debug)]
+/// A disk, and the result of the latest look at it.
+#[derive(Debug, Default)]
 struct Reading {
-    is_low: AtomicBool,
-    tables: AtomicU64,
-    log: AtomicU64,
-    free: AtomicU64,
-}
-
-impl Default for Reading {
-    fn default() -> Self {
-        Self {
-            is_low: AtomicBool::new(false),
-            tables: AtomicU64::new(0),
-            log: AtomicU64::new(0),
-            free: AtomicU64::new(u64::MAX),
-        }
-    }
+    directory: Option<PathBuf>,
+    reserve: u64,
+    is_below_reserve: AtomicBool,
+    occupied: AtomicU64,
+    /// The free bytes for which a postponed write waits, or 0.
+    awaited: AtomicU64,
 }
 
 impl DiskSpace {
-    /// Watches the disk on which this directory is: it is nearly full while it has fewer free bytes than `reserve`. To be called within a
-    /// runtime of tokio.
+    /// Watches the disk of this directory. It is nearly full while it has fewer free bytes than
+    /// `reserve`, or too few for a snapshot or a checkpoint. Must be called within a tokio runtime.
     pub fn watch(directory: &Path, reserve: u64) -> Self {
-        let space = Self::default();
-        let reading = Arc::downgrade(&space.reading);
-        spawn(watch(directory.to_owned(), reserve, reading));
+        let space = Self::unwatched(directory, reserve);
+        spawn(watch(directory.to_owned(), Arc::downgrade(&space.reading)));
         space
+    }
+
+    /// A disk that limits only background writes.
+    pub(crate) fn unwatched(directory: &Path, reserve: u64) -> Self {
+        let reading = Arc::new(Reading {
+            directory: Some(directory.to_owned()),
+            reserve,
+            ..Reading::default()
+        });
+        Self { reading }
     }
 
     /// Whether the disk is nearly full.
     pub fn is_low(&self) -> bool {
-        self.reading.is_low.load(Ordering::Relaxed)
+        self.reading.is_below_reserve.load(Ordering::Relaxed) || self.has_postponed_write()
     }
 
-    /// The space that the store's files occupy on the disk, in bytes.
+    /// The space that the store's files occupied at the latest look, in bytes.
     pub(crate) fn occupied(&self) -> u64 {
-        self.reading.tables.load(Ordering::Relaxed) + self.reading.log.load(Ordering::Relaxed)
+        self.reading.occupied.load(Ordering::Relaxed)
     }
 
-    /// The bytes that snapshots and `log_bytes` of records can safely occupy together. This counts
-    /// a third of the free space, because several nodes may share the disk. Snapshots cannot use
-    /// the spare space of the log file.
-    pub(crate) fn capacity(&self, log_bytes: u64) -> u64 {
-        let Reading {
-            tables, log, free, ..
-        } = &*self.reading;
-        let [tables, log, free] = [tables, log, free].map(|it| it.load(Ordering::Relaxed));
-        tables + log.min(log_bytes) + free / 3
+    pub(crate) fn has_postponed_write(&self) -> bool {
+        self.reading.awaited.load(Ordering::Relaxed) > 0
+    }
+
+    /// Whether there is a postponed write, and the space for it.
+    pub(crate) fn can_resume(&self) -> bool {
+        let awaited = self.reading.awaited.load(Ordering::Relaxed);
+        awaited > 0 && awaited <= self.free()
+    }
+
+    /// Returns after the next look at which a postponed write can resume.
+    pub(crate) async fn until_resumable(&self) {
+        sleep(INTERVAL).await;
+        while !self.can_resume() {
+            sleep(INTERVAL).await;
+        }
+    }
+
+    /// Records how many free bytes the postponed writes need, if there are any.
+    pub(super) fn wait_for(&self, needed: Option<u64>) {
+        let needed = needed.unwrap_or(0);
+        match (self.reading.awaited.swap(needed, Ordering::Relaxed), needed) {
+            (before, after) if before == after => {}
+            (_, 0) => tracing::info!("the snapshot or checkpoint no longer waits for space"),
+            _ => tracing::error!(
+                "the disk is nearly full: a snapshot or checkpoint is postponed until {} more are \
+                 free",
+                mebibytes(needed.saturating_sub(self.free()))
+            ),
+        }
+    }
+
+    /// The free bytes at this moment. `u64::MAX` if they are unknown.
+    pub(super) fn free(&self) -> u64 {
+        let directory = self.reading.directory.as_deref();
+        (directory.and_then(|directory| free_bytes(directory).ok())).unwrap_or(u64::MAX)
+    }
+
+    pub(super) fn occupied_by_tables(&self) -> u64 {
+        let directory = self.reading.directory.as_deref();
+        directory.map_or(0, |directory| occupied(directory, FILE_NAME))
+    }
+
+    pub(super) fn is_below_reserve(&self, free: u64) -> bool {
+        free < self.reading.reserve
+    }
+
+    /// The free bytes that must remain after a background write that begins with this many.
+    pub(super) fn floor(&self, free: u64) -> u64 {
+        self.reading.reserve.min(free - free / 3)
+    }
+
+    /// The free bytes with which a background write may take this many.
+    pub(super) fn needed_for(&self, bytes: u64) -> u64 {
+        (self.reading.reserve.saturating_add(bytes)).min(bytes.saturating_mul(3))
     }
 }
 
-/// Keeps the flag up to date until nobody reads it.
-async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
-    let mut is_known = true;
+fn occupied(directory: &Path, name: &str) -> u64 {
+    (file_system().occupied_bytes(&directory.join(name))).unwrap_or(0)
+}
+
+/// Rounds up, so that an operator who frees this much has freed enough.
+fn mebibytes(bytes: u64) -> String {
+    format!("{} MiB", bytes.div_ceil(1 << 20).max(1))
+}
+
+/// Keeps the reading up to date until nobody uses it.
+async fn watch(directory: PathBuf, reading: Weak<Reading>) {
+    let (mut is_known, missing) = (true, gauge!("quorate_disk_missing_bytes"));
     while let Some(reading) = reading.upgrade() {
         let free = free_bytes(&directory);
         if let Err(error) = &free
@@ -81,23 +141,19 @@ async fn watch(directory: PathBuf, reserve: u64, reading: Weak<Reading>) {
             tracing::warn!(%error, "cannot determine the free disk space");
         }
         is_known = free.is_ok();
-        let occupied = |name: &str| file_system().occupied_bytes(&directory.join(name));
-        if let (Ok(free), Ok(tables)) = (&free, occupied(FILE_NAME)) {
-            reading.tables.store(tables, Ordering::Relaxed);
-            let log = occupied(LOG_FILE_NAME).unwrap_or(0);
-            reading.log.store(log, Ordering::Relaxed);
-            reading.free.store(*free, Ordering::Relaxed);
-        }
-        let is_now_low = free.is_ok_and(|free| free < reserve);
-        match (
-            reading.is_low.swap(is_now_low, Ordering::Relaxed),
-            is_now_low,
-        ) {
+        let (free, reserve) = (free.unwrap_or(u64::MAX), reading.reserve);
+        let files = [FILE_NAME, LOG_FILE_NAME].map(|name| occupied(&directory, name));
+        (reading.occupied).store(files.iter().sum(), Ordering::Relaxed);
+        let needed = reserve.max(reading.awaited.load(Ordering::Relaxed));
+        missing.set(needed.saturating_sub(free) as f64);
+        let was_below = (reading.is_below_reserve).swap(free < reserve, Ordering::Relaxed);
+        match (was_below, free < reserve) {
             (false, true) => tracing::error!(
                 "the disk is nearly full: the node refuses client writes, except key deletions, \
-                 until space is freed"
+                 until {} more are free",
+                mebibytes(needed - free)
             ),
-            (true, false) => tracing::info!("the disk has enough free space again"),
+            (true, false) => tracing::info!("the disk has its reserve of free space again"),
             _ => {}
         }
         drop(reading);

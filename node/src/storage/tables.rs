@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 
 use super::Error;
 use super::entry::Entry;
+use crate::environment::Tunable;
 
 /// The format of a store whose records are all in its tables.
 pub(super) const FORMAT: u64 = 2;
@@ -42,7 +43,7 @@ pub(super) const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinit
 /// By process: the number of the first record of its log, if earlier ones may still be there.
 pub(super) const BEGINS: TableDefinition<u16, u64> = TableDefinition::new("begins");
 /// The bytes in each piece of a record except the last. With its header, a piece fills a page.
-pub(super) const PIECE: usize = (1 << 15) - (1 << 6);
+pub(super) const PIECE: Tunable = Tunable::new("bytes in a piece", 1 << 10, (1 << 15) - (1 << 6));
 
 /// Filler that makes the file of a new store grow. It is deleted before the store has any record.
 const ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("room");
@@ -150,7 +151,7 @@ fn insert(
     number: u64,
     bytes: &[u8],
 ) -> Result<(), Error> {
-    for (piece, bytes) in (0..).zip(bytes.chunks(PIECE)) {
+    for (piece, bytes) in (0..).zip(bytes.chunks(PIECE.get())) {
         records.insert((process, number, piece), bytes)?;
     }
     Ok(())

@@ -212,7 +212,7 @@ impl Receiver {
         let Some(length) = self.length().await? else {
             return Ok(None);
         };
-        if length <= FREE {
+        if length <= FREE.get() {
             read_body(&mut self.stream, &mut self.frame, length, |_, _| ()).await?;
             return Ok(Some((frame::decode(&self.frame)?, length)));
         }
@@ -260,7 +260,7 @@ async fn read_body(
     while frame.len() < length {
         let arrived = frame.len();
         if arrived == frame.capacity() {
-            let more = arrived.max(FREE).min(length - arrived);
+            let more = arrived.max(FREE.get()).min(length - arrived);
             grows(arrived, arrived + more);
             frame.reserve_exact(more);
         }
@@ -304,7 +304,7 @@ impl Sender {
 /// Both ends of a stream. So long as there was no [`Hello`], little is read.
 fn ends((reader, writer): Halves) -> (Receiver, Sender) {
     let receiver = Receiver {
-        stream: BufReader::with_capacity(FREE, reader),
+        stream: BufReader::with_capacity(FREE.get(), reader),
         frame_max: HELLO_MAX,
         frame: Vec::new(),
         other: None,

@@ -23,7 +23,7 @@ use super::{
     ReplyTo, Room, Sender, Speaker, TransportSettings, count, lock,
 };
 use crate::environment::{
-    Accept, Listener, Stream, bind_tcp, look_up, simulator, sleep, spawn, timeout,
+    Accept, Listener, Stream, Tunable, bind_tcp, look_up, simulator, sleep, spawn, timeout,
 };
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
@@ -31,12 +31,12 @@ use quorate::protocol::ProcessId;
 /// How long to wait when the system cannot accept a connection: it may lack files.
 const AFTER_REFUSAL: Duration = Duration::from_millis(100);
 /// The highest number of connections of one peer. Another one closes the oldest, which the peer has given up.
-pub(super) const OF_PEER_MAX: usize = 4;
+pub(super) const OF_PEER_MAX: Tunable = Tunable::new("connections of a peer", 2, 4);
 /// The highest number of connections of operators. Another one closes the oldest of the identity
 /// that has the most.
-pub(super) const OPERATORS_MAX: usize = 16;
+pub(super) const OPERATORS_MAX: Tunable = Tunable::new("connections of operators", 1, 16);
 /// The most TLS handshakes that begin before established connections are served again.
-const HANDSHAKE_BATCH: usize = 4;
+const HANDSHAKE_BATCH: Tunable = Tunable::new("handshakes in a batch", 1, 4);
 /// The number of identities that it takes to fill all slots for clients.
 const SHARES: usize = 4;
 
@@ -158,7 +158,7 @@ where
     async fn receive_at(self: &Arc<Self>, listener: &dyn Accept) {
         let (mut greetings, failures) = (Slots::new(self.settings.greetings_max), Limit::default());
         loop {
-            for _ in 0..HANDSHAKE_BATCH {
+            for _ in 0..HANDSHAKE_BATCH.get() {
                 let (stream, from) = accept(listener, &failures).await;
                 let greeting = self.spawn(Arc::clone(self).greet(stream, from));
                 self.keep(&mut greetings, host(from), from, greeting);
@@ -431,7 +431,7 @@ where
     /// Waits until the inbox can take a request of this length, which then needs no room any more. That depends on the node, and on no client.
     async fn admit(&self, outbox: &Arc<Outbox>, length: usize) -> ReplyTo {
         let mut bytes = None;
-        if length > FREE {
+        if length > FREE.get() {
             let all = self.settings.inbox_bytes_max();
             let needed = u32::try_from(length).unwrap_or(all).min(all);
             bytes = Arc::clone(&self.inbox_bytes)

@@ -122,7 +122,8 @@ impl TransportSettings {
     pub fn within_files(self, files: usize, peers: usize) -> Self {
         /// The files of the store, the runtime, the log and the metrics, with some to spare.
         const OTHERS: usize = 48;
-        let reserved = OTHERS + listener::OPERATORS_MAX + peers * (listener::OF_PEER_MAX + 1);
+        let reserved =
+            OTHERS + listener::OPERATORS_MAX.get() + peers * (listener::OF_PEER_MAX.get() + 1);
         let left = files.saturating_sub(reserved).max(4);
         let greetings_max = self.greetings_max.min(left / 4);
         Self {
@@ -272,12 +273,12 @@ impl Transport {
                 }
             };
         }
-        let of_peer = || Mutex::new(Slots::new(listener::OF_PEER_MAX));
+        let of_peer = || Mutex::new(Slots::new(listener::OF_PEER_MAX.get()));
         let reception = listener::Reception {
             hello: hello.clone(),
             peers: peers.iter().map(|peer| (*peer, of_peer())).collect(),
             checks: checks.clone(),
-            operators: Mutex::new(Slots::new(listener::OPERATORS_MAX)),
+            operators: Mutex::new(Slots::new(listener::OPERATORS_MAX.get())),
             identities: Mutex::default(),
             clients: Arc::new(Semaphore::new(
                 settings.connections_max.min(Semaphore::MAX_PERMITS),

@@ -7,10 +7,11 @@ use tokio::sync::Notify;
 
 use super::room::{FREE, Room, Share};
 use super::{Error, TransportSettings, frame, lock};
+use crate::environment::Tunable;
 use crate::tls::Principal;
 
 /// Bytes of memory that stay with a connection when nothing waits, unless they would need room.
-const CAPACITY_MAX: usize = 1 << 20;
+const CAPACITY_MAX: Tunable = Tunable::new("bytes in an idle outbox", 0, 1 << 20);
 
 /// The frames that wait to be sent by one connection. Adding a frame never waits for the network.
 #[derive(Debug)]
@@ -49,7 +50,7 @@ impl Outbox {
         Arc::new_cyclic(|outbox| Self {
             bytes_max: settings
                 .outbox_max
-                .min(FREE.max(settings.clients_bytes_max / 8)),
+                .min(FREE.get().max(settings.clients_bytes_max / 8)),
             share: Some(room.share(outbox.clone())),
             principal,
             ..Self::new(settings)
@@ -141,7 +142,7 @@ impl Outbox {
     pub(super) async fn take(&self, mut sent: Vec<u8>) -> Vec<u8> {
         sent.clear();
         let before = sent.capacity();
-        sent.shrink_to(self.share.as_ref().map_or(CAPACITY_MAX, |_| FREE));
+        sent.shrink_to(self.share.as_ref().map_or(CAPACITY_MAX, |_| FREE).get());
         self.resize(before, sent.capacity());
         while !self.swap(&mut sent) {
             self.changed.notified().await;

@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Instant;
 
 use super::{Outbox, lock};
-use crate::environment::now;
+use crate::environment::{Tunable, now};
 
 /// Bytes that each buffer may have without room.
-pub(super) const FREE: usize = 1 << 14;
+pub(super) const FREE: Tunable = Tunable::new("bytes in a free buffer", 1 << 8, 1 << 14);
 
 /// Room for a number of bytes. Clones are the same room.
 #[derive(Clone, Debug)]
@@ -83,7 +83,7 @@ pub(super) struct Share {
 impl Share {
     /// Counts that a buffer of the connection has changed its capacity.
     pub(super) fn resize(&self, from: usize, to: usize) {
-        let [from, to] = [from, to].map(|bytes| bytes.saturating_sub(FREE));
+        let [from, to] = [from, to].map(|bytes| bytes.saturating_sub(FREE.get()));
         if from != to {
             let holders = &mut *lock(&self.room.0);
             if let Some(holder) = holders.connections.get_mut(&self.number) {

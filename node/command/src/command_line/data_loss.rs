@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Error, anyhow};
-use quorate_node::storage::{self, MARK_FILE_NAME};
+use quorate_node::storage::{self, MARK_FILE_NAME, Store};
 
 use super::config::{Cluster, Protocol};
 
@@ -41,16 +41,27 @@ pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Pat
             text += "If the cluster has never run, start each of its nodes with --new. ";
         }
     }
+    if matches!(error, storage::Error::LostCommit) {
+        text += &describe_gap(directory);
+    }
     text += way_out(cluster);
     // Without peers, no vote or promise can be broken by the loss.
     if matches!(error, storage::Error::LostCommit) && cluster.members().len() == 1 {
         let mark = directory.join(MARK_FILE_NAME);
         text += &format!(
-            " To accept the loss of the last commit, delete {}.",
+            " To accept the loss of all those writes, delete {}.",
             mark.display()
         );
     }
     anyhow!(text)
+}
+
+/// Says how far a store is behind its high-water mark.
+pub(crate) fn describe_gap(directory: &Path) -> String {
+    match Store::gap(directory) {
+        Ok(Some(gap)) => format!("The store {gap}. "),
+        Ok(None) | Err(_) => "The store may lack any number of acknowledged writes. ".to_owned(),
+    }
 }
 
 fn way_out(cluster: &Cluster) -> &'static str {

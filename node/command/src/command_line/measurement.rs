@@ -7,9 +7,10 @@ use std::time::Duration;
 use anyhow::{Error, Result};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
-use quorate_command::load::{Load, Measured, Pacing};
+use quorate_command::load::{Load, Measured, Pacing, metric};
 
 use super::config::Cluster;
+use super::output::note;
 use super::recording::Recording;
 use super::zipf;
 
@@ -87,9 +88,23 @@ impl Bench<'_> {
         clients: &mut [C],
         (work, operation): (&str, impl AsyncFn(&mut C) -> Result<()>),
     ) -> Result<Measured> {
-        let load = self.load(work);
-        load.measure_with(self.workload.pacing, clients, operation)
-            .await
+        let (load, shed_before) = (self.load(work), self.shed().await);
+        let measured = (load.measure_with(self.workload.pacing, clients, operation)).await?;
+        if let shed @ 1.0.. = self.shed().await - shed_before {
+            note(format_args!(
+                "{work}: the overloaded nodes refused {shed} attempts, which the clients repeated"
+            ));
+        }
+        Ok(measured)
+    }
+
+    /// The requests that the nodes have refused under overload. Older releases do not count them.
+    async fn shed(&self) -> f64 {
+        let mut sum = 0.0;
+        for node in &self.cluster.metrics {
+            sum += (metric(node, "quorate_requests_shed_total").await).unwrap_or(0.0);
+        }
+        sum
     }
 
     /// Measures a write and then a read, or their mix.

@@ -30,6 +30,10 @@ const COUNTERS: &[(&str, &str)] = &[
         "quorate_requests_denied_total",
         "Requests denied because the client's certificate lacks a role.",
     ),
+    (
+        "quorate_requests_shed_total",
+        "Requests refused because the node is overloaded.",
+    ),
     ("quorate_requests_total", "Requests received from clients."),
     (
         "quorate_snapshots_total",
@@ -43,6 +47,10 @@ const GAUGES: &[(&str, &str)] = &[
     (
         "quorate_certificate_expiry_timestamp_seconds",
         "Unix time at which this node's certificate or an intermediate authority expires.",
+    ),
+    (
+        "quorate_disk_missing_bytes",
+        "Bytes that must be freed on the disk before the node accepts writes again.",
     ),
     (
         "quorate_log_lines_dropped",

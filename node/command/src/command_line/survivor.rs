@@ -6,6 +6,7 @@ use anyhow::{Result, anyhow, bail};
 use quorate_node::key_value::Survivor;
 use quorate_node::storage::{self, MARK_FILE_NAME};
 
+use super::data_loss::describe_gap;
 use super::output::note;
 
 /// Reads a stopped node's directory, and says which writes may be missing from it.
@@ -51,7 +52,8 @@ fn explain(error: &storage::Error, directory: &Path) -> String {
             format!("it belongs to a {:?} cluster, not to Raft", found.protocol)
         }
         storage::Error::LostCommit => format!(
-            "{error}. To read it without that commit, delete {}",
+            "{error}. {}To read it without them, delete {}",
+            describe_gap(directory),
             directory.join(MARK_FILE_NAME).display()
         ),
         storage::Error::Disk(error) => error.to_string(),

@@ -16,13 +16,16 @@ use twox_hash::XxHash3_64;
 
 use super::Layout;
 use super::segments::Cursor;
+use crate::environment::{Milestone, Tunable, reach};
 use crate::storage::entry::Entry;
 use crate::storage::{Disk, Error};
 
 const WORD: usize = size_of::<u64>();
 const HEADER: usize = 3 * WORD;
-/// The bytes that are read at once.
-const BUFFER: u64 = 1 << 18;
+/// The bytes of the shortest frame.
+pub(in crate::storage) const FRAME_MIN: u64 = (HEADER + WORD) as u64;
+/// The words that are read at once.
+const BUFFER: Tunable = Tunable::new("words in a read of the log", 64, 1 << 15);
 
 pub(super) fn encode(salt: u64, position: u64, entries: &[Entry]) -> Result<Vec<u8>, Error> {
     let length = postcard::serialize_with_flavor(entries, Size::default());
@@ -47,7 +50,7 @@ pub(super) struct Frames<'a> {
 
 impl<'a> Frames<'a> {
     pub(super) fn new(file: &'a dyn Disk, layout: &'a Layout, positions: Range<u64>) -> Self {
-        let buffer = BUFFER.min(positions.end - positions.start) as usize;
+        let buffer = buffer_bytes(positions.end - positions.start);
         let cursor = layout.segments.reader(file, positions.clone());
         Self {
             bytes: BufReader::with_capacity(buffer, cursor),
@@ -86,11 +89,44 @@ impl<'a> Frames<'a> {
     }
 }
 
+fn buffer_bytes(available: u64) -> usize {
+    available.min((BUFFER.get() * WORD) as u64) as usize
+}
+
+/// Writes a frame that [`encode`] has made for this position.
+pub(super) fn write(
+    file: &dyn Disk,
+    layout: &Layout,
+    position: u64,
+    frame: &[u8],
+) -> io::Result<()> {
+    let mut rest = frame;
+    for offsets in layout
+        .segments
+        .locate(position..position + frame.len() as u64)
+    {
+        if rest.len() < frame.len() {
+            reach(Milestone::BatchSplit);
+        }
+        let part;
+        (part, rest) = rest.split_at((offsets.end - offsets.start) as usize);
+        file.write(offsets.start, part)?;
+    }
+    Ok(())
+}
+
+/// Whether a frame begins at this position.
+pub(super) fn exists_at(file: &dyn Disk, layout: &Layout, position: u64) -> io::Result<bool> {
+    let mut tag = [0; WORD];
+    (layout.segments.reader(file, position..u64::MAX)).read_exact(&mut tag)?;
+    Ok(u64::from_le_bytes(tag) == position ^ layout.salt)
+}
+
 /// Whether any frame begins after this position, even an incomplete one.
 pub(super) fn exists_after(file: &dyn Disk, layout: &Layout, position: u64) -> io::Result<bool> {
     let mut position = position + WORD as u64;
     let mut bytes = layout.segments.reader(file, position..u64::MAX);
-    let mut buffer = vec![0; BUFFER.min(layout.segments.capacity()) as usize];
+    let mut buffer = vec![0; buffer_bytes(layout.segments.capacity())];
     loop {
         // Segments begin and end at whole words.
         let length = bytes.read(&mut buffer)?;

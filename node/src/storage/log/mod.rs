@@ -22,9 +22,10 @@ use serde::{Deserialize, Serialize};
 use super::entry::Entry;
 use super::integrity::Integrity;
 use super::tables::{self, LOG_KEY};
-use super::{Disk, Error, LOG_FILE_NAME};
-use crate::environment::{Milestone, reach, secret};
+use super::{Disk, Error, LOG_FILE_NAME, UNSYNCED_MAX};
+use crate::environment::{Tunable, secret};
 use crate::locks::lock;
+pub(super) use frame::FRAME_MIN;
 use frame::Frames;
 use segments::Segments;
 use summary::Summary;
@@ -36,12 +37,10 @@ mod summary;
 /// The file grows by multiples of this many bytes.
 const PAGE: u64 = 1 << 12;
 /// A full file doubles, but grows by at most this many bytes, because a batch waits meanwhile.
-const GROWTH_MAX: u64 = 2 << 20;
+const GROWTH_MAX: Tunable = Tunable::new("growth of the log file", 1, 2 << 20);
 /// The zeros in one write. The page cache groups data that is written together, and scans the whole
 /// group when a part is written again.
-const ZEROS: u64 = 1 << 16;
-/// The zeros in one sync. Syncs of other nodes on the same disk wait for them.
-const UNSYNCED_MAX: u64 = 2 << 20;
+const ZEROS: Tunable = Tunable::new("zeros in a write", 1 << 12, 1 << 16);
 
 /// Where the frames are. Its encoding is part of store format 4.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -57,6 +56,8 @@ struct State {
     /// Its `synced` is the current end of the log.
     layout: Layout,
     summary: Summary,
+    /// The position of the last frame.
+    last: Option<u64>,
     /// Whether a change of the layout has failed. A restart may then find either layout.
     has_failed: bool,
 }
@@ -88,6 +89,7 @@ impl Log {
         room: u64,
         integrity: Integrity,
     ) -> Result<Self, Error> {
+        let file = integrity.watch_log(file);
         if file.len()? != 0 {
             return Err(Error::NotEmpty);
         }
@@ -97,7 +99,7 @@ impl Log {
             synced: 0,
         };
         preallocate(&*file, &mut layout.segments, room / PAGE * PAGE)?;
-        Ok(Self::new(file, integrity, layout, Summary::default()))
+        Ok(Self::new(file, integrity, layout, Summary::default(), None))
     }
 
     /// Verifies all frames, and finds the end of the log.
@@ -106,6 +108,7 @@ impl Log {
         database: &Database,
         integrity: Integrity,
     ) -> Result<Self, Error> {
+        let file = integrity.watch_log(file);
         let layout = tables::get::<Layout>(database, LOG_KEY)?;
         let mut layout = layout.ok_or_else(|| tables::unreadable(LOG_KEY))?;
         if file.len()? < layout.segments.capacity() {
@@ -114,20 +117,34 @@ impl Log {
         let mut summary = Summary::default();
         let positions = layout.segments.start()..layout.segments.limit();
         let mut frames = Frames::new(&*file, &layout, positions);
-        while let Some(entries) = frames.read()? {
-            summary.apply(entries);
+        let (mut last, mut last_entries) = (None, Vec::new());
+        while let (position, Some(entries)) = (frames.position(), frames.read()?) {
+            summary.apply(std::mem::replace(&mut last_entries, entries));
+            last = Some(position);
         }
         let end = frames.position();
         if end < layout.synced || frame::exists_after(&*file, &layout, end)? {
             return Err(Error::Damaged(describe_damage(&layout, end)));
         }
-        // A process that was killed before its sync leaves the last frame in the page cache.
-        file.sync_data()?;
+        // The last frame may be only in the page cache. If its sync has failed, Linux has marked its
+        // pages as clean, and another sync alone would not write them.
+        if let Some(position) = last.filter(|_| end > layout.synced) {
+            let frame = frame::encode(layout.salt, position, &last_entries)?;
+            frame::write(&*file, &layout, position, &frame)?;
+            file.sync_data()?;
+        }
+        summary.apply(last_entries);
         layout.synced = end;
-        Ok(Self::new(file, integrity, layout, summary))
+        Ok(Self::new(file, integrity, layout, summary, last))
     }
 
-    fn new(file: Box<dyn Disk>, integrity: Integrity, layout: Layout, summary: Summary) -> Self {
+    fn new(
+        file: Box<dyn Disk>,
+        integrity: Integrity,
+        layout: Layout,
+        summary: Summary,
+        last: Option<u64>,
+    ) -> Self {
         Self {
             file,
             integrity,
@@ -136,6 +153,7 @@ impl Log {
             state: Mutex::new(State {
                 layout,
                 summary,
+                last,
                 has_failed: false,
             }),
         }
@@ -144,6 +162,14 @@ impl Log {
     /// The position after the last durable frame.
     pub(super) fn end(&self) -> u64 {
         lock(&self.state).layout.synced
+    }
+
+    /// The bytes of the file that frames occupy, and those that are preallocated or recycled.
+    pub(super) fn used_and_spare(&self) -> (u64, u64) {
+        let Layout {
+            segments, synced, ..
+        } = &lock(&self.state).layout;
+        (synced - segments.start(), segments.limit() - synced)
     }
 
     pub(super) fn roster(&self) -> Option<Bytes> {
@@ -171,33 +197,37 @@ impl Log {
     pub(super) fn append(&self, database: &Database, entries: Vec<Entry>) -> Result<(), Error> {
         // Recycling does not move the positions from the end of the log to its limit.
         let mut layout = self.layout()?;
+        self.check_last_frame(&layout)?;
         let frame = frame::encode(layout.salt, layout.synced, &entries)?;
         let positions = layout.synced..layout.synced + frame.len() as u64;
         if positions.end > layout.segments.limit() {
             self.grow(database, positions.end)?;
             layout = self.layout()?;
         }
-        let mut rest = &frame[..];
-        for offsets in layout.segments.locate(positions.clone()) {
-            if rest.len() < frame.len() {
-                reach(Milestone::BatchSplit);
-            }
-            let part;
-            (part, rest) = rest.split_at((offsets.end - offsets.start) as usize);
-            self.file.write(offsets.start, part)?;
-        }
+        frame::write(&*self.file, &layout, positions.start, &frame)?;
         self.file.sync_data()?;
         let mut state = lock(&self.state);
-        state.layout.synced = positions.end;
+        (state.last, state.layout.synced) = (Some(positions.start), positions.end);
         state.summary.apply(entries);
         Ok(())
+    }
+
+    /// Detects an older copy of the file that was written over it, so that its inode has stayed.
+    fn check_last_frame(&self, layout: &Layout) -> io::Result<()> {
+        let last = lock(&self.state).last;
+        match last.filter(|last| *last >= layout.segments.start()) {
+            Some(last) if !frame::exists_at(&*self.file, layout, last)? => {
+                Err(self.integrity.report(describe_damage(layout, last)))
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// Adds space up to this position, unless recycling has provided it meanwhile.
     fn grow(&self, database: &Database, limit: u64) -> Result<(), Error> {
         self.change(database, |_, segments| {
             if let missing @ 1.. = limit.saturating_sub(segments.limit()) {
-                let bytes = missing.max(segments.capacity().min(GROWTH_MAX));
+                let bytes = missing.max(segments.capacity().min(GROWTH_MAX.get() as u64));
                 preallocate(&*self.file, segments, bytes.next_multiple_of(PAGE))?;
             }
             Ok(())
@@ -305,12 +335,14 @@ impl View<'_> {
 
 /// Adds a segment of durable zeros.
 fn preallocate(file: &dyn Disk, segments: &mut Segments, bytes: u64) -> io::Result<()> {
-    let (start, zeros) = (segments.capacity(), vec![0; ZEROS.min(bytes) as usize]);
-    for done in (0..bytes).step_by(ZEROS as usize) {
-        if done > 0 && done.is_multiple_of(UNSYNCED_MAX) {
+    let step = ZEROS.get() as u64;
+    let (start, zeros) = (segments.capacity(), vec![0; step.min(bytes) as usize]);
+    let writes_in_sync = UNSYNCED_MAX.get().div_ceil(step as usize);
+    for (writes, done) in (0..bytes).step_by(step as usize).enumerate() {
+        if writes > 0 && writes.is_multiple_of(writes_in_sync) {
             file.sync_data()?;
         }
-        file.write(start + done, &zeros[..ZEROS.min(bytes - done) as usize])?;
+        file.write(start + done, &zeros[..step.min(bytes - done) as usize])?;
     }
     segments.grow(bytes);
     file.sync_data()

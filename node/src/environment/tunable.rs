@@ -1,0 +1,30 @@
+//! Sizes and limits that are constant in a real node, and that a simulator draws.
+
+use super::simulator::simulator;
+
+/// A size or a limit. A simulator may lower it for a whole run, so that a short run crosses it.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Tunable {
+    /// A unique name.
+    pub name: &'static str,
+    /// The lowest value with which a node must still be correct and live.
+    pub least: usize,
+    /// The value in a real node.
+    pub default: usize,
+}
+
+impl Tunable {
+    pub(crate) const fn new(name: &'static str, least: usize, default: usize) -> Self {
+        Self {
+            name,
+            least,
+            default,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn get(self) -> usize {
+        simulator().map_or(self.default, |simulator| simulator.tune(self))
+    }
+}

@@ -1,0 +1,107 @@
+//! Keeps background writes within the space that [`DiskSpace`] grants them.
+//!
+//! An estimate decides whether a blob begins. The free space is checked again before each part,
+//! because the estimate can be wrong, and other programs or nodes may share the disk.
+
+use std::sync::RwLock;
+
+use redb::{ReadableDatabase, ReadableTableMetadata, TableStats};
+
+use super::table::{BLOBS, unsynced_bytes_max};
+use crate::environment::{Milestone, Tunable, elapsed, now, reach};
+use crate::storage::engine::{Engine, exclusive, shared};
+use crate::storage::log::Log;
+use crate::storage::tables::RECORDS;
+use crate::storage::{DiskSpace, Error};
+
+/// The bytes of redb's own pages that a few commits need.
+const OVERHEAD: u64 = 1 << 16;
+/// The smallest gain, in bytes, for which the tables of a nearly full disk are compacted.
+const GAIN_MIN: Tunable = Tunable::new("gain of a compaction", 1 << 16, 1 << 20);
+
+/// The permission to write while the disk keeps some free space.
+pub(super) struct Allowance<'a> {
+    space: &'a DiskSpace,
+    /// The free bytes that must remain.
+    floor: u64,
+    /// The bytes that may be written, but not yet be counted by the file system.
+    slack: u64,
+}
+
+impl<'a> Allowance<'a> {
+    /// Grants the space for `size` further bytes in the tables.
+    fn request(engine: &Engine, space: &'a DiskSpace, size: u64) -> Result<Self, Error> {
+        let (free, slack) = (space.free(), size.min(unsynced_bytes_max()));
+        let growth = size + size / 64 + OVERHEAD;
+        let mut room = space.needed_for(growth + slack);
+        if free < room {
+            room = space.needed_for(growth.saturating_sub(unused(engine, space)?) + slack);
+        }
+        let floor = space.floor(free);
+        match free < room {
+            true => Err(Error::NoRoom { room, free }),
+            false => Ok(Self {
+                space,
+                floor,
+                slack,
+            }),
+        }
+    }
+
+    pub(super) fn check(&self) -> Result<(), Error> {
+        let (free, least) = (self.space.free(), self.floor + self.slack);
+        let room = least + self.slack;
+        match free < least {
+            true => Err(Error::NoRoom { room, free }),
+            false => Ok(()),
+        }
+    }
+}
+
+/// Grants the space for a blob of this size. If the disk lacks it, first returns the store's unused
+/// space to the file system, provided that this makes room for the blob or refills the reserve.
+pub(super) fn admit<'a>(
+    engine: &RwLock<Engine>,
+    space: &'a DiskSpace,
+    size: u64,
+) -> Result<Allowance<'a>, Error> {
+    let request = || Allowance::request(&shared(engine), space, size);
+    let (room, free) = match request() {
+        Err(Error::NoRoom { room, free }) => (room, free),
+        other => return other,
+    };
+    let (used, spare) = (shared(engine).log.as_ref()).map_or((0, 0), Log::used_and_spare);
+    let gain_min = GAIN_MIN.get() as u64 + size / 8;
+    if spare.saturating_sub(used) >= room - free
+        || space.is_below_reserve(free) && unused(&shared(engine), space)? > gain_min
+    {
+        shrink(engine, space)?;
+        return request();
+    }
+    Err(Error::NoRoom { room, free })
+}
+
+/// Returns unused space to the file system. The log file keeps its space unless its records fit
+/// into the tables, whose pages may be half empty.
+pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), Error> {
+    let (begin, engine) = (now(), &mut *exclusive(engine));
+    let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);
+    match (Allowance::request(engine, space, 2 * used), &mut engine.log) {
+        (Ok(_), Some(log)) => log.empty(&engine.database)?,
+        (Ok(_) | Err(Error::NoRoom { .. }), _) => {}
+        (Err(error), _) => return Err(error),
+    }
+    engine.database.compact()?;
+    reach(Milestone::FileShrunk);
+    tracing::info!(took = ?elapsed(begin), "returned free space to the file system");
+    Ok(())
+}
+
+/// The bytes that the tables occupy on the disk, and can use again. This reads all their pages.
+fn unused(engine: &Engine, space: &DiskSpace) -> Result<u64, Error> {
+    let transaction = engine.database.begin_read()?;
+    let bytes = |it: TableStats| it.stored_bytes() + it.metadata_bytes() + it.fragmented_bytes();
+    let blobs = bytes(transaction.open_table(BLOBS)?.stats()?);
+    let records = bytes(transaction.open_table(RECORDS)?.stats()?);
+    Ok(space.occupied_by_tables().saturating_sub(blobs + records))
+}

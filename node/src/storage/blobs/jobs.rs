@@ -1,0 +1,149 @@
+//! The thread that writes and deletes blobs, and shrinks the files.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, RwLock};
+
+use derive_where::derive_where;
+use quorate::protocol::{Data, DiskState, ProcessId};
+use serde::Serialize;
+
+use super::table::{self, Pace};
+use super::{Blob, BlobId, headroom};
+use crate::environment::{Milestone, Worker, drop_in_background, reach};
+use crate::storage::engine::{Engine, shared};
+use crate::storage::{DiskSpace, Error, Reader, record};
+
+/// [`fold`], for the disk of some protocol.
+type Fold<R> = fn(&Engine, ProcessId, &Blob<R>) -> Result<Vec<R>, Error>;
+
+/// The callback for a blob that is durable, with its size in bytes, or that cannot be written.
+type Done = Box<dyn Fn(BlobId, Result<usize, Arc<Error>>) + Send>;
+
+pub(super) enum Job<R> {
+    Write(Blob<R>, Source<R>),
+    /// Write the postponed blobs, if the disk now has the space.
+    Resume,
+    /// Delete these blobs, and all records that were replaced durably.
+    Delete(Vec<BlobId>),
+    Shrink,
+}
+
+/// The contents of a blob.
+pub(super) enum Source<R> {
+    Record(R),
+    Checkpoint(ProcessId, Fold<R>),
+}
+
+/// The state of the thread.
+pub(super) struct Jobs<R> {
+    pub(super) engine: Arc<RwLock<Engine>>,
+    pub(super) space: DiskSpace,
+    pub(super) pace: Pace,
+    pub(super) done: Done,
+    /// The blobs that wait for space, each with the free bytes that it needs.
+    pub(super) postponed: Vec<(Blob<R>, Source<R>, u64)>,
+}
+
+impl<R: Data> Jobs<R> {
+    fn perform(&mut self, job: Job<R>) {
+        match job {
+            Job::Write(blob, source) => self.write_or_postpone(blob, source),
+            Job::Resume if self.space.can_resume() => {
+                for (blob, source, _) in std::mem::take(&mut self.postponed) {
+                    self.write_or_postpone(blob, source);
+                }
+            }
+            Job::Resume => {}
+            Job::Delete(blobs) => {
+                let engine = shared(&self.engine);
+                note(table::delete_replaced(&engine, &self.pace));
+                for blob in blobs {
+                    note(table::delete(&engine.database, blob, &self.pace));
+                }
+            }
+            Job::Shrink => note(headroom::shrink(&self.engine, &self.space)),
+        }
+        let is_cancelled = |(blob, ..): &mut (Blob<R>, _, _)| blob.check_wanted().is_err();
+        (self.postponed.extract_if(.., is_cancelled)).for_each(drop_in_background);
+        let needed = self.postponed.iter().map(|(.., needed)| *needed).max();
+        self.space.wait_for(needed);
+    }
+
+    fn write_or_postpone(&mut self, blob: Blob<R>, source: Source<R>) {
+        let write = || match &source {
+            Source::Record(record) => self.write(&blob, record),
+            Source::Checkpoint(process, fold) => {
+                let records = fold(&shared(&self.engine), *process, &blob)?;
+                self.write(&blob, &records)
+            }
+        };
+        // After a panic, the node would wait for the blob forever, while its log grows.
+        match catch_unwind(AssertUnwindSafe(write)).unwrap_or(Err(Error::Panicked)) {
+            _ if blob.check_wanted().is_err() => {}
+            Err(Error::NoRoom { room, .. }) => {
+                reach(Milestone::BlobPostponed);
+                self.postponed.push((blob, source, room));
+            }
+            written => (self.done)(blob.id, written.map_err(Arc::new)),
+        }
+    }
+
+    /// Fails with [`Error::NoRoom`] if the disk needs more free space, and then keeps no part.
+    fn write(&self, blob: &Blob<R>, contents: &impl Serialize) -> Result<usize, Error> {
+        blob.check_wanted()?;
+        let size = record::size(contents)? as u64;
+        let allowance = headroom::admit(&self.engine, &self.space, size)?;
+        let database = &shared(&self.engine).database;
+        let written = table::write(database, blob, contents, &self.pace, &allowance);
+        if let Err(Error::NoRoom { .. }) = written {
+            table::delete(database, blob.id, &self.pace)?;
+        }
+        written
+    }
+}
+
+fn note(deleted: Result<(), Error>) {
+    if let Err(error) = deleted {
+        tracing::warn!(%error, "obsolete data remains on disk until the node restarts");
+    }
+}
+
+/// A thread that does one job after the other. When this is dropped, it ends, after those that it was given.
+#[derive_where(Debug)]
+pub(super) struct Queue<R> {
+    jobs: Sender<Job<R>>,
+    worker: Worker<Jobs<R>, Job<R>>,
+}
+
+impl<R: Data> Queue<R> {
+    pub(super) fn start(state: Jobs<R>) -> Self {
+        let (jobs, queue) = channel();
+        let worker = Worker::start("blobs", state, queue, 1, |state, jobs| {
+            jobs.drain(..).for_each(|job| state.perform(job));
+        });
+        Self { jobs, worker }
+    }
+
+    pub(super) fn send(&self, job: Job<R>) {
+        let is_sent = self.jobs.send(job).is_ok();
+        assert!(is_sent, "a thread that writes to the disk has panicked");
+        self.worker.wake();
+    }
+}
+
+/// The records of a checkpoint.
+pub(super) fn fold<D: DiskState>(
+    engine: &Engine,
+    process: ProcessId,
+    blob: &Blob<D::Record>,
+) -> Result<Vec<D::Record>, Error> {
+    // Without the place, the log was replaced meanwhile, and the checkpoint is cancelled.
+    let log = Reader::new(engine, process)?.before_reserved()?;
+    let mut durable = D::default();
+    log.ok_or(Error::Stopped)?.visit(|record, _| {
+        durable.apply(&record);
+        blob.check_wanted()
+    })?;
+    Ok(durable.records())
+}

@@ -1,0 +1,249 @@
+//! The table of blobs. Blobs are written and deleted in parts, so that other writes need not wait.
+
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+use redb::{
+    Database, Durability, Key, ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition,
+    WriteTransaction,
+};
+use serde::Serialize;
+
+use super::headroom::Allowance;
+use super::{Blob, BlobId};
+use crate::environment::{Tunable, block_for, elapsed, now};
+use crate::storage::engine::Engine;
+use crate::storage::tables::{self, BEGINS, PIECE, RECORDS};
+use crate::storage::{Error, record};
+
+/// By blob, and by the number of the piece.
+pub(super) const BLOBS: TableDefinition<(u64, u32), &[u8]> = TableDefinition::new("blobs");
+/// Pieces that are written in one transaction.
+const PART: Tunable = Tunable::new("pieces in a part", 1, 8);
+/// Parts between two syncs. Without these, the last sync, or the next of the log, would take as long as all parts.
+const UNSYNCED_MAX: Tunable = Tunable::new("parts in a sync", 1, 4);
+
+/// Entries that are deleted in one transaction. Deletion must keep up with a log that is given many short records at once.
+const DELETED_MAX: Tunable = Tunable::new("entries in a deletion", 8, 1 << 11);
+/// Bytes of such entries.
+const DELETED_BYTES_MAX: Tunable = Tunable::new("bytes in a deletion", 1 << 10, 2 << 20);
+/// Pieces of a blob that are written without pauses: a short one ends soon.
+const UNPACED: Tunable = Tunable::new("pieces without a pause", 0, 1 << 7);
+/// The pause after a part that is written in the background, by the time that this took. The log grows in memory until the blob is written.
+const PAUSE: u32 = 1;
+
+/// The bytes of a blob that can be written between two syncs.
+pub(super) fn unsynced_bytes_max() -> u64 {
+    (UNSYNCED_MAX.get() * PART.get() * PIECE.get()) as u64
+}
+
+/// Leaves the disk to others half of the time, while there are any.
+#[derive(Clone, Debug)]
+pub(super) struct Pace(pub(super) Arc<AtomicBool>);
+
+impl Pace {
+    /// Pauses after a part that was begun at this time.
+    fn pause(&self, begin: Instant) {
+        if self.0.load(Ordering::Relaxed) {
+            block_for(elapsed(begin) * PAUSE);
+        }
+    }
+}
+
+/// Writes a blob. Returns its size, in bytes.
+pub(super) fn write<R>(
+    database: &Database,
+    blob: &Blob<R>,
+    contents: &impl Serialize,
+    pace: &Pace,
+    allowance: &Allowance<'_>,
+) -> Result<usize, Error> {
+    let mut parts = Parts {
+        database,
+        blob,
+        pace,
+        allowance,
+        next: 0,
+        bytes: Vec::new(),
+        unsynced: 0,
+        failure: None,
+    };
+    let encoded = record::write(contents, &mut parts);
+    match parts.failure.take() {
+        Some(failure) => return Err(failure),
+        None => encoded?,
+    }
+    let rest = parts.bytes.len();
+    let size = parts.next as usize * PIECE.get() + rest;
+    parts.commit(rest, Durability::Immediate)?;
+    Ok(size)
+}
+
+/// The parts of a blob that are not written yet.
+struct Parts<'a, R> {
+    database: &'a Database,
+    blob: &'a Blob<R>,
+    pace: &'a Pace,
+    allowance: &'a Allowance<'a>,
+    /// The number of the next piece.
+    next: u32,
+    bytes: Vec<u8>,
+    /// The number of parts since the last sync.
+    unsynced: usize,
+    failure: Option<Error>,
+}
+
+impl<R> Parts<'_, R> {
+    /// Writes the first `length` bytes.
+    fn commit(&mut self, length: usize, durability: Durability) -> Result<(), Error> {
+        self.allowance.check()?;
+        let mut transaction = self.database.begin_write()?;
+        let is_set = transaction.set_durability(durability);
+        is_set.expect("there are no savepoints, and no other processes");
+        {
+            let mut table = transaction.open_table(BLOBS)?;
+            for piece in self.bytes[..length].chunks(PIECE.get()) {
+                table.insert((self.blob.id.0, self.next), piece)?;
+                self.next += 1;
+            }
+        }
+        transaction.commit()?;
+        self.bytes.drain(..length);
+        Ok(())
+    }
+
+    fn commit_part(&mut self) -> Result<(), Error> {
+        self.blob.check_wanted()?;
+        self.unsynced = (self.unsynced + 1) % UNSYNCED_MAX.get();
+        let durability = match self.unsynced {
+            0 => Durability::Immediate,
+            _ => Durability::None,
+        };
+        let begin = now();
+        self.commit(self.bytes.len() / PIECE.get() * PIECE.get(), durability)?;
+        if self.blob.in_background && self.next as usize > UNPACED.get() {
+            self.pace.pause(begin);
+        }
+        Ok(())
+    }
+}
+
+impl<R> io::Write for Parts<'_, R> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let part = PART.get() * PIECE.get();
+        let bytes = &bytes[..bytes.len().min(part)];
+        self.bytes.extend_from_slice(bytes);
+        if self.bytes.len() >= part
+            && let Err(error) = self.commit_part()
+        {
+            let text = error.to_string();
+            self.failure = Some(error);
+            return Err(io::Error::other(text));
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Deletes a blob.
+pub(super) fn delete(database: &Database, BlobId(id): BlobId, pace: &Pace) -> Result<(), Error> {
+    delete_range(database, BLOBS, (id, 0)..(id + 1, 0), pace)
+}
+
+/// Deletes entries, a part at a time.
+fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
+    database: &Database,
+    table: TableDefinition<'_, K, &'static [u8]>,
+    range: Range<K>,
+    pace: &Pace,
+) -> Result<(), Error> {
+    loop {
+        let begin = now();
+        let mut transaction = database.begin_write()?;
+        let is_set = transaction.set_durability(Durability::None);
+        is_set.expect("there are no savepoints, and no other processes");
+        let keys = {
+            let mut table = transaction.open_table(table)?;
+            let (mut keys, mut bytes) = (Vec::new(), 0);
+            for entry in table.range(range.clone())?.take(DELETED_MAX.get()) {
+                let (key, value) = entry?;
+                keys.push(key.value());
+                bytes += value.value().len();
+                if bytes >= DELETED_BYTES_MAX.get() {
+                    break;
+                }
+            }
+            for key in &keys {
+                table.remove(key)?;
+            }
+            keys.len()
+        };
+        transaction.commit()?;
+        if keys == 0 {
+            return Ok(());
+        }
+        pace.pause(begin);
+    }
+}
+
+/// Deletes the records that were replaced, a part at a time, like [`delete`].
+pub(super) fn delete_replaced(engine: &Engine, pace: &Pace) -> Result<(), Error> {
+    let database = &engine.database;
+    if let Some(log) = &engine.log {
+        log.recycle(database)?;
+    }
+    let begins = tables::begins(&database.begin_read()?)?;
+    for (process, begin) in begins {
+        let replaced = (process, 0, 0)..(process, begin, 0);
+        delete_range(database, RECORDS, replaced, pace)?;
+    }
+    Ok(())
+}
+
+/// Deletes the records that were replaced, without pauses.
+pub(in crate::storage) fn delete_replaced_now(engine: &Engine) -> Result<(), Error> {
+    delete_replaced(engine, &Pace(Arc::new(AtomicBool::new(false))))
+}
+
+/// The bytes of a blob.
+pub(in crate::storage) fn read(
+    transaction: &ReadTransaction,
+    BlobId(id): BlobId,
+) -> Result<Option<Vec<u8>>, Error> {
+    let table = transaction.open_table(BLOBS)?;
+    let mut bytes = Vec::new();
+    for (number, piece) in (0..).zip(table.range((id, 0)..=(id, u32::MAX))?) {
+        let (key, piece) = piece?;
+        if key.value() != (id, number) {
+            return Ok(None);
+        }
+        bytes.extend_from_slice(piece.value());
+    }
+    Ok((!bytes.is_empty()).then_some(bytes))
+}
+
+/// Creates the tables of a new store.
+pub(in crate::storage) fn create_tables(transaction: &WriteTransaction) -> Result<(), Error> {
+    transaction.open_table(BEGINS)?;
+    transaction.open_table(BLOBS)?;
+    Ok(())
+}
+
+/// All blobs, in order.
+pub(in crate::storage) fn all(database: &Database) -> Result<Vec<BlobId>, Error> {
+    let table = database.begin_read()?.open_table(BLOBS)?;
+    let mut blobs = Vec::new();
+    let mut next = 0;
+    while let Some(piece) = table.range((next, 0)..)?.next() {
+        let (id, _) = piece?.0.value();
+        blobs.push(BlobId(id));
+        next = id + 1;
+    }
+    Ok(blobs)
+}

@@ -1,0 +1,146 @@
+//! Verifies the pages of the tables, and makes sure that they are on the disk.
+//!
+//! redb verifies its checksums only when it opens a file. [`VerifiedDisk`] therefore keeps a
+//! checksum of each page in memory, and verifies it on every read. A page gets its checksum when it
+//! is written, or when it is first read, which happens while redb verifies the whole file. This
+//! covers records, blobs and redb's own index, and leaves the stored format unchanged.
+//!
+//! A page that is first read is also written back. After a failed sync, Linux keeps the unwritten
+//! pages in its cache and marks them as clean, so only a new write gets them to the disk (Rebello
+//! et al.: *Can Applications Recover from fsync Failures?*, ATC 2020). A start cannot tell which
+//! pages are affected.
+
+use std::hash::BuildHasher;
+use std::io;
+use std::ops::Bound;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use foldhash::quality::FixedState;
+use redb::BackendError;
+
+use super::integrity::{Integrity, forward_locks};
+use super::{Disk, FILE_NAME, UNSYNCED_MAX};
+use crate::environment::Access;
+
+/// The size of redb's smallest page, in bytes. Only its header is read or written in smaller units.
+const PAGE: usize = 4096;
+/// The checksum of a page that has been neither written nor read.
+const UNKNOWN: u64 = 0;
+
+/// A disk whose reads fail unless they return what was last written or read.
+#[derive(Debug)]
+pub(super) struct VerifiedDisk {
+    disk: Box<dyn Disk>,
+    /// Indexed by page number: 2 MiB of memory for each GiB of the file.
+    checksums: Mutex<Vec<u64>>,
+    integrity: Integrity,
+    access: Access,
+    /// The bytes that were written back since the last sync.
+    written_back: AtomicUsize,
+}
+
+impl VerifiedDisk {
+    pub(super) fn new(disk: Box<dyn Disk>, access: Access) -> (Self, Integrity) {
+        let integrity = Integrity::default();
+        let verified = Self {
+            disk: integrity.watch_tables(disk),
+            checksums: Mutex::default(),
+            integrity: integrity.clone(),
+            access,
+            written_back: AtomicUsize::new(0),
+        };
+        (verified, integrity)
+    }
+
+    /// Compares the pages of a read with their checksums. Returns whether any of them had none.
+    fn verify(&self, offset: u64, bytes: &[u8]) -> io::Result<bool> {
+        let mut checksums = self.checksums(offset + bytes.len() as u64);
+        let mut is_first_read = false;
+        for (page, found) in pages(offset, bytes).filter(|(_, found)| *found != UNKNOWN) {
+            if ![UNKNOWN, found].contains(&checksums[page]) {
+                let byte = page as u64 * PAGE as u64;
+                return Err(self.integrity.report(format!(
+                    "the page at byte {byte} of {FILE_NAME} has changed on the disk"
+                )));
+            }
+            is_first_read |= std::mem::replace(&mut checksums[page], found) == UNKNOWN;
+        }
+        Ok(is_first_read)
+    }
+
+    fn write_back(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        self.disk.write(offset, bytes)?;
+        match self.written_back.fetch_add(bytes.len(), Ordering::Relaxed) {
+            unsynced if unsynced >= UNSYNCED_MAX.get() => self.sync_data(),
+            _ => Ok(()),
+        }
+    }
+
+    /// Locks the table, and extends it to cover this many bytes.
+    fn checksums(&self, bytes: u64) -> MutexGuard<'_, Vec<u64>> {
+        let checksums = self.checksums.lock();
+        let mut checksums = checksums.unwrap_or_else(PoisonError::into_inner);
+        let pages = bytes.div_ceil(PAGE as u64) as usize;
+        if checksums.len() < pages {
+            checksums.resize(pages, UNKNOWN);
+        }
+        checksums
+    }
+}
+
+/// The number and the checksum of each page that an access touches. The checksums are [`UNKNOWN`]
+/// unless the access consists of whole pages.
+fn pages(offset: u64, bytes: &[u8]) -> impl Iterator<Item = (usize, u64)> {
+    let first = (offset / PAGE as u64) as usize;
+    let skipped = (offset % PAGE as u64) as usize;
+    let are_whole = skipped == 0 && bytes.len().is_multiple_of(PAGE);
+    (0..(skipped + bytes.len()).div_ceil(PAGE)).map(move |page| {
+        let checksum = || FixedState::default().hash_one(&bytes[page * PAGE..][..PAGE]) | 1;
+        (first + page, if are_whole { checksum() } else { UNKNOWN })
+    })
+}
+
+impl Disk for VerifiedDisk {
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.disk.read(offset, out)?;
+        match self.verify(offset, out)? && self.access != Access::Read {
+            true => self.write_back(offset, out),
+            false => Ok(()),
+        }
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        // No new commit may reach the disk before the pages on which it builds.
+        if self.written_back.load(Ordering::Relaxed) > 0 {
+            self.sync_data()?;
+        }
+        self.disk.write(offset, data)?;
+        let mut checksums = self.checksums(offset + data.len() as u64);
+        for (page, checksum) in pages(offset, data) {
+            checksums[page] = checksum;
+        }
+        Ok(())
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        self.disk.set_len(len)?;
+        self.checksums(0).truncate((len / PAGE as u64) as usize);
+        Ok(())
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        self.written_back.store(0, Ordering::Relaxed);
+        self.disk.sync_data()
+    }
+
+    forward_locks!();
+
+    fn len(&self) -> io::Result<u64> {
+        self.disk.len()
+    }
+
+    fn close(&self) -> io::Result<()> {
+        self.disk.close()
+    }
+}
