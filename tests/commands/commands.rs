@@ -28,6 +28,7 @@ mod registers;
 mod simulate;
 mod status;
 mod surroundings;
+mod tight_disk;
 mod tls;
 mod transfer;
 mod upgrade;

@@ -68,3 +68,30 @@ fn a_power_cut_at_any_point_of_either_conversion_loses_no_record() {
         assert!(cuts.count() > 50);
     }
 }
+
+#[test]
+#[ignore = "needs root: .ci/nightly runs it"]
+fn the_files_that_root_adds_to_a_store_belong_to_its_owner() {
+    use std::os::unix::fs::{MetadataExt, chown};
+    let cluster = crate::cluster::Cluster::made(&["--nodes", "1"]);
+    let convert = |flag| {
+        let mut command = crate::programs::quorate(["convert", flag, "--directory"]);
+        assert!(
+            command
+                .arg(cluster.node(0))
+                .output()
+                .unwrap()
+                .status
+                .success()
+        );
+    };
+    convert("--downgrade");
+    std::fs::remove_file(cluster.node(0).join("quorate.mark")).unwrap();
+    chown(cluster.node(0).join("quorate.redb"), Some(1234), Some(5678)).expect("root");
+    convert("--room-bytes=4096");
+    for name in ["quorate.wal", "quorate.mark"] {
+        let file = cluster.node(0).join(name).metadata().unwrap();
+        let found = (file.uid(), file.gid(), file.mode() & 0o777);
+        assert_eq!(found, (1234, 5678, 0o600), "{name}");
+    }
+}

@@ -6,7 +6,7 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use crate::cluster::Cluster;
-use crate::programs::{Running, serve};
+use crate::programs::{Running, quorate, serve};
 
 /// Flips one bit in every copy of this text in a node's store.
 fn flip(directory: &Path, text: &str) {
@@ -203,6 +203,51 @@ fn a_node_whose_directory_is_removed_acknowledges_no_further_write() {
         error.contains("node-0: a file of the store was removed"),
         "{error}"
     );
+}
+
+#[test]
+fn an_idle_node_stops_when_a_file_of_its_store_is_truncated() {
+    for name in ["quorate.wal", "quorate.redb"] {
+        let cluster = Cluster::made(&["--nodes", "1"]);
+        let mut node = cluster.start(0);
+        cluster.prints(0, ["put", "key", "value"]);
+        let file = File::options().write(true).open(cluster.node(0).join(name));
+        file.unwrap().set_len(1000).unwrap();
+        let (status, error) = node.ends();
+        assert_eq!(status.code(), Some(1), "{error}");
+        assert!(error.contains(&format!("{name} is truncated")), "{error}");
+    }
+}
+
+#[test]
+fn the_advice_for_an_older_copy_of_the_log_states_how_much_it_lacks() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let (node, log) = (cluster.start(0), cluster.node(0).join("quorate.wal"));
+    cluster.prints(0, ["put", "key", "old"]);
+    let older = fs::read(&log).unwrap();
+    for _ in 0..5 {
+        cluster.prints(0, ["put", "key", &"x".repeat(200)]);
+    }
+    drop(node);
+    fs::write(log, older).unwrap();
+    let mut backup = quorate(["backup", "--to", "-", "--from"]);
+    let backup = backup.arg(cluster.node(0)).output().unwrap();
+    let errors = [
+        String::from_utf8(backup.stderr).unwrap(),
+        refusal(&cluster, &cluster.file(), 0),
+    ];
+    for error in errors {
+        let number_after = |text| -> u64 {
+            let (_, rest) = error.split_once(text).expect(&error);
+            rest.split(' ').next().unwrap().parse().unwrap()
+        };
+        assert!(
+            (1000..2000).contains(&number_after("lacks about ")),
+            "{error}"
+        );
+        assert!(number_after("up to ") >= 10, "{error}");
+        assert!(!error.contains("last commit"), "{error}");
+    }
 }
 
 #[test]

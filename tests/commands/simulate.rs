@@ -130,7 +130,11 @@ fn a_failure_shrinks_to_the_faults_that_it_needs_and_names_the_command_that_repe
 fn the_command_reports_a_failure_with_its_history_and_a_command_that_fails_in_the_same_way() {
     let flags = "--ignore-syncs --protocol paxos --threads 1 --failures ignored-syncs";
     let [report, notes] = simulate(6, flags);
-    assert!(notes.contains("shrinking"), "{notes}");
+    let (before_shrinking, _) = notes.split_once("shrinking").expect(&notes);
+    assert!(
+        before_shrinking.contains("\nRepeat: quorate simulate"),
+        "{notes}"
+    );
     let after = |text| report.split_once(text).unwrap().1.lines().next().unwrap();
     let file = after("`cargo models history` is ");
     let file = std::fs::read(format!("{}/{file}", env!("CARGO_TARGET_TMPDIR")));
@@ -179,6 +183,15 @@ fn a_node_that_panics_spins_or_fails_is_reported() {
         let outcome = harness::simulate(0, Defects::default(), scenario);
         assert_eq!(outcome.violations.keys().next(), Some(&expected));
     }
+}
+
+#[test]
+fn a_node_that_exits_as_removed_without_a_request_is_reported() {
+    let mut plan = Plan::new(0, Protocol::Raft);
+    plan.faults.clear();
+    let scenario = harness::raft(plan, |_| Box::pin(async { Err(harness::Exit::Removed) }));
+    let violations = harness::simulate(0, Defects::default(), scenario).violations;
+    assert!(violations[&Violation::NodeFailure].contains("Removed"));
 }
 
 #[test]

@@ -19,7 +19,7 @@ use crate::events::Event;
 use crate::outcome::{Violation, count, violate};
 use crate::plan::Plan;
 use crate::world::machine::{HARNESS, Machine, Undo};
-use crate::world::{disk, network, pipe, scheduler, triggers};
+use crate::world::{disk, network, pipe, scheduler, triggers, tuning};
 
 /// The name of the cluster.
 pub const CLUSTER: &str = "simulated";
@@ -107,7 +107,7 @@ impl Node {
         self.hold()
     }
 
-    async fn on_exit(&self, exit: Exit, was_starting: bool) {
+    async fn on_exit(&self, exit: Exit, was_starting: bool, may_be_removed: bool) {
         let has_disk_failed = disk::take_failure(self.id);
         match exit {
             Exit::Retry(_) => {}
@@ -117,7 +117,7 @@ impl Node {
                 count(Event::WipedNodeRefused);
                 until(|| !self.is_wiped.get()).await;
             }
-            Exit::Removed => {
+            Exit::Removed if may_be_removed => {
                 count(Event::Removed);
                 self.is_retired.set(true);
             }
@@ -153,6 +153,8 @@ pub struct Cluster {
     /// The addresses in the cluster file.
     pub addresses: Vec<Address>,
     nodes: RefCell<BTreeMap<Machine, Rc<Node>>>,
+    /// The node of each request to remove or replace one, unless the request has had no effect.
+    pub(crate) removals: RefCell<Vec<Machine>>,
     program: Box<dyn Fn(Boot) -> Running>,
 }
 
@@ -160,11 +162,13 @@ impl Cluster {
     /// Starts the first nodes. Each start of a node calls `program`.
     pub fn start(plan: Plan, size: u16, program: impl Fn(Boot) -> Running + 'static) -> Rc<Self> {
         tracing::info!("{:?}", plan.settings);
+        tuning::reset(plan.seed, plan.settings.percent_lowered);
         network::set_latency(plan.settings.network_latency);
         let cluster = Rc::new(Self {
             plan,
             addresses: (0..size).map(|node| pipe::address(node, true)).collect(),
             nodes: RefCell::default(),
+            removals: RefCell::default(),
             program: Box::new(program),
         });
         (0..size).for_each(|id| cluster.add(id));
@@ -178,8 +182,7 @@ impl Cluster {
                 id,
                 ..Node::default()
             });
-            let settings = &self.plan.settings;
-            disk::configure(id, settings.disk_latency, settings.cache_bytes);
+            disk::configure(id, &self.plan.settings);
             scheduler::spawn(
                 HARNESS,
                 Box::pin(Rc::clone(self).supervise(Rc::clone(&node))),
@@ -224,8 +227,9 @@ impl Cluster {
             match result {
                 Some(Ok(())) => count(Event::CleanStop),
                 Some(Err(exit)) => {
-                    node.on_exit(exit, interrupted.contains(&Event::CrashInStart))
-                        .await
+                    let was_starting = interrupted.contains(&Event::CrashInStart);
+                    let may_be_removed = self.removals.borrow().contains(&node.id);
+                    node.on_exit(exit, was_starting, may_be_removed).await
                 }
                 None => {
                     tracing::info!("node {} has crashed", node.id);
@@ -243,6 +247,7 @@ impl Cluster {
         let (stop, id) = (CancellationToken::new(), node.id);
         node.stop.replace(Some(stop.clone()));
         disk::take_failure(id);
+        disk::evict_lost_pages(id);
         let process = (self.program)(Boot {
             cluster: Rc::clone(self),
             node: Rc::clone(node),
@@ -304,7 +309,7 @@ impl Boot {
     }
 
     pub(crate) fn disk(&self) -> DiskSpace {
-        DiskSpace::watch(Path::new(DIRECTORY), disk::RESERVE)
+        DiskSpace::watch(Path::new(DIRECTORY), self.cluster.plan.settings.reserve)
     }
 
     /// The site of one of the first nodes, at its address in the cluster file.

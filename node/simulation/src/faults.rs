@@ -37,6 +37,12 @@ pub(crate) enum Kind {
     FailingDisk,
     DamageDisk,
     Wipe,
+    KillBeforeSync,
+    FailedSync,
+    TightDisk,
+    LaggingThread,
+    Reset,
+    Burst,
     Operator(Command),
 }
 
@@ -95,8 +101,16 @@ impl Fault {
             Kind::SlowDisk => format!("slow the disk of {node}"),
             Kind::NearlyFullDisk => format!("nearly fill the disk of {node}"),
             Kind::FullDisk => format!("fill the disk of {node}"),
-            Kind::FailingDisk => format!("fail writes and syncs of {node}"),
+            Kind::FailingDisk => format!("fail reads, writes and syncs of {node}"),
             Kind::Wipe => format!("start {node} on an empty disk"),
+            Kind::KillBeforeSync => {
+                format!("kill {node} before a sync, restart it, and cut its power")
+            }
+            Kind::FailedSync => format!("fail a sync of {node}, restart it, and cut its power"),
+            Kind::TightDisk => format!("leave {node} little more disk space than its reserve"),
+            Kind::LaggingThread => format!("delay one disk thread of {node}"),
+            Kind::Reset => format!("reset connections instead of responses of {node}"),
+            Kind::Burst => return "send a burst of requests".to_owned(),
             Kind::InterruptStart => return format!("crash {node} during a start"),
             Kind::DamageDisk => return format!("flip a bit on the disk of {node}"),
             Kind::Operator(command) => return command.describe(node),

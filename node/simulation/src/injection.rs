@@ -13,9 +13,9 @@ use crate::events::Event;
 use crate::faults::{Command, Fault, Kind, Target};
 use crate::outcome::count;
 use crate::settings::pick;
-use crate::world::disk::Condition::{Fails, NearlyFull, Slow};
+use crate::world::disk::Condition::{Fails, FailsSyncs, Lags, NearlyFull, Slow};
 use crate::world::machine::{FIRST_CLIENT, HARNESS, MACHINES, Machine, OPERATOR, Undo};
-use crate::world::network::Condition::{Delayed, Partitioned};
+use crate::world::network::Condition::{Delayed, Partitioned, Resets};
 use crate::world::network::{Link, links_of};
 use crate::world::{clock, disk, network, scheduler, triggers};
 
@@ -149,6 +149,22 @@ async fn inject(
             Undo::all([NearlyFull, Fails(ErrorKind::StorageFull)].map(|it| disk::impose(id, it)))
         }
         Kind::FailingDisk => disk::impose(id, Fails(ErrorKind::Other)),
+        Kind::KillBeforeSync => restart_and_cut_power(&node, disk::kill_before_sync(id), rng).await,
+        Kind::FailedSync => restart_and_cut_power(&node, disk::impose(id, FailsSyncs), rng).await,
+        Kind::TightDisk => {
+            let free = cluster.plan.settings.reserve + pick(rng, &[0, 30_000, 100_000, 400_000]);
+            let filled = disk::space::leave_free(id, free);
+            Undo::new(|| drop(filled))
+        }
+        Kind::LaggingThread => {
+            let thread = pick(rng, &[disk::WRITER, disk::BLOBS]);
+            disk::impose(id, Lags(thread, fault.duration / pick(rng, &[1, 4])))
+        }
+        Kind::Reset => network::impose(Resets, links_of(id).filter(|(from, _)| *from == id)),
+        Kind::Burst => {
+            triggers::announce(id, Event::Burst);
+            return Some(());
+        }
         Kind::DamageDisk => return damage(subject, &node, rng),
         Kind::Wipe => wipe(subject, node, rng)?,
         Kind::Operator(command) => {
@@ -169,6 +185,22 @@ async fn interrupt_start(node: Machine, rng: &mut Rng) {
     let crash = pick::<disk::Crash>(rng, &[scheduler::kill, disk::cut_power]);
     let _fuse = disk::crash_after(node, rng.u32(..40), crash);
     sleep(FUSE).await;
+}
+
+/// Lets a fault end the process of a node. The power fails during or soon after the next start.
+async fn restart_and_cut_power(node: &Rc<Node>, fault: Undo, rng: &mut Rng) -> Undo {
+    let (hold, is_down) = (node.hold(), || node.stop.borrow().is_none());
+    // An idle node does not sync.
+    let has_ended = timeout(10 * FUSE, until(is_down)).await.is_ok();
+    let _fuse = rng
+        .bool()
+        .then(|| disk::crash_after(node.id, rng.u32(..60), disk::cut_power));
+    drop((fault, hold));
+    if has_ended && timeout(10 * FUSE, until(|| !is_down())).await.is_ok() {
+        count(Event::CutAfterRestart);
+    }
+    sleep(pick(rng, &[0, 1, 8]) * FUSE).await;
+    cut_power(node, rng.u32(..12)).await
 }
 
 /// Crashes a node during a write if there is one soon, and keeps it down.

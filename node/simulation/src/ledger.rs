@@ -6,12 +6,15 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 
 use fastrand::Rng;
 use quorate::consistency::Moment;
 use quorate::ledger::{Amount, Change, Ledger, Output, Role, State};
+use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
-use quorate_node::ledger::{Accounts, Client, LedgerSettings, Timed};
+use quorate_node::environment::sleep;
+use quorate_node::ledger::{Accounts, Client, Timed};
 use quorate_node::transport::CallError;
 
 use crate::cluster::{Boot, CLUSTER, Cluster, Exit};
@@ -19,8 +22,9 @@ use crate::events::Event;
 use crate::history::{Action, History, Key};
 use crate::injection::{disable, inject_faults, power_cycle};
 use crate::observer::{Observed, Observer};
-use crate::outcome::Violation::{LostWrite, Unavailable, WrongBalance};
-use crate::outcome::{history, violate};
+use crate::outcome::Violation::{Growth, LostWrite, Unavailable, WrongBalance};
+use crate::outcome::{count, history, violate};
+use crate::overload::{check_throughput, start_crowd};
 use crate::plan::Plan;
 use crate::workload::{RECOVERY, Workload, eventually, record, settle, start_clients, think};
 use crate::world::machine::{self, Undo};
@@ -51,6 +55,18 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
         transfers: RefCell::default(),
     });
     let clients = start_clients(&cluster.plan, |_, rng| Rc::clone(&bank).work(rng));
+    let connect = |patience: Duration| {
+        let nodes = cluster.addresses.clone();
+        move || Client::new(CLUSTER, HANDSHAKE, nodes.clone(), patience)
+    };
+    let of_crowd = Rc::clone(&bank);
+    let crowd = start_crowd(connect(cluster.plan.settings.patience), move |client| {
+        let bank = Rc::clone(&of_crowd);
+        async move {
+            let [receipt, account] = [(); 2].map(|()| bank.workload.unique_key());
+            drop(bank.transfer(&client, receipt, vec![(account, 1)]).await);
+        }
+    });
     inject_faults(&cluster).await;
 
     // A transfer needs the coordinator and its own shards, but no others.
@@ -62,7 +78,7 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
             .filter(|_| cluster.is_founded())
             .map(disable),
     );
-    let client = Client::new(CLUSTER, HANDSHAKE, cluster.addresses.clone(), RECOVERY / 4);
+    let client = connect(RECOVERY / 4)();
     let account = || loop {
         let key = bank.workload.unique_key();
         if client.shard(&key.to_string()).0 != absent {
@@ -75,15 +91,60 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     };
     eventually(Unavailable, "a transfer between healed shards", probe).await?;
 
-    drop((disabled, clients));
+    drop((clients, crowd));
+    if cluster.is_founded() && fastrand::u8(..4) == 0 {
+        let shard = client.shard(&account().to_string());
+        check_forgetting(&cluster, &client, shard, probe).await?;
+    }
+
+    drop(disabled);
     power_cycle(&cluster);
-    bank.audit(&client).await
+    bank.audit(&client).await?;
+
+    let deposit = async move |client: &Client| {
+        let change = |()| Change {
+            account: bank.workload.unique_key().to_string(),
+            by: 1,
+        };
+        client.transfer([(); 2].map(change).into()).await.is_ok()
+    };
+    check_throughput(&cluster, connect(RECOVERY), deposit).await;
+    Some(())
+}
+
+/// Checks that a healthy shard forgets finished transfers, whatever the absent one has missed.
+async fn check_forgetting(
+    cluster: &Cluster,
+    client: &Client,
+    shard: ProcessId,
+    transfer: impl AsyncFn() -> Result<(), CallError>,
+) -> Option<()> {
+    const TRANSFERS: u64 = 30;
+    count(Event::Forgetting);
+    // The coordinator has then given up all transfers that need the absent shard.
+    sleep(4 * cluster.plan.settings.ledger.deadline).await;
+    for _ in 0..TRANSFERS {
+        eventually(Unavailable, "a transfer between healed shards", &transfer).await?;
+    }
+    let has_forgotten = async || {
+        transfer().await.map_err(|error| error.to_string())?;
+        match client
+            .status(shard)
+            .await
+            .map_err(|it| it.to_string())?
+            .remembered
+        {
+            ..5 => Ok(()),
+            remembered => Err(format!("it remembers {remembered}")),
+        }
+    };
+    eventually(Growth, "a shard to forget its transactions", has_forgotten).await
 }
 
 async fn serve(boot: Boot) -> Result<(), Exit> {
     let protocol = TwoPhaseCommit::new(boot.cluster.addresses.len() - 1);
     let protocol = Ledger::new(protocol.expect("the plan has shards"));
-    let service = Accounts::new(LedgerSettings::default()).with_disk(boot.disk());
+    let service = Accounts::new(boot.cluster.plan.settings.ledger.clone()).with_disk(boot.disk());
     let site = boot.site(HANDSHAKE).await?;
     boot.run(site.assemble(protocol, Observed(service, Doubts)).await?)
         .await

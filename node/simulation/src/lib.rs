@@ -21,6 +21,7 @@ mod ledger;
 mod mix;
 mod observer;
 mod outcome;
+mod overload;
 mod paxos;
 mod plan;
 mod protocol;
@@ -48,6 +49,7 @@ pub mod harness {
     pub use crate::injection::inject_faults;
     pub use crate::raft::{MemberBoot, scenario as raft};
     pub use crate::scenarios::run_with;
+    pub use crate::world::disk::space::leave_free;
     pub use crate::world::disk::{crash_after, cut_power};
     pub use crate::world::scheduler::kill;
     pub use crate::world::{Defects, simulate};

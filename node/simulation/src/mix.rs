@@ -7,8 +7,8 @@
 use fastrand::Rng;
 
 use crate::events::Event::{
-    self, CheckpointBegun, JointConfiguration, LogReplaced, Prepared, SnapshotChunk, SnapshotTaken,
-    Vote,
+    self, CheckpointBegun, Forwarded, JointConfiguration, LogReplaced, Prepared, SnapshotChunk,
+    SnapshotTaken, Vote,
 };
 use crate::faults::Command::{
     AbandonReplacement, Add, Backup, Cancel, Move, MoveWrongly, Remove, Replace, ReplaceLost,
@@ -19,7 +19,7 @@ use crate::protocol::Protocol;
 use crate::settings::pick;
 
 /// The faults of machines and links, which apply to every protocol.
-const COMMON: [Kind; 18] = [
+const COMMON: [Kind; 24] = [
     Stop,
     Kill,
     PowerCut,
@@ -38,12 +38,18 @@ const COMMON: [Kind; 18] = [
     FullDisk,
     FailingDisk,
     Wipe,
+    KillBeforeSync,
+    FailedSync,
+    TightDisk,
+    LaggingThread,
+    Reset,
+    Burst,
 ];
 
 const RAFT_SIZES: &[u16] = &[1, 2, 3, 3, 3, 3, 4, 5];
 
 /// Faults of Raft that are dangerous together, with their trigger and the sizes of the cluster.
-const THEMES: [(&[Kind], Event, &[u16]); 5] = [
+const THEMES: [(&[Kind], Event, &[u16]); 7] = [
     (
         &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
         Vote,
@@ -77,6 +83,22 @@ const THEMES: [(&[Kind], Event, &[u16]); 5] = [
             Operator(Cancel),
         ],
         JointConfiguration,
+        RAFT_SIZES,
+    ),
+    (
+        &[LaggingThread, Kill, PowerCut, FailedSync, TightDisk, Burst],
+        SnapshotTaken,
+        RAFT_SIZES,
+    ),
+    (
+        &[
+            Reset,
+            Burst,
+            Operator(Move),
+            Operator(Replace),
+            Operator(Transfer),
+        ],
+        Forwarded,
         RAFT_SIZES,
     ),
 ];

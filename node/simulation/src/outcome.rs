@@ -44,6 +44,12 @@ pub enum Violation {
     DeafLeaderStays,
     /// The history checker has exceeded its budget.
     Undecided,
+    /// A snapshot, a checkpoint or a deletion has taken most of a disk's reserve.
+    ReserveUsedUp,
+    /// An overloaded service has less than half of its peak throughput.
+    Collapse,
+    /// A healthy shard remembers ever more transactions while another is down.
+    Growth,
 }
 
 impl fmt::Display for Violation {
@@ -64,6 +70,9 @@ impl fmt::Display for Violation {
             Self::DeposedLeader => "deposed leader",
             Self::DeafLeaderStays => "deaf leader stays",
             Self::Undecided => "undecided",
+            Self::ReserveUsedUp => "reserve used up",
+            Self::Collapse => "collapse",
+            Self::Growth => "growth",
         })
     }
 }

@@ -7,7 +7,7 @@ use fastrand::Rng;
 use quorate::protocol::ProcessId;
 use quorate::registers::Registers;
 use quorate_node::environment::now;
-use quorate_node::registers::{Answer, Client, Operation, PROTOCOL, RegisterSettings, Service};
+use quorate_node::registers::{Answer, Client, Operation, PROTOCOL, Service};
 use quorate_node::transport::{CallError, Calls};
 
 use crate::cluster::{Boot, CLUSTER, Cluster, Exit};
@@ -16,6 +16,7 @@ use crate::history::{Action, Key};
 use crate::injection::{disable, inject_faults, power_cycle};
 use crate::outcome::Violation::{self, Unavailable};
 use crate::outcome::{count, history, violate};
+use crate::overload::{check_throughput, start_crowd};
 use crate::plan::Plan;
 use crate::workload::{RECOVERY, Workload, check_kept, eventually, record, start_clients, think};
 use crate::world::machine::Undo;
@@ -26,6 +27,15 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     let clients = start_clients(&cluster.plan, |_, rng| {
         work(Rc::clone(&cluster), Rc::clone(&workload), rng)
     });
+    let connect = |patience: Duration| {
+        let nodes = cluster.addresses.clone();
+        move || Client::new(CLUSTER, nodes.clone(), patience)
+    };
+    let of_crowd = Rc::clone(&workload);
+    let crowd = start_crowd(connect(cluster.plan.settings.patience), move |client| {
+        let workload = Rc::clone(&of_crowd);
+        async move { drop(write(&client, &workload, workload.unique_key()).await) }
+    });
     inject_faults(&cluster).await;
 
     let mut nodes = cluster.nodes();
@@ -33,18 +43,25 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     nodes.sort_by_key(|node| node.is_damaged.get());
     let others = nodes.iter().skip(usize::from(size / 2 + 1));
     let disabled = Undo::all(others.filter(|_| cluster.is_founded()).map(disable));
-    let client = Client::new(CLUSTER, cluster.addresses.clone(), RECOVERY);
+    let client = connect(RECOVERY)();
     let probe = async || write(&client, &workload, workload.unique_key()).await;
     eventually(Unavailable, "a write by a majority", probe).await?;
 
-    drop((disabled, clients));
+    drop((disabled, clients, crowd));
     power_cycle(&cluster);
-    audit(&cluster, &workload).await
+    audit(&cluster, &workload).await?;
+
+    let write = async move |client: &Client| {
+        let name = workload.unique_key().to_string();
+        client.write(name, "value".into()).await.is_ok()
+    };
+    check_throughput(&cluster, connect(RECOVERY), write).await;
+    Some(())
 }
 
 async fn serve(boot: Boot) -> Result<(), Exit> {
     let protocol = Registers::new(boot.cluster.addresses.len()).expect("the plan has nodes");
-    let service = Service::new(RegisterSettings::default()).with_disk(boot.disk());
+    let service = Service::new(boot.cluster.plan.settings.registers.clone()).with_disk(boot.disk());
     let site = boot.site(PROTOCOL).await?;
     boot.run(site.assemble(protocol, service).await?).await
 }

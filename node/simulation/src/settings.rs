@@ -5,6 +5,8 @@ use std::time::Duration;
 use fastrand::Rng;
 use quorate::raft::Limits;
 use quorate_node::key_value::{KeyValueSettings, MemberSettings};
+use quorate_node::ledger::LedgerSettings;
+use quorate_node::registers::RegisterSettings;
 use quorate_node::runtime::NodeSettings;
 
 #[derive(Clone, Debug)]
@@ -25,6 +27,12 @@ pub(crate) struct Settings {
     pub(crate) room: u64,
     /// The percentage of restarts before which the operator converts the store.
     pub(crate) conversions: u8,
+    /// The free bytes below which a node considers its disk nearly full.
+    pub(crate) reserve: u64,
+    /// The probability with which each size and limit is lower than its default.
+    pub(crate) percent_lowered: u8,
+    pub(crate) registers: RegisterSettings,
+    pub(crate) ledger: LedgerSettings,
     pub(crate) node: NodeSettings,
     pub(crate) raft: KeyValueSettings,
     pub(crate) limits: Limits,
@@ -38,9 +46,9 @@ pub(crate) fn pick<T: Copy>(rng: &mut Rng, values: &[T]) -> T {
     values[rng.usize(..values.len())]
 }
 
-/// Replaces a default by a small value in one run of four.
-fn lower<T: Copy>(rng: &mut Rng, setting: &mut T, values: &[T]) {
-    if rng.u8(..4) == 0 {
+/// Replaces a default by a small value with this probability, in percent.
+fn lower<T: Copy>((rng, percent): &mut (Rng, u8), setting: &mut T, values: &[T]) {
+    if rng.u8(..100) < *percent {
         *setting = pick(rng, values);
     }
 }
@@ -54,21 +62,38 @@ impl Settings {
             log_bytes_max: threshold(rng),
             ..NodeSettings::default()
         };
-        lower(rng, &mut node.inbox_max, &[1, 4]);
-        lower(rng, &mut node.turn_max, &[1, 3]);
-        lower(rng, &mut node.backlog_max, &[500, 5000]);
-        lower(rng, &mut node.lazy_max, &[Duration::ZERO]);
-        lower(rng, &mut node.transport.outbox_max, &[4000, 64_000]);
-        lower(rng, &mut node.transport.idle_max, &[Duration::from_secs(2)]);
+        let (clients, percent_lowered) = (rng.u16(2..=6), pick(rng, &[0, 25, 25, 50]));
+        let chance = &mut (rng.fork(), percent_lowered);
+        lower(chance, &mut node.inbox_max, &[1, 4]);
+        lower(chance, &mut node.turn_max, &[1, 3]);
+        lower(chance, &mut node.backlog_max, &[500, 5000]);
+        lower(chance, &mut node.lazy_max, &[Duration::ZERO]);
+        let transport = &mut node.transport;
+        lower(chance, &mut transport.outbox_max, &[4000, 64_000]);
+        lower(chance, &mut transport.idle_max, &[Duration::from_secs(2)]);
+        // Peers that forward, the operator and the checks also need slots.
+        lower(
+            chance,
+            &mut transport.connections_max,
+            &[usize::from(clients) + 12],
+        );
+        lower(chance, &mut transport.greetings_max, &[4]);
+        lower(chance, &mut transport.clients_bytes_max, &[4000, 200_000]);
         let mut limits = MemberSettings::default().limits;
-        lower(rng, &mut limits.message_bytes_max, &[1, 300]);
-        lower(rng, &mut limits.in_flight_messages_max, &[1, 3]);
-        lower(rng, &mut limits.unmarked_max, &[1, 20]);
-        lower(rng, &mut limits.uncommitted_max, &[3, 10]);
-        lower(rng, &mut limits.reads_max, &[2]);
-        lower(rng, &mut limits.sessions_max, &[3, 6]);
+        lower(chance, &mut limits.message_bytes_max, &[1, 300]);
+        lower(chance, &mut limits.in_flight_messages_max, &[1, 3]);
+        lower(chance, &mut limits.in_flight_bytes_max, &[1, 2000]);
+        lower(chance, &mut limits.tail_bytes_max, &[0, 2000]);
+        lower(chance, &mut limits.unmarked_max, &[1, 20]);
+        lower(chance, &mut limits.uncommitted_max, &[3, 10]);
+        lower(chance, &mut limits.uncommitted_bytes_max, &[200, 5000]);
+        lower(chance, &mut limits.reads_max, &[2]);
+        lower(chance, &mut limits.sessions_max, &[3, 6]);
+        let (mut registers, mut ledger) = (RegisterSettings::default(), LedgerSettings::default());
+        lower(chance, &mut registers.resend, &[Duration::from_millis(20)]);
+        lower(chance, &mut ledger.resend, &[Duration::from_millis(20)]);
+        lower(chance, &mut ledger.deadline, &[Duration::from_millis(200)]);
         let (heartbeat, election) = pick(rng, &[(30, 150), (50, 300), (100, 500)]);
-        let clients = rng.u16(2..=6);
         Self {
             nodes,
             clients,
@@ -80,6 +105,10 @@ impl Settings {
             cache_bytes: pick(rng, &[None, None, Some(0), Some(64 << 10)]),
             room: pick(rng, &[0, 0, 0, 1 << 20]),
             conversions: pick(rng, &[0, 0, 30]),
+            reserve: pick(rng, &[1 << 17, 1 << 17, 1 << 24]),
+            percent_lowered,
+            registers,
+            ledger,
             node,
             raft: KeyValueSettings {
                 heartbeat: Duration::from_millis(heartbeat),

@@ -5,9 +5,13 @@ use libtest_mimic::Trial;
 
 mod objects;
 mod raft;
+mod resources;
 mod reverted;
 mod search;
 
 pub fn trials() -> impl Iterator<Item = Trial> {
-    raft::trials().into_iter().chain(objects::trials())
+    raft::trials()
+        .into_iter()
+        .chain(objects::trials())
+        .chain(resources::trials())
 }

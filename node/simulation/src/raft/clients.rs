@@ -19,7 +19,9 @@ use crate::cluster::{CLUSTER, until};
 use crate::events::Event;
 use crate::history::{Action, History, Key, Value};
 use crate::outcome::{count, history};
+use crate::overload;
 use crate::workload::{check_kept, record, think};
+use crate::world::machine::Undo;
 
 fn name(key: Key) -> Bytes {
     key.to_string().into()
@@ -40,6 +42,23 @@ pub(super) async fn work(run: Run, number: u16, mut rng: Rng) {
         };
         tracing::debug!(%error, "the client restarts");
     }
+}
+
+/// Each client of a burst opens a session and writes once.
+pub(super) fn start_crowd(run: &Run) -> Undo {
+    let (of_clients, run) = (run.clone(), run.clone());
+    let connect = move || {
+        let client = of_clients.client_by_file(of_clients.cluster.plan.settings.patience);
+        Arc::new(client.with_roster(&of_clients.roster()))
+    };
+    overload::start_crowd(connect, move |client| {
+        let run = run.clone();
+        async move {
+            if let Ok(mut session) = client.session().await {
+                drop(write_permanently(&run, &mut session).await);
+            }
+        }
+    })
 }
 
 async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallError> {

@@ -37,9 +37,10 @@ pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'sta
     let clients = start_clients(&run.cluster.plan, |number, rng| {
         clients::work(run.clone(), number, rng)
     });
+    let crowd = clients::start_crowd(&run);
     inject_all(&run).await;
     healing::heal_majority(&run).await?;
-    drop(clients);
+    drop((clients, crowd));
     healing::heal_all(&run).await?;
     healing::restart_and_audit(&run).await?;
     steadiness::check(&run).await

@@ -239,7 +239,13 @@ where
             Message::Appended { term, matched, .. } => {
                 lock(&self.monitor).on_acknowledgement(from, term, matched)
             }
-            Message::InstallSnapshot { .. } => announce(self.me.0, Event::SnapshotChunk),
+            Message::InstallSnapshot { number, .. } => {
+                announce(self.me.0, Event::SnapshotChunk);
+                // The sessions and the members have a chunk each, so the map has several.
+                if number >= 3 {
+                    count(Event::LaterChunk);
+                }
+            }
             _ => {}
         }
     }

@@ -172,9 +172,19 @@ impl Run {
 
     /// Requests a change, and repeats it once if its outcome is unknown.
     pub(super) async fn change(&self, change: Change) -> Result<ProcessId, CallError> {
+        let removed = match change {
+            Change::Remove { node } | Change::Replace { node, .. } => Some(node.0),
+            _ => None,
+        };
+        self.cluster.removals.borrow_mut().extend(removed);
         let mut result = self.client().change(change.clone()).await;
-        if let Err(CallError::Unknown { .. }) = result {
-            result = self.client().change(change.clone()).await;
+        match result {
+            Err(CallError::Unknown { .. }) => result = self.client().change(change.clone()).await,
+            Err(CallError::NotDone { .. }) => {
+                let removals = &mut self.cluster.removals.borrow_mut();
+                removals.extract_if(.., |it| Some(*it) == removed).next();
+            }
+            Ok(_) => {}
         }
         tracing::info!(?change, ?result);
         result

@@ -4,8 +4,6 @@ use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate_node::environment::{sleep, timeout};
-use quorate_node::key_value::MemberSettings;
-use quorate_node::runtime::NodeSettings;
 use quorate_node::transport::CallError;
 
 use super::healing::{has_caught_up, usable, write};
@@ -36,10 +34,7 @@ pub(super) async fn check(run: &Run) -> Option<()> {
     }
     let followers = voters.iter().filter(|node| node.0 != leader);
     let ProcessId(follower) = fastrand::choice(Vec::from_iter(followers))?;
-    let (limits, node) = (MemberSettings::default().limits, NodeSettings::default());
-    let has_bandwidth = settings.limits.in_flight_messages_max == limits.in_flight_messages_max
-        && settings.node.backlog_max == node.backlog_max
-        && settings.node.transport.outbox_max == node.transport.outbox_max;
+    let has_bandwidth = settings.percent_lowered == 0;
     match fastrand::u8(..3) {
         0 => deaf_leader_is_replaced(run, leader).await,
         1 if has_bandwidth && settings.raft.snapshot_bytes <= 2000 => {

@@ -10,6 +10,8 @@ pub(crate) const HARNESS: Machine = 64;
 /// Runs the faults and the operator's commands.
 pub(crate) const OPERATOR: Machine = 65;
 pub(crate) const FIRST_CLIENT: Machine = 66;
+/// Runs the many clients of an overload.
+pub(crate) const CROWD: Machine = MACHINES - 1;
 pub(crate) const MACHINES: Machine = 80;
 
 thread_local! {
@@ -26,6 +28,7 @@ pub(super) fn name(machine: Machine) -> String {
         ..HARNESS => format!("node {machine}"),
         HARNESS => "harness".to_owned(),
         OPERATOR => "faults".to_owned(),
+        CROWD => "crowd".to_owned(),
         FIRST_CLIENT.. => format!("client {}", machine - FIRST_CLIENT),
     }
 }

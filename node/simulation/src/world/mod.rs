@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
 use quorate::roster::{Address, Rules, Standard};
-use quorate_node::environment::{self, Halves, Listener, Milestone, Pending, Simulator};
+use quorate_node::environment::{self, Halves, Listener, Milestone, Pending, Simulator, Tunable};
 
 use crate::events::Event;
 use crate::history::Objection;
@@ -19,6 +19,7 @@ pub(crate) mod network;
 pub(crate) mod pipe;
 pub(crate) mod scheduler;
 pub(crate) mod triggers;
+pub(crate) mod tuning;
 
 use disk::System;
 
@@ -31,22 +32,33 @@ pub struct Defects {
     pub roster_rules: Option<&'static dyn Rules>,
     /// Syncs have no effect after the first second. A power cut keeps all later writes or none.
     pub ignores_syncs: bool,
+    /// A write of the bytes that the cache already has is skipped, as if a start wrote nothing again.
+    pub skips_rewrites: bool,
+    /// The thread that writes snapshots and checkpoints always sees plenty of free space.
+    pub hides_full_disks: bool,
+    /// Nodes accept and start 65,536 requests at once, whatever their latency.
+    pub lacks_windows: bool,
 }
 
 thread_local! {
-    static RULES: Cell<&'static dyn Rules> = const { Cell::new(&Standard) };
+    static DEFECTS: Cell<Defects> = Cell::default();
+}
+
+fn defects() -> Defects {
+    DEFECTS.get()
 }
 
 /// Runs a scenario in a new world, and checks its history.
 pub fn simulate(seed: u64, defects: Defects, scenario: impl Future + 'static) -> Outcome {
     let outer_seed = fastrand::get_seed();
     fastrand::seed(seed);
-    RULES.set(defects.roster_rules.unwrap_or(&Standard));
+    DEFECTS.set(defects);
     clock::reset();
-    disk::reset(defects.ignores_syncs);
+    disk::reset();
     network::reset();
     pipe::reset();
     triggers::reset();
+    tuning::reset(seed, 0);
     environment::install(Some(&System));
     scheduler::run(Box::pin(async { drop(scenario.await) }));
     environment::install(None);
@@ -79,7 +91,21 @@ impl Simulator for System {
     }
 
     fn wait_for_disk(&self) -> Pending<()> {
-        self.sleep_until(self.now() + disk::draw_latency(machine::current()))
+        self.wait_for_worker(disk::WRITER)
+    }
+
+    fn wait_for_worker(&self, name: &'static str) -> Pending<()> {
+        let wait = self.sleep_until(self.now() + disk::draw_latency(machine::current(), name));
+        Box::pin(async move {
+            wait.await;
+            if name == disk::BLOBS {
+                disk::space::begin_job();
+            }
+        })
+    }
+
+    fn tune(&self, tunable: Tunable) -> usize {
+        tuning::value(tunable)
     }
 
     fn spawn(&self, task: BoxFuture<'static, ()>) {
@@ -106,6 +132,8 @@ impl Simulator for System {
             Milestone::Forwarded => Event::Forwarded,
             Milestone::FileShrunk => Event::FileShrunk,
             Milestone::BatchSplit => Event::BatchSplit,
+            Milestone::BlobPostponed => Event::BlobPostponed,
+            Milestone::Overloaded => Event::Overloaded,
             _ => return,
         };
         if matches!(event, Event::CheckpointBegun | Event::LogReplaced) {
@@ -115,6 +143,6 @@ impl Simulator for System {
     }
 
     fn roster_rules(&self) -> &'static dyn Rules {
-        RULES.get()
+        defects().roster_rules.unwrap_or(&Standard)
     }
 }

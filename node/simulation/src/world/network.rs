@@ -17,6 +17,10 @@ pub(crate) enum Condition {
     /// Nothing arrives. TCP delivers the bytes afterwards, unless the connection has timed out.
     Partitioned,
     Delayed(Duration),
+    /// Each byte of a connection takes this long to send.
+    Throttled(Duration),
+    /// One in three responses resets its connection instead of being sent.
+    Resets,
 }
 
 #[derive(Default)]
@@ -79,10 +83,25 @@ pub(super) fn draw_latency(link: Link) -> Duration {
         let conditions = network.conditions.get(&link).into_iter().flatten();
         let delays = conditions.filter_map(|(condition, _)| match condition {
             Condition::Delayed(delay) => Some(*delay),
-            Condition::Partitioned => None,
+            _ => None,
         });
         network.latency * fastrand::u32(20..180) / 100 + delays.max().unwrap_or_default()
     })
+}
+
+fn find<T>(link: Link, select: impl Fn(Condition) -> Option<T>) -> Option<T> {
+    NETWORK.with_borrow(|it| (it.conditions.get(&link)?.iter()).find_map(|(it, _)| select(*it)))
+}
+
+pub(super) fn time_of_byte(link: Link) -> Option<Duration> {
+    find(link, |condition| match condition {
+        Condition::Throttled(time) => Some(time),
+        _ => None,
+    })
+}
+
+pub(super) fn draw_reset(link: Link) -> bool {
+    find(link, |it| (it == Condition::Resets).then_some(())).is_some() && fastrand::u8(..3) == 0
 }
 
 /// Wakes a task whenever the condition of any link changes.

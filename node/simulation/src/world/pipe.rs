@@ -18,7 +18,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::clock::{self, Alarm};
 use super::machine::{self, Machine, Undo};
-use super::network::{Link, Watch, draw_latency, partitioned_since};
+use super::network::{Link, Watch, draw_latency, draw_reset, partitioned_since, time_of_byte};
 use super::scheduler::is_killed;
 use crate::events::Event;
 use crate::outcome::{count, trace};
@@ -103,8 +103,8 @@ pub(super) async fn connect(address: Address, stall_timeout: Duration) -> io::Re
         }
         sleep(RETRANSMISSION).await;
     };
-    let (their_reader, writer) = pipe((from, to), stall_timeout);
-    let (reader, their_writer) = pipe((to, from), stall_timeout);
+    let (their_reader, writer) = pipe((from, to), stall_timeout, false);
+    let (reader, their_writer) = pipe((to, from), stall_timeout, true);
     let source = SocketAddr::from(([127, 1, 0, from as u8], 1));
     let accepted = listener.send((Stream::Simulated((their_reader, their_writer)), source));
     accepted.map_err(|_| ErrorKind::ConnectionRefused)?;
@@ -122,11 +122,18 @@ struct Pipe {
     writer: Option<Waker>,
     arrival: Alarm,
     is_abandoned: bool,
+    /// Whether the writer has accepted the connection. All but its first write are then responses.
+    is_from_listener: bool,
+    has_written: bool,
+    is_reset: bool,
+    /// The time at which a throttled link has sent all segments.
+    busy_until: Duration,
 }
 
-fn pipe(link: Link, stall_timeout: Duration) -> Halves {
+fn pipe(link: Link, stall_timeout: Duration, is_from_listener: bool) -> Halves {
     let pipe = Arc::new(Mutex::new(Pipe {
         link,
+        is_from_listener,
         ..Pipe::default()
     }));
     let reader = Reader {
@@ -140,7 +147,11 @@ fn pipe(link: Link, stall_timeout: Duration) -> Halves {
 
 impl Pipe {
     fn push(&mut self, bytes: &[u8]) {
-        let at = clock::time() + draw_latency(self.link);
+        self.busy_until = match time_of_byte(self.link) {
+            Some(time) => self.busy_until.max(clock::time()) + time * bytes.len() as u32,
+            None => clock::time(),
+        };
+        let at = self.busy_until + draw_latency(self.link);
         self.segments.push_back((at, Bytes::copy_from_slice(bytes)));
         self.unread += bytes.len();
         if let Some(reader) = self.reader.take() {
@@ -182,6 +193,9 @@ impl AsyncRead for Reader {
             _ if inbound.is_some() => {}
             None => pipe.reader = Some(waker.clone()),
             Some((at, _)) if *at > clock::time() => pipe.arrival.set(*at, waker),
+            Some((_, bytes)) if bytes.is_empty() && pipe.is_reset => {
+                return Poll::Ready(Err(ErrorKind::ConnectionReset.into()));
+            }
             Some((_, bytes)) => {
                 let length = bytes.len().min(buffer.remaining());
                 buffer.put_slice(&bytes.split_to(length));
@@ -217,6 +231,14 @@ impl AsyncWrite for Writer {
         let mut pipe = lock(&self.0);
         if is_killed(pipe.link.0) || pipe.is_abandoned && pipe.unread == WINDOW {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
+        }
+        let is_response = std::mem::replace(&mut pipe.has_written, true) && pipe.is_from_listener;
+        if is_response && !pipe.is_reset && draw_reset(pipe.link) {
+            count(Event::ConnectionReset);
+            pipe.is_reset = true;
+        }
+        if pipe.is_reset {
+            return Poll::Ready(Err(ErrorKind::ConnectionReset.into()));
         }
         if pipe.unread == WINDOW {
             pipe.writer = Some(context.waker().clone());

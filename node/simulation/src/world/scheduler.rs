@@ -12,8 +12,8 @@ use std::task::{Context, Wake, Waker};
 
 use futures_util::future::LocalBoxFuture;
 
-use super::clock;
 use super::machine::{self, CURRENT, HARNESS, Machine, Undo};
+use super::{clock, disk};
 use crate::outcome::{Violation, trace, violate};
 
 /// The number of steps at one instant that counts as a livelock.
@@ -95,6 +95,7 @@ pub(crate) fn pause(machine: Machine) -> Undo {
 /// Runs until the scenario ends or a task panics, and then drops all tasks.
 pub(super) fn run(scenario: LocalBoxFuture<'static, ()>) {
     SCHEDULER.take();
+    disk::space::end_step();
     spawn(HARNESS, scenario);
     if let Err(panic) = catch_unwind(run_scenario) {
         on_panic(&*panic);
@@ -135,6 +136,7 @@ fn step(id: TaskId) {
     {
         SCHEDULER.with_borrow_mut(|scheduler| scheduler.tasks.insert(id, (task, waker)));
     }
+    disk::space::end_step();
 }
 
 fn reap() {

@@ -134,8 +134,10 @@ fn on_failure(arguments: &Arguments, plan: &Plan, outcome: &Outcome) -> Result<(
     let Some(first) = first.filter(|_| !is_exact && !arguments.keep_going) else {
         return report(plan, outcome);
     };
+    // Shrinking can take minutes, and Ctrl-C must not lose the failure.
+    note(report::describe(plan, outcome, &arguments.failures).0);
     note(format_args!(
-        "{plan}: {first}; shrinking {} faults",
+        "{first}: shrinking {} faults",
         plan.faults.len()
     ));
     let shrunk = simulation::shrink(plan.clone(), *first, simulation::run);

@@ -34,6 +34,12 @@ pub(super) fn failure(
     directory: &Path,
     format: Format,
 ) -> Result<()> {
+    let (text, json) = describe(plan, outcome, directory);
+    format.print(text, json)
+}
+
+/// Writes the history of a failure, and returns its report as text and as JSON.
+pub(super) fn describe(plan: &Plan, outcome: &Outcome, directory: &Path) -> (String, Value) {
     let file = directory.join(format!("{}-{}.ndjson", plan.protocol.name(), plan.seed));
     let created = fs::create_dir_all(directory)
         .with_context(|| format!("cannot create {}", directory.display()));
@@ -49,7 +55,7 @@ pub(super) fn failure(
         }
         Err(error) => note(format_args!("quorate: {error:#}")),
     }
-    format.print(text, json)
+    (text, json)
 }
 
 pub(super) fn write_history(outcome: &Outcome, file: &Path) -> Result<()> {

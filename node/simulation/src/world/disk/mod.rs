@@ -1,37 +1,41 @@
 //! The disk of each machine: one directory, whose files and names are volatile until they are synced.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::io::ErrorKind;
 use std::time::Duration;
 
 use fastrand::Rng;
-use quorate_node::environment::{Access, FileSystem};
-use quorate_node::storage::{Disk, ForgetfulDisk, MARK_FILE_NAME, Survives};
+use quorate_node::storage::{Disk, ForgetfulDisk, Survives};
 
-use super::machine::{self, Machine, Undo};
-use super::{clock, scheduler};
-use crate::events::Event;
-use crate::outcome::{count, trace};
+use super::machine::{Machine, Undo};
+use super::{defects, scheduler};
+use crate::settings::Settings;
 
-/// The free bytes below which a node considers its disk nearly full.
-pub(crate) const RESERVE: u64 = 16 << 20;
+mod files;
+pub(crate) mod space;
 
-/// The system calls of the running process.
-pub(super) struct System;
+pub(super) use files::System;
+
+/// The name of the node's thread that writes the log.
+pub(crate) const WRITER: &str = "writer";
+/// The name of the node's thread that writes snapshots and checkpoints, and deletes old data.
+pub(crate) const BLOBS: &str = "blobs";
 
 #[derive(Default)]
 struct Contents {
     /// By inode.
     files: Vec<ForgetfulDisk>,
+    allocated: Vec<space::Blocks>,
     names: BTreeMap<OsString, usize>,
     synced_names: BTreeMap<OsString, usize>,
     /// The inode, offset and length of each write.
     writes: Vec<(usize, u64, u64)>,
     /// Whether the latest write of the high-water mark has succeeded, and no power cut followed.
     is_mark_current: bool,
+    /// Whether a sync has failed since the last power cut.
+    has_lost_sectors: bool,
 }
 
 /// [`cut_power`] or [`scheduler::kill`].
@@ -43,8 +47,14 @@ pub(crate) enum Condition {
     Slow(Duration),
     /// The disk has less than the reserve, but writes still succeed.
     NearlyFull,
-    /// One in four writes and syncs fails.
+    /// The files can occupy only this many bytes.
+    Capacity(u64),
+    /// One in four writes and syncs fails, and some reads. A write fails after any of its bytes.
     Fails(ErrorKind),
+    /// One in two syncs fails.
+    FailsSyncs,
+    /// The thread with this name takes this long for each group of jobs.
+    Lags(&'static str, Duration),
 }
 
 #[derive(Default)]
@@ -53,28 +63,35 @@ struct Drive {
     latency: Duration,
     cache_bytes: Option<usize>,
     conditions: Vec<Condition>,
-    /// A crash, and the number of changes that precede it.
-    fuse: Option<(u32, Crash)>,
+    /// The free bytes below which the node considers its disk nearly full.
+    reserve: u64,
+    fuse: Option<Fuse>,
     has_failed: bool,
+}
+
+struct Fuse {
+    crash: Crash,
+    /// The number of changes that precede the crash.
+    left: u32,
+    counts_only_syncs: bool,
 }
 
 thread_local! {
     static DRIVES: RefCell<BTreeMap<Machine, Drive>> = RefCell::default();
-    static IGNORES_SYNCS: Cell<bool> = const { Cell::new(false) };
 }
 
-pub(super) fn reset(ignores_syncs: bool) {
+pub(super) fn reset() {
     DRIVES.take();
-    IGNORES_SYNCS.set(ignores_syncs);
 }
 
 fn drive<T>(machine: Machine, access: impl FnOnce(&mut Drive) -> T) -> T {
     DRIVES.with_borrow_mut(|drives| access(drives.entry(machine).or_default()))
 }
 
-pub(crate) fn configure(machine: Machine, latency: Duration, cache_bytes: Option<usize>) {
+pub(crate) fn configure(machine: Machine, settings: &Settings) {
     drive(machine, |drive| {
-        (drive.latency, drive.cache_bytes) = (latency, cache_bytes);
+        (drive.latency, drive.cache_bytes) = (settings.disk_latency, settings.cache_bytes);
+        drive.reserve = settings.reserve;
     });
 }
 
@@ -82,13 +99,14 @@ pub(super) fn cache_bytes(machine: Machine) -> Option<usize> {
     drive(machine, |drive| drive.cache_bytes)
 }
 
-pub(super) fn draw_latency(machine: Machine) -> Duration {
+pub(super) fn draw_latency(machine: Machine, thread: &str) -> Duration {
     let mean = drive(machine, |drive| {
         drive
             .conditions
             .iter()
             .fold(drive.latency, |mean, condition| match condition {
                 Condition::Slow(latency) => mean.max(*latency),
+                Condition::Lags(lagging, latency) if *lagging == thread => mean.max(*latency),
                 _ => mean,
             })
     });
@@ -122,14 +140,39 @@ pub(crate) fn has_file(machine: Machine, name: &str) -> bool {
 
 /// Crashes the machine after this many further changes of the disk, unless the result is dropped.
 pub fn crash_after(machine: Machine, changes: u32, crash: Crash) -> impl Sized {
-    drive(machine, |drive| drive.fuse = Some((changes, crash)));
+    light(machine, changes, crash, false)
+}
+
+/// Kills the process between its next writes and their sync.
+pub(crate) fn kill_before_sync(machine: Machine) -> Undo {
+    light(machine, 0, scheduler::kill, true)
+}
+
+fn light(machine: Machine, left: u32, crash: Crash, counts_only_syncs: bool) -> Undo {
+    let fuse = Fuse {
+        crash,
+        left,
+        counts_only_syncs,
+    };
+    drive(machine, |drive| drive.fuse = Some(fuse));
     Undo::new(move || drive(machine, |drive| drive.fuse = None))
 }
 
-/// Kills the process. Each write that was not synced is then kept, torn or lost.
+/// Evicts from the cache none, some or all of the pages that a failed sync has not written.
+pub(crate) fn evict_lost_pages(machine: Machine) {
+    drive(machine, |Drive { contents, .. }| {
+        if contents.has_lost_sectors {
+            let percent = [0, 0, 30, 100][fastrand::usize(..4)];
+            (contents.files.iter()).for_each(|file| file.evict(|| fastrand::u8(..100) < percent));
+        }
+    });
+}
+
+/// Kills the process. Each write that was not synced is then kept, torn or lost. A torn write
+/// keeps a prefix of its bytes, or any of its sectors.
 pub fn cut_power(machine: Machine) {
     scheduler::kill(machine);
-    let percent_kept = match IGNORES_SYNCS.get() {
+    let percent_kept = match defects().ignores_syncs {
         // With parts of many commits, the store would be refused before a client could miss a write.
         true => [0, 0, 100][fastrand::usize(..3)],
         false => [0, 50, 90][fastrand::usize(..3)],
@@ -143,8 +186,16 @@ pub fn cut_power(machine: Machine) {
     };
     drive(machine, |Drive { contents, .. }| {
         contents.is_mark_current = false;
-        for file in contents.files.iter_mut().filter(|file| file.unsynced() > 0) {
-            *file = file.crash(survives);
+        let has_lost_sectors = std::mem::take(&mut contents.has_lost_sectors);
+        for file in
+            (contents.files.iter_mut()).filter(|file| has_lost_sectors || file.unsynced() > 0)
+        {
+            if !defects().ignores_syncs && fastrand::u8(..3) == 0 {
+                file.lose_sectors(|| fastrand::u8(..4) == 0);
+                *file = file.crash(|_| Survives::Whole);
+            } else {
+                *file = file.crash(survives);
+            }
         }
         match fastrand::bool() {
             true => contents.names = contents.synced_names.clone(),
@@ -185,147 +236,4 @@ pub(crate) fn mount_empty(machine: Machine) -> Undo {
     };
     let own = mount(Contents::default());
     Undo::new(move || drop(mount(own)))
-}
-
-fn inspect<T>(access: impl FnOnce(&mut Contents) -> io::Result<T>) -> io::Result<T> {
-    match machine::current() {
-        machine if scheduler::is_killed(machine) => Err(io::Error::other("the process has ended")),
-        machine => drive(machine, |drive| access(&mut drive.contents)),
-    }
-}
-
-/// Changes the disk of the running process, unless a fault intervenes.
-fn change<T>(edit: impl FnOnce(&mut Contents) -> io::Result<T>) -> io::Result<T> {
-    inspect(|_| Ok(()))?;
-    let machine = machine::current();
-    if let Some((_, crash)) = drive(machine, |it| it.fuse.take_if(|(left, _)| *left == 0)) {
-        count(Event::CrashInWrite);
-        crash(machine);
-    }
-    drive(machine, |drive| {
-        drive.fuse = drive.fuse.map(|(left, crash)| (left - 1, crash));
-        for condition in &drive.conditions {
-            if let Condition::Fails(kind) = condition
-                && fastrand::u8(..4) == 0
-            {
-                drive.has_failed = true;
-                return Err(*kind);
-            }
-        }
-        Ok(())
-    })?;
-    inspect(edit)
-}
-
-fn name(path: &Path) -> OsString {
-    path.file_name().unwrap_or_default().to_owned()
-}
-
-impl Contents {
-    fn inode(&self, path: &Path) -> io::Result<usize> {
-        let inode = self.names.get(path.file_name().unwrap_or_default());
-        Ok(*inode.ok_or(ErrorKind::NotFound)?)
-    }
-
-    fn unlink(&mut self, path: &Path) -> io::Result<usize> {
-        Ok(self.names.remove(&name(path)).ok_or(ErrorKind::NotFound)?)
-    }
-
-    fn create(&mut self, path: &Path) -> usize {
-        let inode = self.files.len();
-        self.files.push(ForgetfulDisk::new());
-        self.names.insert(name(path), inode);
-        inode
-    }
-}
-
-impl FileSystem for System {
-    fn prepare_directory(&self, _: &Path) -> io::Result<Vec<OsString>> {
-        inspect(|contents| Ok(contents.names.keys().cloned().collect()))
-    }
-
-    fn sync_directory(&self, _: &Path) -> io::Result<()> {
-        change(|contents| {
-            contents.synced_names = contents.names.clone();
-            Ok(())
-        })
-    }
-
-    fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn Disk>> {
-        let file = File(match (inspect(|contents| contents.inode(path)), access) {
-            (Err(_), Access::Create | Access::Overwrite) => change(|it| Ok(it.create(path)))?,
-            (found, _) => found?,
-        });
-        if access == Access::Overwrite {
-            file.set_len(0)?;
-        }
-        Ok(Box::new(file))
-    }
-
-    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        change(|contents| {
-            let inode = contents.unlink(from)?;
-            contents.names.insert(name(to), inode);
-            Ok(())
-        })
-    }
-
-    fn remove(&self, path: &Path) -> io::Result<()> {
-        change(|contents| contents.unlink(path).map(drop))
-    }
-
-    fn file_id(&self, path: &Path) -> io::Result<(u64, u64)> {
-        inspect(|contents| Ok((0, contents.inode(path)? as u64)))
-    }
-
-    fn occupied_bytes(&self, path: &Path) -> io::Result<u64> {
-        inspect(|contents| contents.files[contents.inode(path)?].len())
-    }
-
-    fn free_bytes(&self, _: &Path) -> io::Result<u64> {
-        let is_low = drive(machine::current(), |it| {
-            it.conditions.contains(&Condition::NearlyFull)
-        });
-        Ok(if is_low { RESERVE - 1 } else { 1 << 40 })
-    }
-}
-
-/// An open file, by its inode.
-#[derive(Debug)]
-struct File(usize);
-
-impl Disk for File {
-    fn len(&self) -> io::Result<u64> {
-        inspect(|contents| contents.files[self.0].len())
-    }
-
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        inspect(|contents| contents.files[self.0].read(offset, out))
-    }
-
-    fn set_len(&self, length: u64) -> io::Result<()> {
-        change(|contents| contents.files[self.0].set_len(length))
-    }
-
-    fn sync_data(&self) -> io::Result<()> {
-        // The first second lets the nodes create their stores.
-        match IGNORES_SYNCS.get() && clock::time() > Duration::from_secs(1) {
-            true => Ok(()),
-            false => change(|contents| contents.files[self.0].sync_data()),
-        }
-    }
-
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        let is_mark = inspect(|contents| {
-            let is_mark = contents.inode(MARK_FILE_NAME.as_ref()).ok() == Some(self.0);
-            contents.is_mark_current &= !is_mark;
-            Ok(is_mark)
-        })?;
-        change(|contents| {
-            trace(data);
-            contents.is_mark_current |= is_mark;
-            contents.writes.push((self.0, offset, data.len() as u64));
-            contents.files[self.0].write(offset, data)
-        })
-    }
 }

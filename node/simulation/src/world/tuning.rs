@@ -1,0 +1,57 @@
+//! Draws the sizes and limits that are constant in a real node.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use fastrand::Rng;
+use quorate_node::environment::Tunable;
+use twox_hash::XxHash3_64;
+
+use super::defects;
+
+#[derive(Default)]
+struct Tuning {
+    seed: u64,
+    percent_lowered: u8,
+    values: BTreeMap<&'static str, usize>,
+}
+
+thread_local! {
+    static TUNING: RefCell<Tuning> = RefCell::default();
+}
+
+/// Lowers about this percentage of all sizes and limits, on all machines alike.
+pub(crate) fn reset(seed: u64, percent_lowered: u8) {
+    TUNING.set(Tuning {
+        seed,
+        percent_lowered,
+        values: BTreeMap::new(),
+    });
+}
+
+/// The value depends only on the seed and the name, and so not on the faults of the run.
+pub(super) fn value(tunable: Tunable) -> usize {
+    let Tunable {
+        name,
+        least,
+        default,
+        ..
+    } = tunable;
+    if defects().lacks_windows
+        && (name.ends_with("started requests") || name.ends_with("accepted requests"))
+    {
+        return 1 << 16;
+    }
+    TUNING.with_borrow_mut(|tuning| {
+        *tuning.values.entry(name).or_insert_with(|| {
+            let mut rng =
+                Rng::with_seed(XxHash3_64::oneshot_with_seed(tuning.seed, name.as_bytes()));
+            if rng.u8(..100) >= tuning.percent_lowered {
+                return default;
+            }
+            let value = rng.usize(least..=default.min(4 * least + 3));
+            tracing::info!("{name}: {value} instead of {default}");
+            value
+        })
+    })
+}

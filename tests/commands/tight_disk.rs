@@ -1,0 +1,147 @@
+//! A disk with less free space than a snapshot needs.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use quorate_node::environment::sleep;
+use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL};
+use quorate_node::storage::{DiskSpace, free_bytes};
+use quorate_simulation::harness::{self, CLUSTER, Defects};
+use quorate_simulation::{Event, Outcome, Plan, Protocol, Violation};
+
+use crate::cluster::Cluster;
+use crate::programs::{Running, eventually, quorate};
+
+/// Stores 1 MB, leaves 0.5 MB free, and overwrites one key until a write is refused. After a
+/// restart, reads a key, makes room, and writes again.
+fn outgrow_simulated_disk(defects: Defects, deletes: bool) -> Outcome {
+    let plan = Plan::new(0, Protocol::Paxos);
+    harness::simulate(0, defects, async move {
+        let cluster = harness::Cluster::start(plan, 1, |boot| {
+            Box::pin(async move {
+                let mut settings = MemberSettings::default();
+                settings.service.snapshot_bytes = 50_000;
+                settings.disk = DiskSpace::watch(Path::new("data"), 1 << 17);
+                let site = boot.site(PROTOCOL).await?;
+                boot.run(key_value::assemble(site, settings).await?).await
+            })
+        });
+        let client = Client::new(CLUSTER, cluster.addresses.clone(), Duration::from_secs(10));
+        let mut session = Arc::new(client).session().await.unwrap();
+        let (key, value) = (|it: u8| Bytes::from(vec![it]), Bytes::from(vec![1; 20_000]));
+        session
+            .put(key(0), vec![0; 1_000_000].into())
+            .await
+            .unwrap();
+        sleep(Duration::from_secs(1)).await;
+        // The tables now have no unused pages in which the next snapshot would fit.
+        let filled = harness::leave_free(0, 500_000);
+        session.put(key(1), vec![0; 900_000].into()).await.unwrap();
+        let refusal = loop {
+            sleep(Duration::from_millis(100)).await;
+            if let Err(error) = session.put(key(2), value.clone()).await {
+                break error.to_string();
+            }
+        };
+        assert!(refusal.contains("disk is nearly full"), "{refusal}");
+        harness::kill(0);
+        assert_eq!(
+            session.client().get(key(0)).await.unwrap().unwrap().len(),
+            1_000_000
+        );
+        match deletes {
+            true => assert!(
+                session.delete(key(0)).await.unwrap() && session.delete(key(1)).await.unwrap()
+            ),
+            false => drop(filled),
+        }
+        sleep(Duration::from_secs(5)).await;
+        session.put(key(2), value).await.unwrap();
+    })
+}
+
+#[test]
+fn a_snapshot_that_does_not_fit_waits_until_keys_are_deleted_or_space_is_freed() {
+    for deletes in [true, false] {
+        let outcome = outgrow_simulated_disk(Defects::default(), deletes);
+        assert_eq!(outcome.violations, [].into());
+        assert!(outcome.events[&Event::BlobPostponed] > 0);
+    }
+    let mut defects = Defects::default();
+    defects.hides_full_disks = true;
+    let violations = outgrow_simulated_disk(defects, true).violations;
+    assert!(
+        violations[&Violation::Panic].contains("harness"),
+        "{violations:?}"
+    );
+}
+
+struct Mounted<'a>(&'a Path);
+
+impl Drop for Mounted<'_> {
+    fn drop(&mut self) {
+        Command::new("umount")
+            .arg("--lazy")
+            .arg(self.0)
+            .status()
+            .unwrap();
+    }
+}
+
+#[test]
+#[ignore = "needs root: .ci/nightly runs it"]
+fn a_restored_node_on_a_small_disk_keeps_its_reserve_and_says_how_much_space_it_needs() {
+    let (source, cluster) = (Cluster::made(&["--nodes", "1"]), Cluster::new());
+    let [value, backup] = ["value", "backup"].map(|name| source.data().join(name));
+    let [value, backup] = [&value, &backup].map(|it| it.to_str().unwrap());
+    fs::write(value, vec![b'x'; 1_000_000]).unwrap();
+    let keys = Vec::from_iter((0..32).map(|key: u8| key.to_string()));
+    let _source = source.start(0);
+    keys.iter()
+        .for_each(|key| drop(source.prints(0, ["put", key, "--from", value])));
+    source.prints(0, ["backup", "--to", backup]);
+
+    let data = cluster.data();
+    fs::create_dir(&data).unwrap();
+    let mut mount = Command::new("mount");
+    let mounted = mount
+        .args(["-t", "tmpfs", "-o", "size=62m", "tmpfs"])
+        .arg(&data)
+        .status();
+    assert!(mounted.unwrap().success(), "only root can mount a disk");
+    let _mounted = Mounted(&data);
+    let mut restore = quorate([
+        "restore",
+        "--nodes",
+        "1",
+        "--room-bytes",
+        "0",
+        "--from",
+        backup,
+    ]);
+    let port = cluster.addresses()[0].port().to_string();
+    restore.args(["--port", &port, "--directory"]).arg(&data);
+    assert!(restore.output().unwrap().status.success());
+    cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 4194304");
+    cluster.edit("reserve-bytes = 268435456", "reserve-bytes = 16777216");
+
+    let put = || cluster.ask(["put", "0", "--from", value]).status.code();
+    let mut node = cluster.start(0);
+    eventually(|| put() == Some(4));
+    assert!(
+        node.says("is postponed until")
+            .contains(" MiB more are free")
+    );
+    assert!(free_bytes(&data).unwrap() >= 16 << 20);
+    drop(node);
+    let _node = Running::start(cluster.serve(0));
+    assert_eq!(cluster.prints(0, ["get", "31"]).len(), 1_000_001);
+    keys[2..]
+        .iter()
+        .for_each(|key| drop(cluster.prints(0, ["delete", key])));
+    eventually(|| free_bytes(&data).unwrap() > 50 << 20 && put() == Some(0));
+}
