@@ -12,6 +12,7 @@ mod documentation;
 mod examples;
 mod fixtures;
 mod founders;
+mod joining;
 mod ledger;
 mod load;
 mod members;

@@ -11,7 +11,7 @@ use thiserror::Error;
 
 use super::{Change, Client, MemberSettings, PROTOCOL};
 use crate::environment::{Listener, roster_rules};
-use crate::storage::{self, FixedSettings, Identity, Store};
+use crate::storage::{self, Batch, FixedSettings, Identity, Store};
 use crate::tls::Tls;
 use crate::transport::{self, CallError, listen};
 
@@ -120,7 +120,8 @@ impl<'a> Startup<'a> {
     }
 
     /// Opens the store, and returns it with the node's roster. With `may_join`, an added node that
-    /// has never run creates its store, and registers that with the leader.
+    /// has never run creates its store, and registers that with the leader. A node that was
+    /// interrupted after it created its store continues without `may_join`.
     ///
     /// # Errors
     ///
@@ -196,7 +197,9 @@ impl<'a> Startup<'a> {
             Err(storage::Error::Empty | storage::Error::Unfinished) if !has_joined => None,
             Err(error) => return Err(error.into()),
         };
-        match may_join {
+        // An empty store shows that an earlier start has begun to join.
+        let has_begun = store.as_ref().map(|it| it.bytes(self.me)).transpose()? == Some(0);
+        match may_join || has_begun {
             true => self.join(store).await,
             false => Err(StartError::NotJoined),
         }
@@ -216,7 +219,7 @@ impl<'a> Startup<'a> {
         if first != listed {
             return Err(StartError::OtherSize { first, listed });
         }
-        let store = match store {
+        let mut store = match store {
             Some(store) => store,
             None if roster.disk(node).is_some() => return Err(storage::Error::Empty.into()),
             None => Store::create(self.directory, &self.identity(), self.room)
@@ -231,6 +234,10 @@ impl<'a> Startup<'a> {
         while roster.disk(node).is_none() {
             roster = client.overview().await.map_err(StartError::Join)?.roster;
         }
+        // The start may still fail, and the next one must not need a leader.
+        let mut batch = Batch::new();
+        batch.keep_roster(node, &roster)?;
+        store.write(batch)?;
         tracing::info!(node = node.0, "joined the cluster");
         Ok((store, roster))
     }
