@@ -200,6 +200,38 @@ fn a_node_whose_roster_file_has_moved_it_tells_peers_that_have_missed_the_move()
 }
 
 #[test]
+fn clients_and_new_nodes_with_outdated_files_find_members_that_have_exchanged_their_addresses() {
+    let cluster = Cluster::made(&[]);
+    let mut nodes = cluster.serve_all();
+    let listed = cluster.addresses();
+    let mut move_to = |node: usize, address: &str| {
+        cluster.set_address(node, address);
+        nodes[node].says("listening on the new address");
+        cluster.converges();
+    };
+    move_to(2, &free_address());
+    let outdated = cluster.file_without_roster();
+    let roster = outdated.with_extension("members.json");
+    fs::copy(cluster.roster_file(), roster).unwrap();
+    move_to(0, &free_address());
+    move_to(1, &listed[0].to_string());
+    move_to(0, &listed[1].to_string());
+    move_to(2, &free_address());
+    for file in [cluster.file_without_roster(), outdated] {
+        for line in ["put key value", "status"] {
+            let mut command = quorate(line.split(' '));
+            command.args(["--timeout", "30", "--config"]).arg(&file);
+            let output = command.output().unwrap();
+            assert!(output.status.success(), "{line}: {output:?}");
+        }
+    }
+    cluster.rows(&format!("member add {} --no-wait", free_address()));
+    let mut join = serve(&cluster.file_without_roster(), 3, &cluster.node(3));
+    join.arg("--join");
+    Running::start(join).says("serving");
+}
+
+#[test]
 fn a_client_refuses_addresses_that_were_edited_after_a_change() {
     let (cluster, _nodes) = with_added_member();
     cluster.edit_nodes(&free_addresses(3));

@@ -5,10 +5,11 @@ use std::sync::{Mutex, MutexGuard};
 
 use quorate::protocol::ProcessId;
 use serde::{Serialize, Serializer};
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-use super::PROTOCOL;
 use super::extension::{Call, Request, Response};
+use super::{Operation, PROTOCOL};
 use crate::locks::lock;
 use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 
@@ -16,6 +17,8 @@ use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 pub(super) struct Router {
     pub(super) calls: Calls<Response>,
     known: Mutex<Known>,
+    /// Lets only one of many concurrent requests ask an unexpected node for its roster.
+    inquiry: Semaphore,
 }
 
 #[derive(Debug)]
@@ -57,7 +60,11 @@ impl Router {
             members: calls.nodes().map(|(node, _)| node).collect(),
         };
         let known = Mutex::new(known);
-        Self { calls, known }
+        Self {
+            calls,
+            known,
+            inquiry: Semaphore::new(1),
+        }
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -111,7 +118,14 @@ impl Router {
         deadline: Instant,
     ) -> Result<Response, NoAnswer> {
         let connection = self.calls.connection(speaker, node, deadline).await;
-        let connection = connection.inspect_err(|why| self.notice_newcomer(node, why))?;
+        if let Err(NoAnswer::NotConnected(error)) = &connection
+            && let Error::OtherNode {
+                found: Some(found), ..
+            } = **error
+        {
+            self.learn_from_occupant(node, found, deadline).await;
+        }
+        let connection = connection?;
         if !connection.has_rosters && !matches!(call, Call::Operation(_)) {
             let error = Error::OutdatedProgram { node };
             return Err(NoAnswer::NotConnected(error.into()));
@@ -126,15 +140,19 @@ impl Router {
         }
     }
 
-    /// Remembers an unknown member that has responded at the address of `node`.
-    fn notice_newcomer(&self, node: ProcessId, why: &NoAnswer) {
-        if let NoAnswer::NotConnected(error) = why
-            && let Error::OtherNode { found, .. } = **error
-            && let Some(found) = found.filter(|found| self.calls.address(*found).is_none())
-            && let Some(address) = self.calls.address(node)
+    /// Requests the roster from the node `found`, which has responded at the address of `node`. It
+    /// may have replaced that member, or the members may have moved.
+    async fn learn_from_occupant(&self, node: ProcessId, found: ProcessId, deadline: Instant) {
+        let (Ok(_permit), Some(address)) = (self.inquiry.try_acquire(), self.calls.address(node))
+        else {
+            return;
+        };
+        let status = Request::Versioned(self.known().version(), Call::Operation(Operation::Status));
+        if let Ok(connection) = self.calls.connection_at(found, address, deadline).await
+            && connection.has_rosters
+            && let Ok(Response::Outdated(roster)) = connection.ask(status, deadline).await
         {
-            self.calls.set_address(found, address);
-            self.known().members.insert(found);
+            self.learn(&roster);
         }
     }
 }

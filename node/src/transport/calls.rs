@@ -318,6 +318,25 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             Some(connection) => connection,
             None => connected(deadline, self.connect(node)).await?,
         };
+        self.trusted(node, connection)
+    }
+
+    /// A new connection of an operator to a node that has responded at this address.
+    pub(crate) async fn connection_at(
+        &self,
+        node: ProcessId,
+        address: Address,
+        deadline: Instant,
+    ) -> Result<Arc<Calling<A>>, NoAnswer> {
+        let dial = self.dial_at(node, Some(address), Speaker::Operator);
+        self.trusted(node, connected(deadline, dial).await?)
+    }
+
+    fn trusted(
+        &self,
+        node: ProcessId,
+        connection: Arc<Calling<A>>,
+    ) -> Result<Arc<Calling<A>>, NoAnswer> {
         match roster_rules().trusts(&lock(&self.disks), &connection.disks) {
             true => Ok(connection),
             false => Err(NoAnswer::NotConnected(Error::WrongStore { node }.into())),
@@ -381,7 +400,11 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     }
 
     fn dial(&self, node: ProcessId, speaker: Speaker) -> Dial<A> {
-        let (address, settings) = (self.address(node), self.settings.clone());
+        self.dial_at(node, self.address(node), speaker)
+    }
+
+    fn dial_at(&self, node: ProcessId, address: Option<Address>, speaker: Speaker) -> Dial<A> {
+        let settings = self.settings.clone();
         let hello = Hello {
             speaker,
             ..self.hello.clone()
