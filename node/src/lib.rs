@@ -37,6 +37,9 @@ mod pending;
 pub mod registers;
 pub mod replication;
 pub mod runtime;
+#[doc(hidden)]
+#[expect(clippy::disallowed_methods, reason = "these files are not simulated")]
+pub mod small_file;
 pub mod storage;
 #[expect(clippy::disallowed_methods, reason = "TLS is not simulated")]
 pub mod tls;

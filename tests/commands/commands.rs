@@ -10,6 +10,8 @@ mod data_loss;
 mod disk;
 mod documentation;
 mod examples;
+#[cfg(target_os = "linux")]
+mod failed_syncs;
 mod fixtures;
 mod founders;
 mod joining;
@@ -19,6 +21,7 @@ mod members;
 mod objects;
 mod operations;
 mod output;
+mod ownership;
 mod peer_settings;
 mod programs;
 #[path = "../cluster/promises.rs"]

@@ -21,8 +21,9 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 15] = [
+const NODE: [&str; 16] = [
     "locks",
+    "small_file",
     "environment",
     "backoff",
     "compatibility",

@@ -17,7 +17,7 @@ use rustls::{ClientConfig, RootCertStore, ServerConfig};
 
 use super::certificate::{self, defect};
 use super::files::{read_certificates, read_key};
-use super::revocation::Revoked;
+use super::list::Revoked;
 use super::verifier::NodeVerifier;
 use super::{Error, Files, Principal};
 
@@ -115,7 +115,11 @@ impl Credentials {
         cluster: &str,
     ) -> Result<Principal, String> {
         let principal = certificate::principal(certificate, cluster)?;
-        match self.revoked.contains(&certificate::key_hash(certificate)?) {
+        match self
+            .revoked
+            .keys
+            .contains(&certificate::key_hash(certificate)?)
+        {
             true => Err(format!("was revoked: {principal} needs a new key")),
             false => Ok(principal),
         }

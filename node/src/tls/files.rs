@@ -1,8 +1,7 @@
 //! The files that hold certificates, keys and revocations.
 
-use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -25,7 +24,7 @@ pub struct Files {
     pub certificate: PathBuf,
     /// The unencrypted private key. Other users must have no access to it.
     pub key: PathBuf,
-    /// The list that [`revoke`] writes. It may be missing.
+    /// The list that [`revoke`](super::revoke) writes. It may be missing.
     pub revoked: PathBuf,
     /// A node's [copy](super::Tls::keep_revoked) of the list, which applies if the list is missing.
     pub last_revoked: Option<PathBuf>,
@@ -65,7 +64,7 @@ impl Files {
     }
 }
 
-fn read(file: &Path) -> io::Result<Vec<u8>> {
+pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     match File::open(file)?.take(BYTES_MAX).read_to_end(&mut bytes)? as u64 {
         BYTES_MAX => Err(ErrorKind::FileTooLarge.into()),
@@ -99,27 +98,7 @@ pub(super) fn read_key(file: &Path) -> Result<PrivateKeyDer<'static>, Error> {
         .map_err(|_| Error::new(file, "expected an unencrypted private key in PEM"))
 }
 
-/// The hashes of the revoked keys, or `None` if the list is missing. Each line has at most one
-/// hash, and `#` begins a comment.
-pub(super) fn read_list(list: &Path) -> Result<Option<BTreeSet<String>>, Error> {
-    let bytes = match read(list) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        bytes => bytes.map_err(|error| Error::new(list, error))?,
-    };
-    let mut hashes = BTreeSet::new();
-    for (number, line) in (1..).zip(String::from_utf8_lossy(&bytes).lines()) {
-        let hash = line.split_once('#').map_or(line, |(hash, _)| hash).trim();
-        if hash.len() == 64 && hash.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            hashes.insert(hash.to_ascii_lowercase());
-        } else if !hash.is_empty() {
-            let why = format!("line {number} is not the SHA-256 hash of a public key");
-            return Err(Error::new(list, why));
-        }
-    }
-    Ok(Some(hashes))
-}
-
-fn key_hash(file: &Path) -> Result<String, Error> {
+pub(super) fn key_hash(file: &Path) -> Result<String, Error> {
     let hash = certificate::key_hash(&read_certificates(file)?[0]);
     hash.map_err(|why| Error::new(file, format_args!("the certificate {why}")))
 }
@@ -132,46 +111,4 @@ fn key_hash(file: &Path) -> Result<String, Error> {
 pub fn host_names(file: &Path) -> Result<Vec<String>, Error> {
     let hosts = certificate::hosts(&read_certificates(file)?[0]);
     hosts.map_err(|_| Error::new(file, "the certificate is not a valid X.509 v3 certificate"))
-}
-
-/// Whether a revocation list has the key of the certificate in a file.
-///
-/// # Errors
-///
-/// If either file is unreadable or malformed.
-pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
-    Ok(read_list(list)?
-        .unwrap_or_default()
-        .contains(&key_hash(certificate)?))
-}
-
-/// Adds the key of the certificate in a file to a revocation list. This revokes every certificate
-/// for that key, from any authority, at each node that [reloads](super::Tls::reload) the list.
-///
-/// # Errors
-///
-/// If either file is unreadable or malformed, the certificate names no node or client, or the list
-/// cannot be written.
-pub fn revoke(certificate: &Path, list: &Path) -> Result<(), Error> {
-    if is_revoked(certificate, list)? {
-        return Ok(());
-    }
-    // Nodes look up only the keys of holders, so an authority's key would revoke nothing.
-    if !certificate::has_principal(&read_certificates(certificate)?[0]) {
-        let why = "the certificate names no node or client, and an authority cannot be revoked: \
-                   revoke the certificates that it has issued, or replace the root in ca.pem";
-        return Err(Error::new(certificate, why));
-    }
-    let name = certificate.file_name().unwrap_or_default();
-    let line = format!("{} # {name:?}\n", key_hash(certificate)?);
-    let append = || {
-        let mut file = File::options().create(true).append(true).open(list)?;
-        // Otherwise the hash could continue a comment.
-        if read(list)?.last().is_some_and(|last| *last != b'\n') {
-            file.write_all(b"\n")?;
-        }
-        file.write_all(line.as_bytes())?;
-        file.sync_all()
-    };
-    append().map_err(|error| Error::new(list, error))
 }

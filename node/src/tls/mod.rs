@@ -21,14 +21,16 @@ mod credentials;
 mod error;
 mod files;
 mod handshake;
+mod list;
 mod principal;
 mod revocation;
 mod verifier;
 
 pub use certificate::format_time;
 pub use error::Error;
-pub use files::{Files, host_names, is_revoked, revoke};
+pub use files::{Files, host_names};
 pub(crate) use handshake::{Authenticated, explain, linger};
+pub use list::{is_revoked, revoke};
 pub use principal::{ClientRole, Principal};
 
 use credentials::Credentials;

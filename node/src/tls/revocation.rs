@@ -1,31 +1,25 @@
 //! The copy of the revocation list in a node's data directory. It keeps keys revoked if the list
-//! disappears, for example when a volume is not mounted.
+//! disappears, for example when a volume is not mounted, and if a new list then takes its place.
 
-use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
-use std::path::Path;
-
-use super::files::read_list;
+use super::list::{self, Revoked};
 use super::{Error, Files};
-
-/// The hashes of revoked keys.
-pub(super) type Revoked = BTreeSet<String>;
+use crate::small_file::{self, PRIVATE};
 
 const WAYS_OUT: &str = "restore it, or create an empty one to readmit all keys";
 
 /// The revoked keys at start: those in the list, or those in the copy if the list is missing.
 pub(super) fn load(files: &Files) -> Result<Revoked, Error> {
-    let listed = read_list(&files.revoked)?;
+    let listed = list::read(&files.revoked)?;
     let Some(copy) = &files.last_revoked else {
         return Ok(listed.unwrap_or_default());
     };
-    let kept = read_list(copy).map(Option::unwrap_or_default);
+    let kept = list::read(copy).map(Option::unwrap_or_default);
     if let Some(listed) = listed {
         // The list replaces a damaged copy.
-        warn_of_readmitted(files, &kept.unwrap_or_default(), &listed);
-        return Ok(listed);
+        let kept = kept.unwrap_or_default();
+        let current = with_list(files, &kept, listed);
+        warn_of_readmitted(files, &kept, &current);
+        return Ok(current);
     }
     let list = files.revoked.display();
     let kept = kept.map_err(|error| error.and(format_args!("{list} is missing: {WAYS_OUT}")))?;
@@ -34,12 +28,34 @@ pub(super) fn load(files: &Files) -> Result<Revoked, Error> {
 
 /// The revoked keys after a reload.
 pub(super) fn reload(files: &Files, previous: &Revoked) -> Result<Revoked, Error> {
-    read_list(&files.revoked)?.map_or_else(|| without_list(files, previous.clone()), Ok)
+    match list::read(&files.revoked)? {
+        Some(listed) => Ok(with_list(files, previous, listed)),
+        None => without_list(files, previous.clone()),
+    }
+}
+
+/// An edited list replaces the previous keys. A list with another id only adds to them, because
+/// the command that started it did not know them.
+fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
+    let keys = previous.keys.difference(&listed.keys).count();
+    if keys == 0 || listed.id.is_none() || listed.id == previous.id {
+        return listed;
+    }
+    tracing::error!(
+        keys,
+        list = %files.revoked.display(),
+        "the list was started again, and lacks keys that stay revoked: append a node's \
+         last-revoked.txt to it, or delete its line \"# list\" to readmit them"
+    );
+    // Without an id, the result stays distinct from this list and from the lost one.
+    let keys = &previous.keys | &listed.keys;
+    Revoked { keys, id: None }
 }
 
 /// Reports a missing list that had these keys. Only a holder that keeps a copy can continue.
 fn without_list(files: &Files, previous: Revoked) -> Result<Revoked, Error> {
-    if !previous.is_empty() {
+    let keys = previous.keys.len();
+    if keys > 0 {
         let error = Error::new(
             &files.revoked,
             format_args!("the file has disappeared: {WAYS_OUT}"),
@@ -47,13 +63,13 @@ fn without_list(files: &Files, previous: Revoked) -> Result<Revoked, Error> {
         if files.last_revoked.is_none() {
             return Err(error);
         }
-        tracing::error!(%error, keys = previous.len(), "the keys of the last list stay revoked");
+        tracing::error!(%error, keys, "the keys of the last list stay revoked");
     }
     Ok(previous)
 }
 
 pub(super) fn warn_of_readmitted(files: &Files, previous: &Revoked, current: &Revoked) {
-    let keys = previous.difference(current).count();
+    let keys = previous.keys.difference(&current.keys).count();
     if keys > 0 {
         tracing::warn!(
             keys,
@@ -68,20 +84,10 @@ pub(super) fn keep(files: &Files, revoked: &Revoked) -> Result<(), Error> {
     let Some(copy) = &files.last_revoked else {
         return Ok(());
     };
-    if read_list(copy).is_ok_and(|kept| kept.unwrap_or_default() == *revoked) {
-        return Ok(());
-    }
-    let text = String::from_iter(revoked.iter().flat_map(|hash| [hash, "\n"]));
-    replace(copy, &text).map_err(|error| Error::new(copy, error))
-}
-
-fn replace(file: &Path, text: &str) -> std::io::Result<()> {
-    let unfinished = file.with_added_extension("unfinished");
-    let mut options = File::options();
-    options.write(true).create(true).truncate(true).mode(0o600);
-    let mut opened = options.open(&unfinished)?;
-    opened.write_all(text.as_bytes())?;
-    opened.sync_all()?;
-    fs::rename(unfinished, file)?;
-    File::open(std::path::absolute(file)?.with_file_name(""))?.sync_all()
+    let written = match list::read(copy) {
+        Ok(None) if revoked.keys.is_empty() => Ok(()),
+        Ok(Some(kept)) if kept == *revoked => small_file::sync_name(copy),
+        _ => small_file::replace(copy, revoked.to_text().as_bytes(), PRIVATE),
+    };
+    written.map_err(|error| Error::new(copy, error))
 }

@@ -3,9 +3,11 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use rcgen::{BasicConstraints, ExtendedKeyUsagePurpose, IsCa, date_time_ymd};
-use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
+use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::{TestAuthority, uri};
 use crate::cluster::Cluster;
@@ -158,6 +160,29 @@ fn a_renewal_needs_the_key_of_the_certificate() {
     fs::remove_file(&certificate).unwrap();
     cluster.does("certificate node");
     assert!(key.exists());
+}
+
+#[test]
+fn a_renewal_accepts_sec1_keys_of_the_node_and_of_the_authority() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let block = |label: &str, der: &[u8]| {
+        let text = BASE64_STANDARD.encode(der);
+        format!("-----BEGIN {label}-----\n{text}\n-----END {label}-----\n")
+    };
+    for name in ["node-0.key", "ca.key"] {
+        let key = PrivateKeyDer::from_pem_file(cluster.tls_file(name)).unwrap();
+        // A P-256 key in PKCS #8 is a header of 29 bytes, followed by the key in SEC1.
+        let key = block("EC PRIVATE KEY", &key.secret_der()[29..]);
+        // `openssl ecparam -genkey` writes the curve before the key.
+        let curve = block("EC PARAMETERS", b"\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07");
+        fs::write(cluster.tls_file(name), curve + &key).unwrap();
+    }
+    drop(cluster.start(0));
+    let key = fs::read(cluster.tls_file("node-0.key")).unwrap();
+    cluster.does("certificate node");
+    assert_eq!(fs::read(cluster.tls_file("node-0.key")).unwrap(), key);
+    let _node = cluster.start(0);
+    cluster.does("put key value");
 }
 
 #[test]

@@ -162,6 +162,52 @@ fn a_reload_without_the_revocation_list_readmits_no_key() {
 }
 
 #[test]
+fn a_list_that_was_started_after_the_loss_of_another_readmits_no_key() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let list = cluster.tls_file("revoked.txt");
+    let revoke = |name: &str| {
+        cluster.does(&format!("certificate client {name} --role write"));
+        let file = cluster.tls_file(&format!("client-{name}.pem"));
+        cluster.prints(0, ["certificate", "revoke", file.to_str().unwrap()]);
+    };
+    let both_are_denied = || {
+        for name in ["alice", "bob"] {
+            let denial = cluster.denies(&format!("put key value --identity {name}"));
+            assert!(denial.contains("was revoked"), "{denial}");
+        }
+    };
+    revoke("alice");
+    let mut node = cluster.start(0);
+    let lost = fs::read_to_string(&list).unwrap();
+    fs::remove_file(&list).unwrap();
+    revoke("bob");
+    for _ in 0..2 {
+        reload(&mut node);
+        both_are_denied();
+    }
+    drop(node);
+    node = Running::start(cluster.serve(0));
+    node.says("the list was started again");
+    node.says("serving");
+    both_are_denied();
+
+    // The return of the lost list does not readmit the later key either.
+    let new = fs::read_to_string(&list).unwrap();
+    fs::write(&list, lost).unwrap();
+    reload(&mut node);
+    both_are_denied();
+
+    // Once the list is complete, deleting a line readmits its key.
+    let kept = fs::read_to_string(cluster.node(0).join("last-revoked.txt")).unwrap();
+    fs::write(&list, new.clone() + &kept).unwrap();
+    reload(&mut node);
+    drop(node);
+    fs::write(&list, new).unwrap();
+    let _node = cluster.start(0);
+    cluster.does("put key value --identity alice");
+}
+
+#[test]
 fn a_restart_without_the_revocation_list_readmits_no_key() {
     let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
     let [admin, list] = ["client-admin.pem", "revoked.txt"].map(|name| cluster.tls_file(name));

@@ -86,6 +86,27 @@ fn certificates_from_openssl_work_with_rsa_and_ec_keys_and_an_intermediate_autho
     }
 }
 
+#[test]
+#[ignore = "needs openssl: .ci/run runs it"]
+fn a_renewal_accepts_each_kind_of_key_that_nodes_accept() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    for generate in [
+        "ecparam -genkey -name prime256v1",
+        "ecparam -genkey -name secp384r1",
+        "genrsa -traditional 2048",
+        "genpkey -algorithm ed25519",
+    ] {
+        let certify = "req -x509 -subj /CN=holder -key node-0.key -out node-0.pem";
+        let copy = "cp node-0.key client-admin.key; cp node-0.pem client-admin.pem";
+        let script = format!("openssl {generate} > node-0.key; openssl {certify}; {copy}");
+        shell(&cluster, &script);
+        cluster.does("certificate node");
+        cluster.does("certificate client admin --role admin");
+        let _node = cluster.start(0);
+        cluster.does("put key value");
+    }
+}
+
 /// Sends an HTTP request with `openssl s_client`, which also checks the node's IP address.
 fn request(cluster: &Cluster, port: u16, flags: &str) -> String {
     let mut command = Command::new("openssl");

@@ -1,15 +1,15 @@
 //! The certificate authority that `quorate` creates for a cluster.
 
 use std::collections::BTreeSet;
-use std::fs::{self, DirBuilder, File};
-use std::io::{ErrorKind, Write};
+use std::fs;
+use std::io::ErrorKind;
 use std::net::IpAddr;
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 use quorate::protocol::ProcessId;
+use quorate_node::small_file::{self, PRIVATE, PUBLIC};
 use quorate_node::tls::{self, ClientRole, Files, Principal};
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use rcgen::{
@@ -19,6 +19,7 @@ use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 
 use super::config::Cluster;
+use super::private_key;
 
 /// The file with the authority's private key.
 pub(crate) const KEY: &str = "ca.key";
@@ -27,8 +28,6 @@ pub(crate) const DAYS: u32 = 365;
 const AUTHORITY_DAYS: u32 = 20 * 365;
 /// Certificates are backdated, because the clocks of other machines may be behind.
 const SKEW: Duration = Duration::from_secs(3600);
-const SECRET: u32 = 0o600;
-const PUBLIC: u32 = 0o644;
 
 /// An authority whose key is on this machine.
 pub(crate) struct Authority<'a> {
@@ -47,10 +46,7 @@ impl<'a> Authority<'a> {
                 key_file.display()
             );
         }
-        let created = DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(directory);
+        let created = small_file::create_directory(directory);
         created.with_context(|| format!("cannot create {}", directory.display()))?;
         let key = new_key()?;
         let certificate = authority_parameters(&key).self_signed(&key)?.pem();
@@ -59,7 +55,7 @@ impl<'a> Authority<'a> {
             read => read.with_context(|| format!("cannot read {}", trusted.display()))? + "\n",
         };
         write(&trusted, &(earlier + &certificate), PUBLIC)?;
-        write(&key_file, &key.serialize_pem(), SECRET)?;
+        write(&key_file, &key.serialize_pem(), PRIVATE)?;
         Self::open(directory, cluster)
     }
 
@@ -72,7 +68,7 @@ impl<'a> Authority<'a> {
                 key_file.display()
             );
         }
-        let key = read_key(&key_file)?;
+        let key = private_key::read(&key_file)?;
         if !any_certificate_contains(&trusted, authority_name(&key).as_bytes())? {
             bail!(
                 "{} has no authority that `quorate` created with {KEY}: use your own authority's \
@@ -132,7 +128,7 @@ impl<'a> Authority<'a> {
         if files.certificate.exists() && !tls::is_revoked(&files.certificate, &files.revoked)? {
             check_renewable(&files)?;
         } else {
-            write(&files.key, &new_key()?.serialize_pem(), SECRET)?;
+            write(&files.key, &new_key()?.serialize_pem(), PRIVATE)?;
         }
         describe(&mut parameters, principal.to_string(), days);
         let uri = principal.uri(&self.cluster.name).try_into()?;
@@ -142,7 +138,7 @@ impl<'a> Authority<'a> {
         parameters.use_authority_key_identifier_extension = true;
         // By default the serial number derives from the key, and a renewal would repeat it.
         parameters.serial_number = Some(fastrand::u64(1..).into());
-        let certificate = parameters.signed_by(&read_key(&files.key)?, &self.issuer)?;
+        let certificate = parameters.signed_by(&private_key::read(&files.key)?, &self.issuer)?;
         write(&files.certificate, &certificate.pem(), PUBLIC)?;
         Ok(files)
     }
@@ -162,7 +158,7 @@ fn check_renewable(files: &Files) -> Result<()> {
     } = files;
     let defect = if !key.exists() {
         "does not exist"
-    } else if !any_certificate_contains(certificate, read_key(key)?.public_key_raw())? {
+    } else if !any_certificate_contains(certificate, private_key::read(key)?.public_key_raw())? {
         "does not match it"
     } else {
         return Ok(());
@@ -211,24 +207,9 @@ fn any_certificate_contains(file: &Path, part: &[u8]) -> Result<bool> {
     Ok(certificates.any(|it| it.windows(part.len()).any(|it| it == part)))
 }
 
-fn read_key(file: &Path) -> Result<KeyPair> {
-    let what = || format!("cannot read {}", file.display());
-    let text = fs::read_to_string(file).with_context(what)?;
-    // The parser's errors may quote the key.
-    let key = KeyPair::from_pem(&text).map_err(|_| anyhow!("expected an unencrypted PKCS #8 key"));
-    key.with_context(what)
-}
-
 /// Replaces a file atomically, because a node may reload it at any time.
 fn write(file: &Path, text: &str, mode: u32) -> Result<()> {
-    let unfinished = file.with_added_extension(format!("{:08x}", fastrand::u32(..)));
-    let write = || {
-        let mut options = File::options();
-        let mut opened = (options.write(true).create_new(true).mode(mode)).open(&unfinished)?;
-        opened.write_all(text.as_bytes())?;
-        opened.sync_all()?;
-        fs::rename(&unfinished, file)?;
-        File::open(std::path::absolute(file)?.with_file_name(""))?.sync_all()
-    };
-    write().with_context(|| format!("cannot write {}", file.display()))
+    let written = small_file::lock_directory_of(file)
+        .and_then(|_lock| small_file::replace(file, text.as_bytes(), mode));
+    written.with_context(|| format!("cannot write {}", file.display()))
 }

@@ -11,6 +11,7 @@ use anyhow::{Context, Result, bail};
 use quorate::protocol::ProcessId;
 use quorate::raft::Index;
 use quorate_node::key_value::{Backup, Client, Summary};
+use quorate_node::small_file;
 use quorate_node::transport::CallError;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -113,10 +114,8 @@ fn write(backup: &Backup, name: &Path) -> Result<()> {
     }
     check_vacant(name)?;
     fs::rename(&unfinished.path, name)?;
-    let directory = name
-        .parent()
-        .filter(|directory| *directory != Path::new(""));
-    Ok(File::open(directory.unwrap_or(Path::new(".")))?.sync_all()?)
+    // A backup that may not be durable must not block the next attempt.
+    Ok(small_file::sync_name(name).inspect_err(|_| drop(fs::remove_file(name)))?)
 }
 
 pub(super) fn read(file: &Path) -> Result<Backup> {

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::authority::{self, Authority, DAYS};
 use super::config::Cluster;
-use super::output::{Exit, Format};
+use super::output::{Exit, Format, note};
 use super::security::client_name;
 
 #[derive(Debug, Subcommand)]
@@ -125,8 +125,15 @@ pub(crate) fn run(command: &Command) -> Result<Exit> {
         }
         Command::Revoke { file, .. } => {
             let list = directory.join(Files::REVOKED);
+            let is_new = !list.exists();
             tls::revoke(file, &list)?;
             let list = list.to_string_lossy();
+            if is_new {
+                note(format_args!(
+                    "{list} is a new list: if an earlier one was lost, append a node's \
+                     last-revoked.txt to it"
+                ));
+            }
             let text = format!("revoked: copy {list} to every node, and send each one SIGHUP");
             options.format.print(text, json!({"list": list}))?;
         }

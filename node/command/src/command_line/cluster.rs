@@ -10,6 +10,7 @@ use futures_util::future::OptionFuture;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_command::load::free_ports;
 use quorate_node::key_value::{Backup, PROTOCOL};
+use quorate_node::small_file;
 use quorate_node::storage::{Store, create_directory, is_lost_and_found};
 use quorate_node::tls::Mode;
 use quorate_node::transport::Roster;
@@ -375,11 +376,12 @@ fn prepare(directory: &Path) -> Result<File> {
     if !mark.exists() && !entries.all(|entry| entry.is_ok_and(|entry| is_lost_and_found(&entry))) {
         bail!("the directory is not empty, and has no cluster.toml: use another --directory");
     }
-    let locked = File::options()
-        .create(true)
-        .append(true)
-        .mode(0o600)
-        .open(&mark)?;
+    let mut options = File::options();
+    options.append(true).mode(0o600);
+    let locked = match options.clone().create_new(true).open(&mark) {
+        Ok(new) => small_file::inherit_owner(&new, &mark).map(|()| new)?,
+        Err(_) => options.create(true).open(&mark)?,
+    };
     if locked.try_lock().is_err() {
         bail!("another command is creating a cluster there: use another --directory");
     }
@@ -428,6 +430,8 @@ fn make_with(
     for node in cluster.numbers() {
         let node = ProcessId(node);
         let directory = data(directory, node.0);
+        let created = small_file::create_directory(&directory);
+        created.with_context(|| format!("cannot create {}", directory.display()))?;
         let mut store = store::create(&cluster, handshake, node, &directory)?;
         store.keep_settings(&cluster.fixed_settings())?;
         if let Some(backup) = backup {

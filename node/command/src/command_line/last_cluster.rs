@@ -1,10 +1,11 @@
 //! The copy of the cluster's settings that a node keeps in its directory.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use quorate_node::small_file::{self, PUBLIC};
 use quorate_node::tls::Tls;
 
 use super::config::Cluster;
@@ -16,12 +17,11 @@ const FILE_NAME: &str = "last-cluster.toml";
 pub(crate) fn keep(directory: &Path, cluster: &Cluster) -> Result<()> {
     cluster.credentials.iter().try_for_each(Tls::keep_revoked)?;
     let file = directory.join(FILE_NAME);
-    if fs::read_to_string(&file).ok() == Some(toml::to_string(cluster)?) {
-        return Ok(());
-    }
-    let unfinished = file.with_extension("toml.unfinished");
-    cluster.write(&unfinished)?;
-    let replaced = fs::rename(unfinished, &file).and_then(|()| File::open(directory)?.sync_all());
+    let text = toml::to_string(cluster)?;
+    let replaced = match fs::read_to_string(&file).is_ok_and(|kept| kept == text) {
+        true => small_file::sync_name(&file),
+        false => small_file::replace(&file, text.as_bytes(), PUBLIC),
+    };
     replaced.with_context(|| format!("cannot write {}", file.display()))
 }
 

@@ -1,12 +1,13 @@
 //! The start of a node: the files beside its store, and the errors for its operator.
 
 use std::fmt::Display;
-use std::fs;
+use std::fs::{self, File};
 use std::path::Path;
 
 use anyhow::{Error, Result, anyhow};
 use quorate::protocol::ProcessId;
 use quorate_node::key_value::{Located, StartError, Startup};
+use quorate_node::small_file::{self, PUBLIC};
 use quorate_node::storage::{self, Store};
 use quorate_node::transport::{Address, Listener, listen};
 
@@ -117,20 +118,25 @@ impl<'a> Start<'a> {
     }
 
     fn check_not_contradicted(self) -> Result<()> {
-        match fs::read(self.directory.join(CONTRADICTED)) {
-            Ok(why) => Err(contradiction(
-                String::from_utf8_lossy(&why).trim(),
-                self.me,
-                self.directory,
-            )),
-            Err(_) => Ok(()),
+        let file = self.directory.join(CONTRADICTED);
+        if !file.exists() {
+            return Ok(());
         }
+        let why = fs::read_to_string(file).ok().filter(|why| !why.is_empty());
+        let why = why
+            .as_deref()
+            .unwrap_or("a peer has contradicted this node");
+        Err(contradiction(why.trim(), self.me, self.directory))
     }
 }
 
 /// Keeps a node that a peer has contradicted from starting again, and returns its error.
 pub(crate) fn on_contradiction(why: &impl Display, me: ProcessId, directory: &Path) -> Error {
-    if let Err(error) = fs::write(directory.join(CONTRADICTED), format!("{why}\n")) {
+    let file = directory.join(CONTRADICTED);
+    let written = small_file::replace(&file, format!("{why}\n").as_bytes(), PUBLIC);
+    // An empty file has the same effect, and may fit on a full disk.
+    let create_empty = |_| File::create(&file).and_then(|_| small_file::sync_name(&file));
+    if let Err(error) = written.or_else(create_empty) {
         tracing::error!(%error, "cannot record that this node must not start again");
     }
     contradiction(why, me, directory)

@@ -31,6 +31,7 @@ mod member;
 mod member_start;
 mod metrics;
 mod output;
+mod private_key;
 mod prometheus;
 mod recording;
 mod recover;

@@ -1,11 +1,12 @@
 //! The file in which a node keeps new addresses until the cluster has committed them.
 
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write};
+use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use quorate::roster::Relocation;
+use quorate_node::small_file::{self, PUBLIC};
 use quorate_node::transport::Peers;
 use serde::{Deserialize, Serialize};
 use tokio::task::spawn_blocking;
@@ -28,23 +29,14 @@ pub(crate) fn write(
     relocation: Relocation,
     completed_at: Option<u64>,
 ) -> Result<()> {
-    let (file, unfinished) = (
-        directory.join(FILE_NAME),
-        directory.join("relocation.unfinished"),
-    );
+    let file = directory.join(FILE_NAME);
     let contents = Contents {
         version: VERSION,
         relocation,
         completed_at,
     };
-    let write = || -> Result<()> {
-        let mut new = File::create(&unfinished)?;
-        new.write_all(&serde_json::to_vec_pretty(&contents)?)?;
-        new.sync_all()?;
-        fs::rename(&unfinished, &file)?;
-        Ok(File::open(directory)?.sync_all()?)
-    };
-    write().with_context(|| format!("cannot write {}", file.display()))
+    let written = small_file::replace(&file, &serde_json::to_vec_pretty(&contents)?, PUBLIC);
+    written.with_context(|| format!("cannot write {}", file.display()))
 }
 
 /// The relocation of a node that has stored a roster of this version. Deletes a completed one.

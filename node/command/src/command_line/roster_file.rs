@@ -12,6 +12,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use quorate::roster::{Rules, Standard};
 use quorate_node::key_value::Client;
+use quorate_node::small_file::{self, PUBLIC};
 use quorate_node::storage::Disks;
 use quorate_node::transport::{Address, Roster};
 use serde::{Deserialize, Serialize};
@@ -85,7 +86,7 @@ impl RosterFile {
         checked.with_context(|| format!("{} contradicts the cluster file", self.path().display()))
     }
 
-    /// Replaces the file atomically, unless it is up to date.
+    /// Replaces the file atomically and durably, unless it is up to date.
     pub(crate) fn update(&self, roster: &Roster) -> Result<()> {
         self.replace_unless(roster, |known| known.version >= roster.version)
     }
@@ -101,8 +102,11 @@ impl RosterFile {
             let config = File::open(&self.config)?;
             config.lock()?;
             let known = self.contents();
-            if roster.version == 0 || known.as_ref().is_some_and(|it| keeps(&it.roster)) {
+            if roster.version == 0 {
                 return Ok(());
+            }
+            if known.as_ref().is_some_and(|it| keeps(&it.roster)) {
+                return Ok(small_file::sync_name(&self.path())?);
             }
             let mut addresses = known.map(|known| known.addresses).unwrap_or_default();
             addresses.extend(self.nodes.iter().cloned());
@@ -113,9 +117,8 @@ impl RosterFile {
                 roster: roster.clone(),
                 addresses,
             };
-            let unfinished = self.path().with_extension("json.unfinished");
-            fs::write(&unfinished, serde_json::to_vec_pretty(&contents)?)?;
-            Ok(fs::rename(unfinished, self.path())?)
+            let contents = serde_json::to_vec_pretty(&contents)?;
+            Ok(small_file::replace(&self.path(), &contents, PUBLIC)?)
         };
         replace().with_context(|| format!("cannot write {}", self.path().display()))
     }

@@ -1,0 +1,112 @@
+//! Writes the small files beside a store or a cluster file, such as certificates and settings.
+//!
+//! A file gets its name only after its contents are durable. After a failed sync, Linux may keep
+//! serving contents that never reach the disk, so a file that is rewritten in place cannot be trusted.
+//!
+//! An operator may run a command as root in the directory of a service. A replaced file therefore
+//! keeps its owner, and a new file or directory gets the owner of its directory.
+
+use std::fs::{self, DirBuilder, File, Metadata, Permissions};
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::path::Path;
+
+use rustix::fs::OFlags;
+
+/// The mode of a file that only its owner may read.
+pub const PRIVATE: u32 = 0o600;
+/// The mode of a file that all users may read, unless the umask forbids that.
+pub const PUBLIC: u32 = 0o644;
+
+/// Replaces or creates a file atomically and durably. `mode` applies to a new file. The caller must
+/// exclude other writers of the file.
+pub fn replace(file: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
+    let unfinished = file.with_added_extension("unfinished");
+    // A leftover of a crash may belong to another user.
+    let _ = fs::remove_file(&unfinished);
+    let write = || {
+        let mut options = File::options();
+        let mut new = (options.write(true).create_new(true).mode(mode)).open(&unfinished)?;
+        match file.metadata() {
+            Ok(old) => copy_access(&new, &old, mode)?,
+            Err(_) => inherit_owner(&new, file)?,
+        }
+        new.write_all(contents)?;
+        new.sync_all()?;
+        fs::rename(&unfinished, file)
+    };
+    write().inspect_err(|_| drop(fs::remove_file(&unfinished)))?;
+    sync_name(file)
+}
+
+/// Makes the name of a file durable. A caller that finds a file up to date must call this, because
+/// the earlier [`replace`] may have failed after it renamed the file.
+pub fn sync_name(file: &Path) -> io::Result<()> {
+    File::open(directory_of(file))?.sync_all()
+}
+
+/// Locks the directory of a file against other callers of this function, until the result is dropped.
+pub fn lock_directory_of(file: &Path) -> io::Result<File> {
+    let directory = File::open(directory_of(file))?;
+    directory.lock()?;
+    Ok(directory)
+}
+
+/// Durably creates a directory that only its owner can use, and its missing ancestors.
+pub fn create_directory(directory: &Path) -> io::Result<()> {
+    if directory.as_os_str().is_empty() || directory.is_dir() {
+        return Ok(());
+    }
+    directory.parent().map_or(Ok(()), create_directory)?;
+    match DirBuilder::new().mode(0o700).create(directory) {
+        Err(_) if directory.is_dir() => return Ok(()),
+        created => created?,
+    }
+    // Another user may have replaced the new directory by a link.
+    let mut options = File::options();
+    let flags = (OFlags::DIRECTORY | OFlags::NOFOLLOW).bits().cast_signed();
+    let new = (options.read(true).custom_flags(flags)).open(directory.components().as_path())?;
+    inherit_owner(&new, directory)?;
+    sync_name(directory)
+}
+
+/// Gives a file that root has just created to the owner of the directory that contains `path`.
+pub fn inherit_owner(new: &File, path: &Path) -> io::Result<()> {
+    let directory = directory_of(path).metadata()?;
+    match new.metadata()?.uid() == 0 && directory.uid() != 0 {
+        true => copy_owner(new, &directory),
+        false => Ok(()),
+    }
+}
+
+/// Copies the owner and the permissions of a replaced file, as far as `mode` allows them.
+fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
+    copy_owner(new, old)?;
+    let current = new.metadata()?;
+    let allowed = match mode {
+        // The service's group may read a key that root owns.
+        PRIVATE if (current.uid(), current.gid()) == (0, old.gid()) => 0o640,
+        PRIVATE => PRIVATE,
+        _ => 0o666,
+    };
+    unless_forbidden(new.set_permissions(Permissions::from_mode(old.mode() & allowed)))
+}
+
+fn copy_owner(new: &File, model: &Metadata) -> io::Result<()> {
+    // Other users than root can change only the group.
+    unless_forbidden(fchown(new, None, Some(model.gid())))?;
+    unless_forbidden(fchown(new, Some(model.uid()), None))
+}
+
+/// Ignores the refusal of a change that the user, the container or the file system cannot make.
+fn unless_forbidden(result: io::Result<()>) -> io::Result<()> {
+    result.or_else(|error| match error.kind() {
+        ErrorKind::PermissionDenied | ErrorKind::InvalidInput | ErrorKind::Unsupported => Ok(()),
+        _ => Err(error),
+    })
+}
+
+fn directory_of(file: &Path) -> &Path {
+    let parent = file.parent().filter(|it| !it.as_os_str().is_empty());
+    parent.unwrap_or(Path::new("."))
+}

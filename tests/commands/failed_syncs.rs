@@ -1,0 +1,100 @@
+//! The small files that commands write, on a disk whose syncs fail.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::cluster::Cluster;
+use crate::members::free_address;
+use crate::programs::{fails, quorate};
+
+/// A stopped cluster of one node with TLS, whose syncs can be made to fail.
+struct Disk {
+    cluster: Cluster,
+    library: PathBuf,
+}
+
+impl Disk {
+    fn new() -> Self {
+        let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+        let library = cluster.data().with_file_name("failing_sync.so");
+        let source = "../../tests/commands/failing_sync.c";
+        let mut compile = Command::new("cc");
+        compile.args(["-shared", "-fPIC", "-o"]).arg(&library);
+        compile.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(source));
+        assert!(compile.status().unwrap().success());
+        Self { cluster, library }
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = quorate(line.split(' '));
+        command.args(["--config", "cluster.toml"]);
+        command.current_dir(self.cluster.data());
+        command
+    }
+
+    fn succeeds(&self, line: &str) {
+        let output = self.command(line).output().unwrap();
+        assert!(output.status.success(), "{line}: {output:?}");
+    }
+
+    /// Asserts that a command fails if the paths that match a pattern cannot be synced.
+    fn fails(&self, line: &str, pattern: &str) {
+        let mut command = self.command(line);
+        command.env("LD_PRELOAD", &self.library);
+        command.env("FAILING_SYNC", pattern);
+        fails(command, "Input/output error");
+    }
+
+    /// Also asserts that the command changes no file in a directory, and then repeats it.
+    fn fails_cleanly(&self, line: &str, pattern: &str, directory: &str) {
+        let files = || {
+            let entries = fs::read_dir(self.cluster.data().join(directory)).unwrap();
+            let paths = entries.map(|entry| entry.unwrap().path());
+            BTreeMap::from_iter(paths.map(|path| (path.clone(), fs::read_to_string(path).ok())))
+        };
+        let before = files();
+        self.fails(line, pattern);
+        assert!(files() == before, "{line}: {:?}", files().keys());
+        self.succeeds(line);
+    }
+}
+
+const REVOKE: &str = "certificate revoke tls/client-admin.pem";
+
+#[test]
+fn a_revocation_that_was_not_synced_does_not_appear_in_the_list() {
+    Disk::new().fails_cleanly(REVOKE, "*/revoked.txt*", "tls");
+}
+
+#[test]
+fn a_repeated_revocation_fails_as_long_as_its_directory_cannot_be_synced() {
+    let disk = Disk::new();
+    disk.fails(REVOKE, "*/tls");
+    disk.fails(REVOKE, "*/tls");
+    disk.succeeds(REVOKE);
+}
+
+#[test]
+fn a_key_that_was_not_synced_is_not_left_behind() {
+    Disk::new().fails_cleanly("certificate client bob --role read", "*.key*", "tls");
+}
+
+#[test]
+fn a_roster_that_was_not_synced_does_not_replace_the_roster_file() {
+    let disk = Disk::new();
+    let mut node = disk.cluster.start(0);
+    disk.succeeds(&format!("member add {} --no-wait", free_address()));
+    node.stop();
+    let address = free_address();
+    let line = format!("member relocate --node 0 --directory node-0 1={address}");
+    disk.fails_cleanly(&line, "*/cluster.members.json*", "");
+}
+
+#[test]
+fn a_backup_whose_name_was_not_synced_does_not_block_the_next_one() {
+    let disk = Disk::new();
+    let _node = disk.cluster.start(0);
+    disk.fails_cleanly("backup --to backup --timeout 100", "*/data", "");
+}
