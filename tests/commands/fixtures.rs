@@ -21,11 +21,20 @@ use crate::programs::{CURRENT, Running, command_of, eventually, serve_with};
 use crate::upgrade::{convert, old_program};
 
 /// Each released commit, with the version of its records and its latest store format.
-const RELEASES: [(&str, u8, u8); 3] = [("a58f207", 1, 2), ("9b648b5", 3, 2), ("20210d0", 3, 3)];
+const RELEASES: [(&str, u8, u8); 4] = [
+    ("a58f207", 1, 2),
+    ("9b648b5", 3, 2),
+    ("20210d0", 3, 3),
+    ("d242f2b", 3, 4),
+];
 
 /// The first store format that has a roster.
 const ROSTER_FORMAT: u8 = 3;
 const ROSTER_FILE: &str = "cluster.members.json";
+/// The first store format that has a log file. Its releases also write the [`SIDE_FILES`].
+const LOG_FORMAT: u8 = 4;
+/// The files that a node keeps beside its store.
+const SIDE_FILES: [&str; 3] = ["last-cluster.toml", "last-revoked.txt", "relocation.json"];
 
 /// Raft clusters whose node 0 was replaced: the directory, the size, and whether a snapshot has
 /// compacted the change. The members of a cluster of size N are the nodes 1 to N.
@@ -213,14 +222,20 @@ impl Site<'_> {
         running
     }
 
-    /// Gives the nodes ports that are free now.
+    /// Gives the first nodes ports that are free now, in every file that names their addresses.
     fn move_ports(&self) {
-        let mut settings = self.settings();
-        let nodes = settings["nodes"].as_array_mut().unwrap();
-        for (node, port) in nodes.iter_mut().zip(free_ports(3)..) {
-            *node = format!("127.0.0.1:{port}").into();
+        let nodes: Vec<String> = self.settings()["nodes"].clone().try_into().unwrap();
+        let first = usize::from(free_ports(3));
+        let moved = |text: &str| match nodes.iter().position(|node| node == text) {
+            Some(node) => format!("127.0.0.1:{}", first + node),
+            None => text.to_owned(),
+        };
+        let side_files = (0..4).flat_map(|node| SIDE_FILES.map(|name| self.node(node).join(name)));
+        let files = side_files.chain([self.file(), self.directory.join(ROSTER_FILE)]);
+        for file in files.filter(|file| file.exists()) {
+            let text = fs::read_to_string(&file).unwrap();
+            fs::write(file, Vec::from_iter(text.split('"').map(moved)).join("\"")).unwrap();
         }
-        fs::write(self.file(), settings.to_string()).unwrap();
     }
 }
 
@@ -290,7 +305,7 @@ async fn write_sample(site: &Site<'_>, sample: &Sample) {
 }
 
 /// Runs the current program on the samples of a release, twice, and restores their backup.
-fn open_samples(directory: &Path, version: u8) {
+fn open_samples(directory: &Path, version: u8, format: u8) {
     let program = Path::new(CURRENT);
     // Before any node has run, and so before any migration.
     let survivor = Survivor::read(&directory.join("raft/node-0")).unwrap();
@@ -303,9 +318,13 @@ fn open_samples(directory: &Path, version: u8) {
         let file = fs::read(site.file()).unwrap();
         // Node 1 keeps its format. Node 2 is converted before its records are migrated.
         for converted in [site.node(2), site.node(0)] {
-            assert!(!converted.join(LOG_FILE_NAME).exists());
             if converted.exists() {
-                assert!(convert(&converted, "--room-bytes=0").ends_with(" to 4\n"));
+                assert_eq!(converted.join(LOG_FILE_NAME).exists(), format >= LOG_FORMAT);
+                let (flag, result) = match format >= LOG_FORMAT {
+                    true => ("--downgrade", " 4 to 2\n"),
+                    false => ("--room-bytes=0", " to 4\n"),
+                };
+                assert!(convert(&converted, flag).ends_with(result));
             }
             let mut running = site.run("");
             site.reads(sample);
@@ -339,10 +358,10 @@ fn open_samples(directory: &Path, version: u8) {
 
 #[test]
 fn the_stores_files_and_backups_of_every_release_open_whole() {
-    for (commit, version, _) in RELEASES {
+    for (commit, version, format) in RELEASES {
         let directory = tempfile::tempdir().unwrap();
         tar("-xzf", &archive(commit), directory.path(), &[]);
-        open_samples(directory.path(), version);
+        open_samples(directory.path(), version, format);
     }
 }
 
@@ -564,6 +583,77 @@ fn the_data_and_rosters_that_releases_wrote_after_a_replacement_open_whole() {
     }
 }
 
+/// Leaves a node with TLS, a revoked client and a pending relocation.
+fn write_relocated(site: &Site<'_>) {
+    let mut running = site.run("--nodes 1 --tls --room-bytes 12288 --port 0");
+    site.succeeds("put a 1");
+    site.succeeds(&format!("member add {} --no-wait", free_address()));
+    site.succeeds("member remove 1");
+    running.stop();
+    let tls = site.directory.join("tls");
+    let revoked = tls.join("client-revoked.pem");
+    site.succeeds("certificate client revoked --role read");
+    site.succeeds(&format!("certificate revoke {}", revoked.display()));
+    site.run("").stop();
+    let mut settings = site.settings();
+    settings["nodes"][0] = free_address().into();
+    fs::write(site.file(), settings.to_string()).unwrap();
+    let node = site.node(0).display().to_string();
+    site.succeeds(&format!("member relocate --node 0 --directory {node}"));
+    // Certificates expire, so the tests issue new ones. They need only the revoked key.
+    for file in fs::read_dir(tls).unwrap().map(|file| file.unwrap().path()) {
+        if file.file_stem() != revoked.file_stem() {
+            fs::remove_file(file).unwrap();
+        }
+    }
+}
+
+/// Uses each of the [`SIDE_FILES`] of [`write_relocated`] as the only source of its contents.
+fn open_relocated(root: &Path) {
+    let site = |name: &str| Site {
+        program: Path::new(CURRENT),
+        directory: root.join(name),
+    };
+    let (old, recovered) = (site("relocated"), site("recovered"));
+    old.move_ports();
+    fs::remove_file(old.directory.join(ROSTER_FILE)).unwrap();
+
+    let hidden = root.join("hidden.toml");
+    fs::rename(old.file(), &hidden).unwrap();
+    let mut recover = command_of(old.program, ["recover", "--from"]);
+    recover.arg(old.node(0)).arg("--directory");
+    let output = recover.arg(&recovered.directory).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(recovered.settings()["room-bytes"], 12288.into());
+    assert!(recovered.settings().contains_key("tls"));
+    fs::rename(hidden, old.file()).unwrap();
+
+    for line in [
+        "authority",
+        "node",
+        "client admin --role admin",
+        "client revoked --role read",
+    ] {
+        old.succeeds(&format!("certificate {line}"));
+    }
+    let mut node = Running::start(serve_with(old.program, &old.file(), 0, &old.node(0)));
+    node.says("the new addresses are committed");
+    assert_eq!(old.ask("get a").stdout, b"1\n");
+    let denial = String::from_utf8(old.ask("get a --identity revoked").stderr).unwrap();
+    assert!(denial.contains("was revoked"), "{denial}");
+}
+
+#[test]
+fn the_settings_revocations_and_relocations_that_releases_kept_beside_a_store_apply() {
+    for (commit, _, format) in RELEASES {
+        if format >= LOG_FORMAT {
+            let root = tempfile::tempdir().unwrap();
+            tar("-xzf", &archive(commit), root.path(), &["./relocated"]);
+            open_relocated(root.path());
+        }
+    }
+}
+
 #[test]
 fn the_current_version_of_records_has_a_fixture() {
     let mut releases = RELEASES.iter();
@@ -574,7 +664,11 @@ fn the_current_version_of_records_has_a_fixture() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "builds the released programs from git history: .ci/nightly runs it"]
 async fn data_that_the_released_programs_write_now_opens_whole() {
+    let updates = std::env::var_os("UPDATE_GOLDEN").is_some();
     for (commit, version, format) in RELEASES {
+        if updates && archive(commit).exists() {
+            continue;
+        }
         let (program, root) = (old_program(commit), tempfile::tempdir().unwrap());
         let site = |name: &str| Site {
             program: &program,
@@ -603,7 +697,10 @@ async fn data_that_the_released_programs_write_now_opens_whole() {
                 write_replaced(&site(name), size, is_compacted);
             }
         }
-        if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive(commit).exists() {
+        if format >= LOG_FORMAT {
+            write_relocated(&site("relocated"));
+        }
+        if updates {
             tar(
                 "--owner=0 --group=0 -czf",
                 &archive(commit),
@@ -611,9 +708,12 @@ async fn data_that_the_released_programs_write_now_opens_whole() {
                 &["."],
             );
         }
-        open_samples(root.path(), version);
+        open_samples(root.path(), version, format);
         if format >= ROSTER_FORMAT {
             open_replaced(root.path());
+        }
+        if format >= LOG_FORMAT {
+            open_relocated(root.path());
         }
     }
 }

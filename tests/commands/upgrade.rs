@@ -5,6 +5,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use quorate_node::storage::LOG_FILE_NAME;
+
 use crate::cluster::Cluster;
 use crate::load::Writers;
 use crate::members::free_address;
@@ -58,6 +60,13 @@ fn a_rolling_upgrade_and_downgrade_of_20210d0_lose_no_write_in_either_store_form
     upgrade_and_downgrade("20210d0", true);
 }
 
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_rolling_upgrade_and_downgrade_of_d242f2b_lose_no_write_in_any_store_format() {
+    upgrade_and_downgrade("d242f2b", false);
+    upgrade_and_downgrade("d242f2b", true);
+}
+
 fn upgrade_and_downgrade(release: &str, replaces_a_node: bool) {
     let (old, new) = (old_program(release), Path::new(CURRENT));
     let cluster = Cluster::new();
@@ -91,17 +100,22 @@ fn upgrade_and_downgrade(release: &str, replaces_a_node: bool) {
     let writers = Writers::start(&cluster);
     // Upgrade, downgrade, and upgrade again with the stale high-water marks. Then convert
     // the stores, and convert them back for a second downgrade.
+    let has_log_file = cluster.node(0).join(LOG_FILE_NAME).exists();
+    let (forth, back) = match has_log_file {
+        true => ("--downgrade", "--room-bytes=0"),
+        false => ("--room-bytes=0", "--downgrade"),
+    };
     let steps = [
         (new, None),
         (&old, None),
         (new, None),
-        (new, Some("--room-bytes=0")),
-        (&old, Some("--downgrade")),
+        (new, Some(forth)),
+        (&old, Some(back)),
     ];
     for (program, conversion) in steps {
         for (node, running) in members.into_iter().zip(&mut nodes) {
             running.stop();
-            if conversion == Some("--downgrade") {
+            if conversion == Some(back) && !has_log_file {
                 let refused = serve_with(&old, &cluster.file(), node, &cluster.node(node));
                 fails(refused, "format 4");
             }

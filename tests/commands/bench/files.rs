@@ -45,6 +45,20 @@ fn a_run_is_compared_with_a_saved_baseline_and_warns_of_other_conditions() {
 }
 
 #[test]
+fn a_run_is_compared_with_a_baseline_that_d242f2b_has_saved() {
+    let (site, saved) = (Site::new(), include_str!("../../fixtures/baseline-1.json"));
+    fs::write(site.path("base"), saved).unwrap();
+    let saved: Value = serde_json::from_str(saved).unwrap();
+    let rows = site.rows("--nodes 1 --rounds 1 --baseline base");
+    assert_eq!(rows.len(), 2);
+    for (row, old) in rows.iter().zip(saved["rows"].as_array().unwrap()) {
+        let old = number(&old["operations_per_second_range"]["median"]);
+        let ratio = number(&row["baseline"]["operations_per_second_ratio"]);
+        assert!((ratio * old / number(&row["operations_per_second"]) - 1.0).abs() < 1e-6);
+    }
+}
+
+#[test]
 fn a_report_is_one_page_with_the_plots_the_machine_and_the_escaped_command() {
     let site = Site::new();
     site.run("--nodes 1 --report page.html --directory <script>&");
