@@ -10,14 +10,18 @@ mod data_loss;
 mod disk;
 mod documentation;
 mod examples;
+#[cfg(target_os = "linux")]
+mod failed_syncs;
 mod fixtures;
 mod founders;
+mod joining;
 mod ledger;
 mod load;
 mod members;
 mod objects;
 mod operations;
 mod output;
+mod ownership;
 mod peer_settings;
 mod programs;
 #[path = "../cluster/promises.rs"]
