@@ -93,8 +93,9 @@ fn a_roster_that_was_not_synced_does_not_replace_the_roster_file() {
 }
 
 #[test]
-fn a_backup_whose_name_was_not_synced_does_not_block_the_next_one() {
+fn a_backup_whose_name_was_not_synced_fails_but_is_kept() {
     let disk = Disk::new();
     let _node = disk.cluster.start(0);
-    disk.fails_cleanly("backup --to backup --timeout 100", "*/data", "");
+    disk.fails("backup --to backup --timeout 100", "*/data");
+    assert!(disk.cluster.data().join("backup").exists());
 }

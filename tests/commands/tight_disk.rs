@@ -1,8 +1,10 @@
 //! A disk with less free space than a snapshot needs.
 
+use std::cell::Cell;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,51 +18,48 @@ use quorate_simulation::{Event, Outcome, Plan, Protocol, Violation};
 use crate::cluster::Cluster;
 use crate::programs::{Running, eventually, quorate};
 
-/// Stores 1 MB, leaves 0.5 MB free, and overwrites one key until a write is refused. After a
-/// restart, reads a key, makes room, and writes again.
+/// Stores 1 MB, leaves 0.5 MB free, and restarts the node with a snapshot due. Then reads, makes
+/// room, and writes.
 fn outgrow_simulated_disk(defects: Defects, deletes: bool) -> Outcome {
-    let plan = Plan::new(0, Protocol::Paxos);
     harness::simulate(0, defects, async move {
-        let cluster = harness::Cluster::start(plan, 1, |boot| {
+        let snapshot_bytes = Rc::new(Cell::new(u64::MAX));
+        let setting = Rc::clone(&snapshot_bytes);
+        let cluster = harness::Cluster::start(Plan::new(0, Protocol::Paxos), 1, move |boot| {
+            let mut settings = MemberSettings::default();
+            settings.service.snapshot_bytes = setting.get();
             Box::pin(async move {
-                let mut settings = MemberSettings::default();
-                settings.service.snapshot_bytes = 50_000;
+                let mut site = boot.site(PROTOCOL).await?;
+                site.settings = Default::default();
                 settings.disk = DiskSpace::watch(Path::new("data"), 1 << 17);
-                let site = boot.site(PROTOCOL).await?;
                 boot.run(key_value::assemble(site, settings).await?).await
             })
         });
         let client = Client::new(CLUSTER, cluster.addresses.clone(), Duration::from_secs(10));
-        let mut session = Arc::new(client).session().await.unwrap();
+        let client = Arc::new(client);
+        let mut session = client.session().await.unwrap();
         let (key, value) = (|it: u8| Bytes::from(vec![it]), Bytes::from(vec![1; 20_000]));
-        session
-            .put(key(0), vec![0; 1_000_000].into())
-            .await
-            .unwrap();
-        sleep(Duration::from_secs(1)).await;
-        // The tables now have no unused pages in which the next snapshot would fit.
+        for number in 0..50 {
+            session.put(key(number), value.clone()).await.unwrap();
+        }
         let filled = harness::leave_free(0, 500_000);
-        session.put(key(1), vec![0; 900_000].into()).await.unwrap();
-        let refusal = loop {
-            sleep(Duration::from_millis(100)).await;
-            if let Err(error) = session.put(key(2), value.clone()).await {
-                break error.to_string();
-            }
-        };
-        assert!(refusal.contains("disk is nearly full"), "{refusal}");
+        snapshot_bytes.set(500_000);
         harness::kill(0);
+        sleep(Duration::from_secs(2)).await;
         assert_eq!(
-            session.client().get(key(0)).await.unwrap().unwrap().len(),
-            1_000_000
+            client.get(key(0)).await.expect("a read"),
+            Some(value.clone())
         );
-        match deletes {
-            true => assert!(
-                session.delete(key(0)).await.unwrap() && session.delete(key(1)).await.unwrap()
-            ),
-            false => drop(filled),
+        let refusal = session.put(key(0), value.clone()).await.unwrap_err();
+        assert!(refusal.why().contains("disk is nearly full"), "{refusal}");
+        if deletes {
+            for number in 1..50 {
+                assert!(session.delete(key(number)).await.unwrap());
+            }
+        } else {
+            drop(filled);
         }
         sleep(Duration::from_secs(5)).await;
-        session.put(key(2), value).await.unwrap();
+        session.put(key(0), value).await.unwrap();
     })
 }
 
@@ -75,7 +74,7 @@ fn a_snapshot_that_does_not_fit_waits_until_keys_are_deleted_or_space_is_freed()
     defects.hides_full_disks = true;
     let violations = outgrow_simulated_disk(defects, true).violations;
     assert!(
-        violations[&Violation::Panic].contains("harness"),
+        violations.contains_key(&Violation::ReserveUsedUp),
         "{violations:?}"
     );
 }

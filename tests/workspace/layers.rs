@@ -21,7 +21,7 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 16] = [
+const NODE: [&str; 17] = [
     "locks",
     "small_file",
     "environment",
@@ -31,6 +31,7 @@ const NODE: [&str; 16] = [
     "tls",
     "storage",
     "transport",
+    "window",
     "pending",
     "runtime",
     "deployment",

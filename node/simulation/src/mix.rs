@@ -49,7 +49,7 @@ const COMMON: [Kind; 24] = [
 const RAFT_SIZES: &[u16] = &[1, 2, 3, 3, 3, 3, 4, 5];
 
 /// Faults of Raft that are dangerous together, with their trigger and the sizes of the cluster.
-const THEMES: [(&[Kind], Event, &[u16]); 7] = [
+const THEMES: [(&[Kind], Event, &[u16]); 8] = [
     (
         &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
         Vote,
@@ -90,6 +90,7 @@ const THEMES: [(&[Kind], Event, &[u16]); 7] = [
         SnapshotTaken,
         RAFT_SIZES,
     ),
+    (&[TightDisk, Burst, Kill], SnapshotChunk, &[1, 3]),
     (
         &[
             Reset,
@@ -132,6 +133,11 @@ impl Mix {
                 }
                 triggers.extend([Vote, SnapshotTaken, SnapshotChunk, JointConfiguration]);
                 RAFT_SIZES
+            }
+            // Registers are never deleted, so their checkpoints outgrow a disk.
+            Protocol::Paxos if rng.u8(..8) == 0 => {
+                kinds = vec![TightDisk, Kill, LaggingThread];
+                &[3]
             }
             Protocol::Paxos => {
                 kinds.push(DamageDisk);

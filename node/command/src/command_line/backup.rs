@@ -114,8 +114,7 @@ fn write(backup: &Backup, name: &Path) -> Result<()> {
     }
     check_vacant(name)?;
     fs::rename(&unfinished.path, name)?;
-    // A backup that may not be durable must not block the next attempt.
-    Ok(small_file::sync_name(name).inspect_err(|_| drop(fs::remove_file(name)))?)
+    small_file::sync_name(name).context("the file is complete, but a power cut may remove it")
 }
 
 pub(super) fn read(file: &Path) -> Result<Backup> {

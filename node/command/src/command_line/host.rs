@@ -117,7 +117,7 @@ impl Host<'_> {
         let (me, node) = (self.me, assembled.map_err(|error| self.explain(error))?);
         last_cluster::keep(self.directory, self.cluster)?;
         let stop = CancellationToken::new();
-        tokio::spawn(stop_at_signal(stop.clone()));
+        tokio::spawn(stop_at_signal(stop.clone()).context("cannot handle SIGINT and SIGTERM")?);
         if self.stops_at_end_of_input {
             let (thread, stop) = (
                 thread::Builder::new().name("input".to_owned()),
@@ -225,23 +225,17 @@ async fn stop_at_removal(peers: Peers, me: ProcessId, stop: CancellationToken) {
     stop.cancel();
 }
 
-/// Waits for a signal.
-async fn stop_at_signal(stop: CancellationToken) {
-    let told = async {
-        let (mut interrupt, mut terminate) = (
-            signal(SignalKind::interrupt())?,
-            signal(SignalKind::terminate())?,
-        );
+/// Handles SIGINT and SIGTERM from now on, even before the result is polled.
+fn stop_at_signal(stop: CancellationToken) -> io::Result<impl Future<Output = ()>> {
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
+    Ok(async move {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
         }
-        Ok::<_, io::Error>(())
-    };
-    if let Err(error) = told.await {
-        tracing::error!(%error, "cannot handle SIGINT and SIGTERM");
-    }
-    stop.cancel();
+        stop.cancel();
+    })
 }
 
 /// Waits for the end of standard input. No thread of the runtime reads it: the runtime would wait for that thread, and a node that has failed
