@@ -10,6 +10,10 @@ use metrics::counter;
 
 use crate::environment::{Milestone, Tunable, elapsed, now, reach};
 
+/// Raises the unloaded latency for each late response in the smallest window. One request that was
+/// answered without a round trip would otherwise keep the window there.
+const CORRECTION: Duration = Duration::from_micros(100);
+
 /// The bounds of a [`Window`].
 #[derive(Debug)]
 pub(crate) struct Bounds {
@@ -44,7 +48,7 @@ pub(crate) struct Window {
     bounds: &'static Bounds,
     /// Twice the limit.
     halves: usize,
-    /// The lowest latency since a request last had the window to itself.
+    /// About the lowest latency since a request last had the window to itself.
     unloaded: Duration,
 }
 
@@ -89,6 +93,9 @@ impl Window {
         // Group commit alone can double the latency, and some requests take more rounds than others.
         if latency > 3 * self.unloaded + bounds.delay_max {
             self.halves -= 1;
+            if self.halves < 2 * bounds.least.get() {
+                self.unloaded += CORRECTION;
+            }
         } else if bounds.absorbs_bursts || !self.has_room(2 * (others + 1)) {
             self.halves += 1;
         }

@@ -172,6 +172,9 @@ impl<R: Rules> TwoPhaseCommit<R> {
 
     /// Whether a participant in doubt asks its peers too (cooperative termination, Bernstein,
     /// Hadzilacos, Goodman 1987, §7.4).
+    ///
+    /// All processes must have the same setting. Turn it off only while no participant is in doubt,
+    /// because the others then stop [keeping outcomes](Rules::keeps_for_peers) for that participant.
     #[must_use]
     pub fn cooperative(self, cooperative: bool) -> Self {
         Self {

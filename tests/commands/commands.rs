@@ -36,3 +36,4 @@ mod tight_disk;
 mod tls;
 mod transfer;
 mod upgrade;
+mod windows;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use quorate_node::environment::sleep;
-use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL};
+use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL, Session};
 use quorate_node::storage::{DiskSpace, free_bytes};
 use quorate_simulation::harness::{self, CLUSTER, Defects};
 use quorate_simulation::{Event, Outcome, Plan, Protocol, Violation};
@@ -18,38 +18,64 @@ use quorate_simulation::{Event, Outcome, Plan, Protocol, Violation};
 use crate::cluster::Cluster;
 use crate::programs::{Running, eventually, quorate};
 
+fn key(number: u8) -> Bytes {
+    vec![number].into()
+}
+
+fn value() -> Bytes {
+    vec![1; 20_000].into()
+}
+
+/// Starts a simulated node, and stores 1 MB in 50 keys. Each start reads `snapshot_bytes`.
+async fn start_and_fill(snapshot_bytes: Rc<Cell<u64>>) -> Session {
+    let cluster = harness::Cluster::start(Plan::new(0, Protocol::Paxos), 1, move |boot| {
+        let mut settings = MemberSettings::default();
+        settings.service.snapshot_bytes = snapshot_bytes.get();
+        Box::pin(async move {
+            let mut site = boot.site(PROTOCOL).await?;
+            site.settings = Default::default();
+            settings.disk = DiskSpace::watch(Path::new("data"), 1 << 17);
+            boot.run(key_value::assemble(site, settings).await?).await
+        })
+    });
+    let client = Client::new(CLUSTER, cluster.addresses.clone(), Duration::from_secs(10));
+    let mut session = Arc::new(client).session().await.unwrap();
+    for number in 0..50 {
+        session.put(key(number), value()).await.unwrap();
+    }
+    session
+}
+
+#[test]
+fn snapshots_that_follow_each_other_at_once_need_space_for_only_two_copies() {
+    let outcome = harness::simulate(0, Defects::default(), async {
+        let snapshot_bytes = Rc::new(Cell::new(300_000));
+        let mut session = start_and_fill(Rc::clone(&snapshot_bytes)).await;
+        let _filled = harness::leave_free(0, 1_700_000);
+        snapshot_bytes.set(1);
+        harness::kill(0);
+        for _ in 0..40 {
+            session.put(key(0), value()).await.unwrap();
+        }
+    });
+    assert_eq!(outcome.violations, [].into());
+    assert_eq!(outcome.events.get(&Event::BlobPostponed), None);
+    assert!(outcome.events[&Event::LogReplaced] > 10);
+}
+
 /// Stores 1 MB, leaves 0.5 MB free, and restarts the node with a snapshot due. Then reads, makes
 /// room, and writes.
 fn outgrow_simulated_disk(defects: Defects, deletes: bool) -> Outcome {
     harness::simulate(0, defects, async move {
         let snapshot_bytes = Rc::new(Cell::new(u64::MAX));
-        let setting = Rc::clone(&snapshot_bytes);
-        let cluster = harness::Cluster::start(Plan::new(0, Protocol::Paxos), 1, move |boot| {
-            let mut settings = MemberSettings::default();
-            settings.service.snapshot_bytes = setting.get();
-            Box::pin(async move {
-                let mut site = boot.site(PROTOCOL).await?;
-                site.settings = Default::default();
-                settings.disk = DiskSpace::watch(Path::new("data"), 1 << 17);
-                boot.run(key_value::assemble(site, settings).await?).await
-            })
-        });
-        let client = Client::new(CLUSTER, cluster.addresses.clone(), Duration::from_secs(10));
-        let client = Arc::new(client);
-        let mut session = client.session().await.unwrap();
-        let (key, value) = (|it: u8| Bytes::from(vec![it]), Bytes::from(vec![1; 20_000]));
-        for number in 0..50 {
-            session.put(key(number), value.clone()).await.unwrap();
-        }
+        let mut session = start_and_fill(Rc::clone(&snapshot_bytes)).await;
+        let client = Arc::clone(session.client());
         let filled = harness::leave_free(0, 500_000);
         snapshot_bytes.set(500_000);
         harness::kill(0);
         sleep(Duration::from_secs(2)).await;
-        assert_eq!(
-            client.get(key(0)).await.expect("a read"),
-            Some(value.clone())
-        );
-        let refusal = session.put(key(0), value.clone()).await.unwrap_err();
+        assert_eq!(client.get(key(0)).await.expect("a read"), Some(value()));
+        let refusal = session.put(key(0), value()).await.unwrap_err();
         assert!(refusal.why().contains("disk is nearly full"), "{refusal}");
         if deletes {
             for number in 1..50 {
@@ -59,7 +85,7 @@ fn outgrow_simulated_disk(defects: Defects, deletes: bool) -> Outcome {
             drop(filled);
         }
         sleep(Duration::from_secs(5)).await;
-        session.put(key(0), value).await.unwrap();
+        session.put(key(0), value()).await.unwrap();
     })
 }
 

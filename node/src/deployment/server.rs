@@ -11,15 +11,12 @@ use tokio_util::sync::CancellationToken;
 use super::service::Service;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop, stores};
 use crate::runtime::{self, Readiness, Site};
-use crate::storage::DiskSpace;
 use crate::tls::{Files, Mode, Tls};
 use crate::transport::{self, bind};
 
 /// The size of the log at which a checkpoint replaces it. Records may be only a few bytes long, and
 /// the time to recover depends on their number.
 const LOG_BYTES_MAX: usize = 1 << 20;
-/// The free bytes that a checkpoint leaves for the log.
-const RESERVE: u64 = 16 << 20;
 
 /// A running node. Dropping it stops the node, and waits until its store is closed.
 #[derive(Debug)]
@@ -64,10 +61,7 @@ impl Server {
         site.disks = disks;
         site.tls = tls;
         site.settings.log_bytes_max = LOG_BYTES_MAX;
-        let service = Service::new(
-            Deployment::clone(deployment),
-            DiskSpace::unwatched(&data, RESERVE),
-        );
+        let service = Service::new(Deployment::clone(deployment));
         let assembly = event_loop.block_on(site.assemble(deployment.protocol.clone(), service));
         let assembly = assembly.map_err(|error| match error {
             runtime::Error::Storage(error) => match Arc::try_unwrap(error) {

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use super::Deployment;
 use crate::environment::{elapsed, now};
 use crate::runtime;
-use crate::storage::DiskSpace;
 use crate::tls::ClientRole;
 use crate::transport::{Caller, Outbox, Request};
 
@@ -30,7 +29,6 @@ struct Call<R> {
 
 pub(super) struct Service<P: Protocol> {
     deployment: Deployment<P>,
-    disk: DiskSpace,
     /// The requests that are not yet submitted, oldest first.
     queued: VecDeque<Call<P::Request>>,
     /// The submitted requests without a response, oldest first.
@@ -38,10 +36,9 @@ pub(super) struct Service<P: Protocol> {
 }
 
 impl<P: Protocol> Service<P> {
-    pub(super) fn new(deployment: Deployment<P>, disk: DiskSpace) -> Self {
+    pub(super) fn new(deployment: Deployment<P>) -> Self {
         Self {
             deployment,
-            disk,
             queued: VecDeque::new(),
             pending: VecDeque::new(),
         }
@@ -91,10 +88,6 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     }
 
     fn turned(&mut self, _: &P::State) {}
-
-    fn disk_space(&self) -> DiskSpace {
-        self.disk.clone()
-    }
 
     fn leave(&mut self, _: &P::State) -> bool {
         true

@@ -62,9 +62,14 @@ impl<P: Protocol> DiskLog<P> {
                 blob,
                 log_bytes,
             });
-            if let Some(earlier) = earlier.filter(|earlier| earlier.blob != blob) {
-                self.blobs.cancel(earlier.blob);
-            }
+            self.cancel_prepared(earlier.filter(|earlier| earlier.blob != blob));
+        }
+    }
+
+    /// Frees the space of a record that the process will not write.
+    fn cancel_prepared(&mut self, prepared: Option<Prepared<RecordOf<P>>>) {
+        if let Some(prepared) = prepared.filter(|it| !self.referred.contains(&it.blob)) {
+            self.blobs.cancel(prepared.blob);
         }
     }
 
@@ -111,7 +116,8 @@ impl<P: Protocol> Log<P> for DiskLog<P> {
 
     fn replace(&mut self, process: ProcessId, durable: &P::Durable) -> Result<(), storage::Error> {
         self.cancel_checkpoint();
-        self.prepared = None;
+        let prepared = self.prepared.take();
+        self.cancel_prepared(prepared);
         self.referred.clear();
         self.batch.replace_by::<P>(process, durable, |record| {
             let blob = P::Durable::sums_up(record).then(|| self.blobs.write(record, false));

@@ -69,8 +69,9 @@ pub trait Service<P: Protocol>: Send + 'static {
 
     /// A large record that sums up the log, and that the process is to write soon, with the contents of the disk behind it; or nothing. The node writes it
     /// in advance, while it goes on with other records, and then calls [`Service::prepared`]. It must not matter whether the records that the process
-    /// writes meanwhile come before this one or behind it. Asked after each turn. A further record
-    /// cancels one that the process has not written yet.
+    /// writes meanwhile come before this one or behind it. Asked after each turn,
+    /// unless an earlier one is replacing the log. A further record cancels one that the process has
+    /// not written yet.
     fn prepare(&mut self, _state: &P::State) -> Option<(RecordOf<P>, P::Durable)> {
         None
     }
@@ -85,7 +86,7 @@ pub trait Service<P: Protocol>: Send + 'static {
     }
 
     /// The node's disk. The node postpones snapshots and checkpoints for which it lacks the space.
-    /// The default sets no limit. Asked once, at the start.
+    /// The default has a reserve of 16 MiB. Asked once, at the start.
     fn disk_space(&self) -> DiskSpace {
         DiskSpace::default()
     }

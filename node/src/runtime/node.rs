@@ -247,7 +247,7 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
         process.delay_timers(elapsed(now));
         let (to_written, written) = mpsc::unbounded_channel();
         let (to_blobs, to_space) = (to_written.clone(), to_written.clone());
-        let space = surroundings.service.disk_space();
+        let space = surroundings.service.disk_space().or_of(&self.store);
         let blobs = Blobs::within(space.clone(), &self.store, blobs, move |blob, result| {
             // If the node has ended, nobody needs to know.
             let _ = to_blobs.send(result.map(|bytes| Finished::Blob { blob, bytes }));
@@ -527,7 +527,11 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             self.shrinks = false;
             self.log.blobs.shrink();
         }
-        if let Some((record, durable)) = service.prepare(self.process.state()) {
+        // The old data is deleted first, so that the disk never needs space for three copies.
+        let may_be_replacing =
+            self.replaced_by.is_some() || self.log.prepared.is_some() && self.process.has_more();
+        if !may_be_replacing && let Some((record, durable)) = service.prepare(self.process.state())
+        {
             // The records so far come before the reserved places.
             self.give()?;
             self.log

@@ -72,6 +72,11 @@ impl Integrity {
         Ok(())
     }
 
+    /// The directory of the store, if it has one.
+    pub(super) fn directory(&self) -> Option<&Path> {
+        self.files.first()?.path.parent()
+    }
+
     /// Records damage, so that the store stops writing. The result converts to [`Error::Damaged`].
     pub(super) fn report(&self, damage: String) -> io::Error {
         let first = self.damage.get_or_init(|| damage);

@@ -11,11 +11,13 @@ use std::time::Duration;
 
 use metrics::gauge;
 
-use super::{FILE_NAME, LOG_FILE_NAME};
+use super::{FILE_NAME, LOG_FILE_NAME, Store};
 use crate::environment::{file_system, sleep, spawn};
 
 /// The time between two looks at the disk.
 const INTERVAL: Duration = Duration::from_millis(500);
+/// The reserve of a service that does not watch its disk, in bytes.
+const DEFAULT_RESERVE: u64 = 16 << 20;
 
 /// Whether a node's disk is nearly full. By default, nobody watches it, and it never is.
 #[derive(Clone, Debug, Default)]
@@ -38,13 +40,20 @@ impl DiskSpace {
     /// Watches the disk of this directory. It is nearly full while it has fewer free bytes than
     /// `reserve`, or too few for a snapshot or a checkpoint. Must be called within a tokio runtime.
     pub fn watch(directory: &Path, reserve: u64) -> Self {
-        let space = Self::unwatched(directory, reserve);
+        let space = Self::new(directory, reserve);
         spawn(watch(directory.to_owned(), Arc::downgrade(&space.reading)));
         space
     }
 
-    /// A disk that limits only background writes.
-    pub(crate) fn unwatched(directory: &Path, reserve: u64) -> Self {
+    /// This disk if it is watched, and otherwise that of the store, which limits only background writes.
+    pub(crate) fn or_of(self, store: &Store) -> Self {
+        match (&self.reading.directory, store.integrity.directory()) {
+            (None, Some(directory)) => Self::new(directory, DEFAULT_RESERVE),
+            _ => self,
+        }
+    }
+
+    fn new(directory: &Path, reserve: u64) -> Self {
         let reading = Arc::new(Reading {
             directory: Some(directory.to_owned()),
             reserve,

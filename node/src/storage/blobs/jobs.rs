@@ -49,18 +49,12 @@ impl<R: Data> Jobs<R> {
     fn perform(&mut self, job: Job<R>) {
         match job {
             Job::Write(blob, source) => self.write_or_postpone(blob, source),
-            Job::Resume if self.space.can_resume() => {
-                for (blob, source, _) in std::mem::take(&mut self.postponed) {
-                    self.write_or_postpone(blob, source);
-                }
-            }
+            Job::Resume if self.space.can_resume() => self.retry(),
             Job::Resume => {}
             Job::Delete(blobs) => {
-                let engine = shared(&self.engine);
-                note(table::delete_replaced(&engine, &self.pace));
-                for blob in blobs {
-                    note(table::delete(&engine.database, blob, &self.pace));
-                }
+                self.delete(blobs);
+                // The tables have unused pages now, although the disk has no more free space.
+                self.retry();
             }
             Job::Shrink => note(headroom::shrink(&self.engine, &self.space)),
         }
@@ -68,6 +62,20 @@ impl<R: Data> Jobs<R> {
         (self.postponed.extract_if(.., is_cancelled)).for_each(drop_in_background);
         let needed = self.postponed.iter().map(|(.., needed)| *needed).max();
         self.space.wait_for(needed);
+    }
+
+    fn delete(&self, blobs: Vec<BlobId>) {
+        let engine = shared(&self.engine);
+        note(table::delete_replaced(&engine, &self.pace));
+        for blob in blobs {
+            note(table::delete(&engine.database, blob, &self.pace));
+        }
+    }
+
+    fn retry(&mut self) {
+        for (blob, source, _) in std::mem::take(&mut self.postponed) {
+            self.write_or_postpone(blob, source);
+        }
     }
 
     fn write_or_postpone(&mut self, blob: Blob<R>, source: Source<R>) {
@@ -80,7 +88,7 @@ impl<R: Data> Jobs<R> {
         };
         // After a panic, the node would wait for the blob forever, while its log grows.
         match catch_unwind(AssertUnwindSafe(write)).unwrap_or(Err(Error::Panicked)) {
-            _ if blob.check_wanted().is_err() => {}
+            _ if blob.check_wanted().is_err() => drop_in_background((blob, source)),
             Err(Error::NoRoom { room, .. }) => {
                 reach(Milestone::BlobPostponed);
                 self.postponed.push((blob, source, room));

@@ -1,0 +1,64 @@
+//! The number of requests that a service starts at once follows their latency, on a simulated clock.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use quorate::protocol::{ProcessId, Protocol};
+use quorate::registers::Registers;
+use quorate::replication::{Output, Response};
+use quorate_node::environment::sleep;
+use quorate_node::registers::{self, Operation};
+use quorate_node::runtime::Service;
+use quorate_node::transport::{Outbox, Request, TransportSettings};
+use quorate_simulation::harness::{self, Defects};
+
+const TICK: Duration = Duration::from_millis(10);
+
+/// Keeps 1,000 writes pending for 10 s, in a protocol that answers at most `capacity` of them in a
+/// tick, each after at least `latency` ticks. The very first is answered at once. Passes the number
+/// of started writes in each tick of the last 2 s to `check`.
+fn overload(capacity: usize, latency: u32, check: fn(usize) -> bool) {
+    type Paxos = Registers<String, Bytes>;
+    let outcome = harness::simulate(0, Defects::default(), async move {
+        let state = Paxos::new(3).unwrap().initial(ProcessId(0));
+        let mut service: Box<dyn Service<Paxos, Request = _>> =
+            Box::new(registers::Service::new(Default::default()));
+        let connection = Arc::new(Outbox::new(&TransportSettings::default()));
+        let mut started = VecDeque::new();
+        for tick in 0..1000 {
+            for _ in Arc::strong_count(&connection)..=1000 {
+                let (name, value) = Default::default();
+                let query = Operation::Write { name, value };
+                service.ask(&state, &connection, Request { number: 0, query });
+            }
+            for request in service.submit(&state) {
+                let is_first = tick == 0 && started.is_empty();
+                started.push_back((request.ticket, if is_first { 0 } else { tick + latency }));
+            }
+            assert!(
+                tick < 800 || check(started.len()),
+                "{} started",
+                started.len()
+            );
+            let due = started.iter().take_while(|(_, due)| *due <= tick).count();
+            for (ticket, _) in started.drain(..due.min(capacity)) {
+                let response = Response::Value(None);
+                service.tell(Output { ticket, response });
+            }
+            sleep(TICK).await;
+        }
+    });
+    assert_eq!(outcome.violations, [].into());
+}
+
+#[test]
+fn a_slow_machine_starts_no_more_writes_than_it_answers_before_their_resend_timeout() {
+    overload(10, 1, |started| (20..200).contains(&started));
+}
+
+#[test]
+fn distant_peers_do_not_limit_the_writes_that_start_even_after_one_fast_response() {
+    overload(usize::MAX, 20, |started| started == 1000);
+}
