@@ -51,7 +51,7 @@ fn snapshots_that_follow_each_other_at_once_need_space_for_only_two_copies() {
     let outcome = harness::simulate(0, Defects::default(), async {
         let snapshot_bytes = Rc::new(Cell::new(300_000));
         let mut session = start_and_fill(Rc::clone(&snapshot_bytes)).await;
-        let _filled = harness::leave_free(0, 1_700_000);
+        let _filled = harness::leave_free(0, 2_800_000);
         snapshot_bytes.set(1);
         harness::kill(0);
         for _ in 0..40 {

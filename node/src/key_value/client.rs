@@ -408,6 +408,7 @@ impl Session {
     /// If it is not done, or nobody has said in time whether it is.
     pub async fn execute(&mut self, command: Command) -> Result<Reply, CallError> {
         let deadline = self.client.deadline();
+        let (mut backoff, mut is_reopened) = (Backoff::until(deadline), false);
         loop {
             self.sequence += 1;
             let operation = Operation::Execute {
@@ -423,6 +424,10 @@ impl Session {
                 Ok(other) => return Err(CallError::senseless(&other)),
                 // It was not used for long. What was not done before is done in a new one.
                 Err(failed) if failed.has_ended && !failed.is_unknown && has_time(deadline) => {
+                    // Too many clients evict each other's new sessions before they are used.
+                    if std::mem::replace(&mut is_reopened, true) {
+                        backoff.pause(true).await;
+                    }
                     *self = self.client.session_by(deadline).await?;
                     // What cannot be answered in time is not asked: its outcome would be unknown.
                     if !has_time(deadline) {

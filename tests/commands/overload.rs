@@ -1,4 +1,4 @@
-//! The number of requests that a service starts at once follows their latency, on a simulated clock.
+//! Services and clients under overload, on a simulated clock.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -9,10 +9,12 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate::registers::Registers;
 use quorate::replication::{Output, Response};
 use quorate_node::environment::sleep;
+use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL};
 use quorate_node::registers::{self, Operation};
 use quorate_node::runtime::Service;
 use quorate_node::transport::{Outbox, Request, TransportSettings};
-use quorate_simulation::harness::{self, Defects};
+use quorate_simulation::Plan;
+use quorate_simulation::harness::{self, CLUSTER, Defects};
 
 const TICK: Duration = Duration::from_millis(10);
 
@@ -61,4 +63,32 @@ fn a_slow_machine_starts_no_more_writes_than_it_answers_before_their_resend_time
 #[test]
 fn distant_peers_do_not_limit_the_writes_that_start_even_after_one_fast_response() {
     overload(usize::MAX, 20, |started| started == 1000);
+}
+
+#[test]
+fn more_clients_than_sessions_all_write_without_evicting_each_other_forever() {
+    let outcome = harness::simulate(0, Defects::default(), async {
+        let plan = Plan::new(0, quorate_simulation::Protocol::Paxos);
+        let cluster = harness::Cluster::start(plan, 1, |boot| {
+            Box::pin(async move {
+                let (mut site, mut settings) =
+                    (boot.site(PROTOCOL).await?, MemberSettings::default());
+                (site.settings, settings.limits.sessions_max) = (Default::default(), 3);
+                boot.run(key_value::assemble(site, settings).await?).await
+            })
+        });
+        let client = Client::new(CLUSTER, cluster.addresses.clone(), Duration::from_secs(20));
+        let client = Arc::new(client);
+        let mut sessions = Vec::new();
+        for _ in 0..30 {
+            sessions.push(client.session().await.unwrap());
+        }
+        let puts = sessions
+            .iter_mut()
+            .map(|it| it.put("key".into(), "value".into()));
+        futures_util::future::try_join_all(puts).await.unwrap();
+        let entries = client.status(ProcessId(0)).await.unwrap().commit;
+        assert!(entries < 30 * 20, "{entries} entries");
+    });
+    assert_eq!(outcome.violations, [].into());
 }
