@@ -80,7 +80,7 @@ fn more_clients_than_sessions_all_write_without_evicting_each_other_forever() {
         let client = Client::new(CLUSTER, cluster.addresses.clone(), Duration::from_secs(20));
         let client = Arc::new(client);
         let mut sessions = Vec::new();
-        for _ in 0..30 {
+        for _ in 0..100 {
             sessions.push(client.session().await.unwrap());
         }
         let puts = sessions
@@ -88,7 +88,7 @@ fn more_clients_than_sessions_all_write_without_evicting_each_other_forever() {
             .map(|it| it.put("key".into(), "value".into()));
         futures_util::future::try_join_all(puts).await.unwrap();
         let entries = client.status(ProcessId(0)).await.unwrap().commit;
-        assert!(entries < 30 * 20, "{entries} entries");
+        assert!(entries < 100 * 20, "{entries} entries");
     });
     assert_eq!(outcome.violations, [].into());
 }
