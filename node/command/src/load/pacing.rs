@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::try_join_all;
 use hdrhistogram::Histogram;
 use tokio::sync::Mutex;
+use tokio::task::unconstrained;
 
 use crate::precise_sleep;
 
@@ -60,7 +61,9 @@ impl Pacing {
             }
             Ok::<_, E>(())
         });
-        try_join_all(clients).await?;
+        // Tokio would make this one task yield after 128 operations. Of thousands of clients, most
+        // would then wait for seconds with their responses at hand.
+        unconstrained(try_join_all(clients)).await?;
         Ok((latencies.into_inner(), schedule.begin.elapsed().max(time)))
     }
 }
