@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use quorate::protocol::{ProcessId, Protocol};
-use quorate::registers::Registers;
+use quorate::registers::{Register, Registers, Timer};
 use quorate::replication::{Output, Response};
 use quorate_node::environment::sleep;
 use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL};
@@ -63,6 +63,24 @@ fn a_slow_machine_starts_no_more_writes_than_it_answers_before_their_resend_time
 #[test]
 fn distant_peers_do_not_limit_the_writes_that_start_even_after_one_fast_response() {
     overload(usize::MAX, 20, |started| started == 1000);
+}
+
+#[test]
+fn paxos_resends_later_while_its_decrees_are_slow() {
+    type Paxos = Registers<String, Bytes>;
+    let outcome = harness::simulate(0, Defects::default(), async {
+        let mut service = registers::Service::new(Default::default());
+        let service: &mut dyn Service<Paxos, Request = _> = &mut service;
+        let chosen = [(String::new(), Register::Chosen(Bytes::new()))].into();
+        let timer = Timer::Read(String::new());
+        for (took, expected) in [(10, 200), (300, 900), (5000, 2000), (10, 200)] {
+            service.duration(&timer);
+            sleep(Duration::from_millis(took)).await;
+            service.turned(&chosen);
+            assert_eq!(service.duration(&timer).as_millis(), expected);
+        }
+    });
+    assert_eq!(outcome.violations, [].into());
 }
 
 #[test]

@@ -35,7 +35,7 @@ const RESTART_DELAY: Duration = Duration::from_millis(300);
 pub enum Exit {
     /// The node is no longer a member.
     Removed,
-    /// The node cannot listen or join at present.
+    /// The node cannot listen, join or preallocate at present.
     Retry(String),
     /// The store is missing or damaged.
     DataLoss(String),
@@ -54,6 +54,9 @@ impl From<runtime::Error> for Exit {
         match &error {
             runtime::Error::Storage(it) if matches!(**it, storage::Error::Panicked) => {
                 Self::Panicked
+            }
+            runtime::Error::Storage(it) if matches!(**it, storage::Error::NoRoom { .. }) => {
+                Self::Retry(it.to_string())
             }
             runtime::Error::Storage(it) if it.is_data_loss() => Self::DataLoss(it.to_string()),
             runtime::Error::Storage(it) => Self::Disk(it.to_string()),

@@ -53,6 +53,8 @@ pub(crate) async fn check_throughput<C: 'static>(
         return;
     }
     count(Event::ThroughputChecked);
+    // One long value that is still under way would occupy the slow links for seconds.
+    sleep(Duration::from_secs(3)).await;
     tracing::warn!("the links between the nodes are slow, and clients overload them");
     let links = cluster
         .all()

@@ -1,6 +1,7 @@
 //! What a node of [`Registers`](quorate::registers::Registers) offers to clients, and the client.
 
 mod client;
+mod resend;
 mod service;
 
 pub use client::Client;

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use metrics::{Gauge, gauge};
 use serde::{Deserialize, Serialize};
 
+use super::resend::ResendTimeout;
 use crate::pending::PendingRequests;
 use crate::runtime;
 use crate::storage::{self, DiskSpace, Version1Log};
@@ -77,7 +78,8 @@ pub struct Status {
 pub struct RegisterSettings {
     /// Until a proposer that was rejected tries again: at least so long, and at most twice.
     pub campaign: Duration,
-    /// Until it says again, or asks again, what may have been lost.
+    /// Until it says again, or asks again, what may have been lost. Up to ten times as long while
+    /// decrees are slow.
     pub resend: Duration,
 }
 
@@ -94,6 +96,7 @@ impl Default for RegisterSettings {
 #[derive(Debug)]
 pub struct Service {
     settings: RegisterSettings,
+    resend: ResendTimeout,
     pending: PendingRequests<(Name, replication::Operation<Bytes>)>,
     /// The number of registers that the node has heard of.
     registers: Gauge,
@@ -103,6 +106,7 @@ impl Service {
     /// Nobody has asked anything yet.
     pub fn new(settings: RegisterSettings) -> Self {
         Self {
+            resend: ResendTimeout::new(settings.resend),
             settings,
             pending: PendingRequests::new(),
             registers: gauge!("quorate_registers"),
@@ -211,6 +215,7 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
     fn turned(&mut self, state: &State<Name, Bytes>) {
         self.registers.set(state.len() as f64);
         self.pending.count();
+        self.resend.update(state);
     }
 
     fn duration(&mut self, timer: &Timer<Name>) -> Duration {
@@ -220,7 +225,7 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
                 timer: paxos::Timer::Campaign,
                 ..
             } => self.settings.campaign.mul_f64(1.0 + fastrand::f64()),
-            Timer::Decree { .. } | Timer::Read(_) => self.settings.resend,
+            Timer::Decree { key, .. } | Timer::Read(key) => self.resend.start(key),
         };
         // Large values take longer, and each attempt sends them between all nodes again: as long again for each mebibyte.
         duration.saturating_mul(1 + (self.pending.bytes() >> 20) as u32)

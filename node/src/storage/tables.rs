@@ -43,7 +43,7 @@ pub(super) const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinit
 /// By process: the number of the first record of its log, if earlier ones may still be there.
 pub(super) const BEGINS: TableDefinition<u16, u64> = TableDefinition::new("begins");
 /// The bytes in each piece of a record except the last. With its header, a piece fills a page.
-pub(super) const PIECE: Tunable = Tunable::new("bytes in a piece", 1 << 10, (1 << 15) - (1 << 6));
+pub(super) const PIECE: Tunable = Tunable::new("bytes in a piece", 1000, (1 << 15) - (1 << 6));
 
 /// Filler that makes the file of a new store grow. It is deleted before the store has any record.
 const ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("room");

@@ -36,7 +36,7 @@ pub struct Defects {
     pub skips_rewrites: bool,
     /// The thread that writes snapshots and checkpoints always sees plenty of free space.
     pub hides_full_disks: bool,
-    /// Nodes accept and start 65,536 requests at once, whatever their latency.
+    /// Nodes accept and start 65,536 requests at once and resend after a fixed time, whatever their latency.
     pub lacks_windows: bool,
 }
 

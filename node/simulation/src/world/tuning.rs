@@ -37,10 +37,12 @@ pub(super) fn value(tunable: Tunable) -> usize {
         default,
         ..
     } = tunable;
-    if defects().lacks_windows
-        && (name.ends_with("started requests") || name.ends_with("accepted requests"))
-    {
-        return 1 << 16;
+    if defects().lacks_windows {
+        match name.split_once(' ') {
+            Some((_, "started requests" | "accepted requests")) => return 1 << 16,
+            Some((_, "of the resend timeout")) => return 1,
+            _ => {}
+        }
     }
     TUNING.with_borrow_mut(|tuning| {
         *tuning.values.entry(name).or_insert_with(|| {

@@ -82,19 +82,29 @@ pub(super) fn admit<'a>(
 }
 
 /// Returns unused space to the file system. The log file keeps its space unless its records fit
-/// into the tables, whose pages may be half empty.
+/// into the tables.
 pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), Error> {
     let (begin, engine) = (now(), &mut *exclusive(engine));
     let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);
-    match (Allowance::request(engine, space, 2 * used), &mut engine.log) {
-        (Ok(_), Some(log)) => log.empty(&engine.database)?,
-        (Ok(_) | Err(Error::NoRoom { .. }), _) => {}
-        (Err(error), _) => return Err(error),
+    if let (true, Some(log)) = (records_fit(engine, space, used)?, &mut engine.log) {
+        log.empty(&engine.database)?;
     }
     engine.database.compact()?;
     reach(Milestone::FileShrunk);
     tracing::info!(took = ?elapsed(begin), "returned free space to the file system");
     Ok(())
+}
+
+/// Whether records of this size may move from the log file to the tables, whose pages may be half
+/// empty. A few always may, because that frees the log's space.
+pub(super) fn records_fit(engine: &Engine, space: &DiskSpace, bytes: u64) -> Result<bool, Error> {
+    if bytes < OVERHEAD / 8 {
+        return Ok(true);
+    }
+    match Allowance::request(engine, space, 2 * bytes) {
+        Err(Error::NoRoom { .. }) => Ok(false),
+        granted => granted.map(|_| true),
+    }
 }
 
 /// The bytes that the tables occupy on the disk, and can use again. This reads all their pages.

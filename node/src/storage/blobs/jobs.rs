@@ -66,7 +66,7 @@ impl<R: Data> Jobs<R> {
 
     fn delete(&self, blobs: Vec<BlobId>) {
         let engine = shared(&self.engine);
-        note(table::delete_replaced(&engine, &self.pace));
+        note(table::delete_replaced(&engine, &self.space, &self.pace));
         for blob in blobs {
             note(table::delete(&engine.database, blob, &self.pace));
         }

@@ -12,12 +12,12 @@ use redb::{
 };
 use serde::Serialize;
 
-use super::headroom::Allowance;
+use super::headroom::{Allowance, records_fit};
 use super::{Blob, BlobId};
 use crate::environment::{Tunable, block_for, elapsed, now};
 use crate::storage::engine::Engine;
 use crate::storage::tables::{self, BEGINS, PIECE, RECORDS};
-use crate::storage::{Error, record};
+use crate::storage::{DiskSpace, Error, record};
 
 /// By blob, and by the number of the piece.
 pub(super) const BLOBS: TableDefinition<(u64, u32), &[u8]> = TableDefinition::new("blobs");
@@ -134,7 +134,7 @@ impl<R> Parts<'_, R> {
 impl<R> io::Write for Parts<'_, R> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let part = PART.get() * PIECE.get();
-        let bytes = &bytes[..bytes.len().min(part)];
+        let bytes = &bytes[..bytes.len().min(part - self.bytes.len())];
         self.bytes.extend_from_slice(bytes);
         if self.bytes.len() >= part
             && let Err(error) = self.commit_part()
@@ -193,10 +193,14 @@ fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
 }
 
 /// Deletes the records that were replaced, a part at a time, like [`delete`].
-pub(super) fn delete_replaced(engine: &Engine, pace: &Pace) -> Result<(), Error> {
+pub(super) fn delete_replaced(
+    engine: &Engine,
+    space: &DiskSpace,
+    pace: &Pace,
+) -> Result<(), Error> {
     let database = &engine.database;
     if let Some(log) = &engine.log {
-        log.recycle(database)?;
+        log.recycle(database, |bytes| records_fit(engine, space, bytes))?;
     }
     let begins = tables::begins(&database.begin_read()?)?;
     for (process, begin) in begins {
@@ -208,7 +212,11 @@ pub(super) fn delete_replaced(engine: &Engine, pace: &Pace) -> Result<(), Error>
 
 /// Deletes the records that were replaced, without pauses.
 pub(in crate::storage) fn delete_replaced_now(engine: &Engine) -> Result<(), Error> {
-    delete_replaced(engine, &Pace(Arc::new(AtomicBool::new(false))))
+    delete_replaced(
+        engine,
+        &DiskSpace::default(),
+        &Pace(Arc::new(AtomicBool::new(false))),
+    )
 }
 
 /// The bytes of a blob.

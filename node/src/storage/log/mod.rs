@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use super::entry::Entry;
 use super::integrity::Integrity;
 use super::tables::{self, LOG_KEY};
-use super::{Disk, Error, LOG_FILE_NAME, UNSYNCED_MAX};
+use super::{Disk, Error, LOG_FILE_NAME, UNSYNCED_MAX, record};
 use crate::environment::{Tunable, secret};
 use crate::locks::lock;
 pub(super) use frame::FRAME_MIN;
@@ -262,13 +262,21 @@ impl Log {
     }
 
     /// Recycles the frames before the first live record of the process whose log was replaced last.
-    /// Live records of other processes move from those frames to the tables.
-    pub(super) fn recycle(&self, database: &Database) -> Result<(), Error> {
+    /// Live records of other processes move from those frames to the tables, as do the records in
+    /// reserved places. Nothing happens unless `fits` accepts their size in bytes.
+    pub(super) fn recycle(
+        &self,
+        database: &Database,
+        fits: impl FnOnce(u64) -> Result<bool, Error>,
+    ) -> Result<(), Error> {
         let view = self.view();
         let Some(replaced) = view.state.summary.replaced else {
             return Ok(());
         };
         let (start, entries) = view.live_entries(Some(replaced))?;
+        if !fits(record::size(&entries)? as u64)? {
+            return Ok(());
+        }
         self.change(database, |transaction, segments| {
             segments.recycle(start);
             tables::apply(transaction, &entries)

@@ -1,0 +1,58 @@
+//! The resend timeout, which follows the time that decrees take.
+//!
+//! Every node proposes, so one node's window cannot bound the load on its peers. A fixed timeout
+//! would then resend messages that are merely queued, and lengthen the queues.
+
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use quorate::registers::{Register, State};
+
+use super::service::Name;
+use crate::environment::{Tunable, elapsed, now};
+
+/// The longest timeout, as a multiple of the shortest.
+const FACTOR_MAX: Tunable = Tunable::new("growth of the resend timeout", 1, 10);
+
+#[derive(Debug)]
+pub(super) struct ResendTimeout {
+    least: Duration,
+    /// The decree that is being timed, and since when.
+    timed: Option<(Name, Instant)>,
+    /// The duration of the latest decree that was timed to its end.
+    latest: Duration,
+}
+
+impl ResendTimeout {
+    pub(super) fn new(least: Duration) -> Self {
+        Self {
+            least,
+            timed: None,
+            latest: Duration::ZERO,
+        }
+    }
+
+    /// The duration of a timer that is set now for this register.
+    pub(super) fn start(&mut self, name: &Name) -> Duration {
+        self.timed.get_or_insert_with(|| (name.clone(), now()));
+        (3 * self.latest).clamp(self.least, self.longest())
+    }
+
+    /// Called after each iteration of the event loop.
+    pub(super) fn update(&mut self, state: &State<Name, Bytes>) {
+        let Some((name, since)) = &self.timed else {
+            return;
+        };
+        match (state.get(name), elapsed(*since)) {
+            (Some(Register::Open(_)), took) if took < self.longest() => return,
+            // The decree lacks a quorum or a proposer, which says nothing about the load.
+            (Some(Register::Open(_)), _) => {}
+            (Some(Register::Chosen(_)) | None, took) => self.latest = took,
+        }
+        self.timed = None;
+    }
+
+    fn longest(&self) -> Duration {
+        self.least.saturating_mul(FACTOR_MAX.get() as u32)
+    }
+}
