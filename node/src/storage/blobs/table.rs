@@ -40,6 +40,15 @@ pub(super) fn unsynced_bytes_max() -> u64 {
     (UNSYNCED_MAX.get() * PART.get() * PIECE.get()) as u64
 }
 
+/// Counts a part, and returns whether it is synced.
+fn next_durability(unsynced: &mut usize) -> Durability {
+    *unsynced = (*unsynced + 1) % UNSYNCED_MAX.get();
+    match unsynced {
+        0 => Durability::Immediate,
+        _ => Durability::None,
+    }
+}
+
 /// Leaves the disk to others half of the time, while there are any.
 #[derive(Clone, Debug)]
 pub(super) struct Pace(pub(super) Arc<AtomicBool>);
@@ -117,11 +126,7 @@ impl<R> Parts<'_, R> {
 
     fn commit_part(&mut self) -> Result<(), Error> {
         self.blob.check_wanted()?;
-        self.unsynced = (self.unsynced + 1) % UNSYNCED_MAX.get();
-        let durability = match self.unsynced {
-            0 => Durability::Immediate,
-            _ => Durability::None,
-        };
+        let durability = next_durability(&mut self.unsynced);
         let begin = now();
         self.commit(self.bytes.len() / PIECE.get() * PIECE.get(), durability)?;
         if self.blob.in_background && self.next as usize > UNPACED.get() {
@@ -163,10 +168,12 @@ fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
     range: Range<K>,
     pace: &Pace,
 ) -> Result<(), Error> {
+    let mut unsynced = 0;
     loop {
         let begin = now();
         let mut transaction = database.begin_write()?;
-        let is_set = transaction.set_durability(Durability::None);
+        // redb reuses the pages that a deletion frees only after a sync, and grows until then.
+        let is_set = transaction.set_durability(next_durability(&mut unsynced));
         is_set.expect("there are no savepoints, and no other processes");
         let keys = {
             let mut table = transaction.open_table(table)?;
