@@ -53,7 +53,6 @@ pub fn trials() -> impl Iterator<Item = Trial> {
         (SKIPS_REWRITES, Raft),
         (SKIPS_REWRITES, Paxos),
         (SKIPS_REWRITES, TwoPhaseCommit),
-        (IGNORES_SPACE, Raft),
         (IGNORES_SPACE, Paxos),
         (LACKS_WINDOWS, Paxos),
         (LACKS_WINDOWS, TwoPhaseCommit),
