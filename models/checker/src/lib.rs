@@ -3,6 +3,7 @@
 //! | to | use |
 //! | --- | --- |
 //! | check an `ActorModel` | [`actors`] |
+//! | check its [`Liveness`] once faults end | [`ModelCheck::partial_synchrony`] |
 //! | give any model a command line and the Explorer | [`main`] |
 //! | check a model in a test | [`assert_properties`] |
 //! | add a [`Property`] or a [`Fairness`] assumption, symmetry or limits | [`ModelCheck`] |
@@ -114,7 +115,7 @@ pub use properties::{
     OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
 };
 pub use reports::{presentation, report, shown, svg, tours, words};
-pub use search::actors::CheckableActor;
+pub use search::actors::{CheckableActor, Liveness, PartialSynchrony, Phased, PhasedAction, Running};
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use search::explore::{explore_with, panic_message};
 pub use search::model_stepper::explore;
@@ -124,7 +125,7 @@ pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
 #[doc(hidden)]
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
 #[doc(hidden)]
-pub use {reports::facts, search::memory_limit::MemoryLimit};
+pub use {reports::facts, search::memory_limit::MemoryLimit, search::subsumption};
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {

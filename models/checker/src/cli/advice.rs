@@ -42,6 +42,10 @@ impl Undecided<'_> {
             false => format!(" of {} {}", report.model, report.instance),
         };
         if report.is_complete() {
+            // The reasons of the verdicts cover a model whose bounds are not flags.
+            if !(report.parameters.as_object().into_iter().flatten()).any(|it| it.1.is_number()) {
+                return;
+            }
             return paragraph(&format!(
                 "The search{name} finished, but a bound of the model leaves a property open. \
                  A higher bound may decide it: `{} check {} --help` lists the bounds.",

@@ -57,6 +57,8 @@ pub use layout::{Table, paragraph, print};
 pub use line::{AddedCommand, CommandLine, Format};
 pub(crate) use output::failure;
 pub use output::tables;
+#[doc(hidden)]
+pub use {output::search_line, progress::Watch};
 use plan::Plan;
 use session::Session;
 

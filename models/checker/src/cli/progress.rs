@@ -28,6 +28,7 @@ pub fn log(line: &str) {
 }
 
 /// Watches one search, on standard error.
+#[derive(Debug)]
 pub struct Watch {
     what: String,
     bar: Option<ProgressBar>,

@@ -266,6 +266,9 @@ impl Server {
         let page = exhibition.stateright(self.limits)?;
         let about = &exhibition.opened.about;
         let mutant = about.mutant.as_ref();
+        if self.front == Front::Stateright {
+            page.begin(mutant.map(|it| it.breaks));
+        }
         let mutant = mutant.map_or_else(String::new, |it| format!(", mutant {}", it.mutant));
         // Under `/stateright/`, programs may match on the names of properties.
         let entry = find(self.models, about.model).ok();

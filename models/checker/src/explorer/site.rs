@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddr
 
 use super::error::ServeError;
 use super::hosts::Hosts;
-use super::server::{Server, ServerSettings};
+use super::server::{Front, Server, ServerSettings};
 use crate::families::entry::Entry;
 use crate::reports::opened::Opened;
 
@@ -70,6 +70,16 @@ impl Site {
     /// Requests with a foreign `Host` or `Origin` are refused.
     pub fn serve(self, first: Opened, models: &'static [&'static dyn Entry]) -> ! {
         self.serve_with(first, models, ServerSettings::default())
+    }
+
+    /// Serves Stateright's own Explorer of a model until the process ends. The first request starts
+    /// Quorate's search, which supplies the verdicts.
+    pub fn serve_stateright(self, model: Opened) -> ! {
+        let settings = ServerSettings {
+            front: Front::Stateright,
+            ..ServerSettings::default()
+        };
+        self.serve_with(model, &[], settings)
     }
 
     pub(crate) fn serve_with(

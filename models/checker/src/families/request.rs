@@ -19,7 +19,7 @@ use crate::search::simulate::take_walks;
 use crate::search::stateright_engine::StaterightSearch;
 
 /// Why subsumption does not apply to a model.
-pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment";
+pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment, or an `ActorModel` whose properties ignore the network";
 
 const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: use `mutants`.";
 

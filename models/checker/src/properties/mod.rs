@@ -9,6 +9,6 @@ pub use checkable::Checkable;
 pub(crate) use property::class_of;
 pub use property::{
     Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Parts, Property, SAME_STEPS,
-    SYMMETRIC, Strength,
+    DETERMINISTIC, SYMMETRIC, Strength,
 };
 pub use results::{Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict};

@@ -15,6 +15,9 @@ pub const SAME_STEPS: &str =
 pub const SYMMETRIC: &str =
     "a state and its representative agree on properties and enabled actions";
 
+/// The verdict on a user's model whose run cannot be replayed.
+pub const DETERMINISTIC: &str = "each step has one result";
+
 /// A predicate over states.
 pub type OnState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
 /// A predicate over steps: state, action, next state.

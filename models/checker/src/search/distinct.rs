@@ -23,6 +23,8 @@ pub struct Distinct<T> {
 pub struct Identity {
     pub fingerprint: Fingerprint,
     pub is_new: bool,
+    /// The number of earlier values with the same hash.
+    pub rank: usize,
 }
 
 /// Ignores poisoning, for data that a panic in a model's code leaves intact.
@@ -39,7 +41,7 @@ impl<T: Clone + PartialEq> Distinct<T> {
     /// The first value with a hash keeps it as its fingerprint. Each later one gets the next free
     /// fingerprint of a sequence. Equal values must have equal hashes.
     pub fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
-        let mut key = hash;
+        let (mut key, mut rank) = (hash, 0);
         let is_new = loop {
             match lock(&self.shards[(key >> (128 - SHARD_BITS)) as usize]).entry(key) {
                 Entry::Vacant(free) => {
@@ -48,12 +50,13 @@ impl<T: Clone + PartialEq> Distinct<T> {
                 }
                 // A value with a NaN differs from itself, and would be new each time.
                 Entry::Occupied(known) if known.get() == value || value.ne(value) => break false,
-                Entry::Occupied(_) => key = fingerprint(&(key, "next"), self.bits),
+                Entry::Occupied(_) => (key, rank) = (fingerprint(&(key, "next"), self.bits), rank + 1),
             }
         };
         Identity {
             fingerprint: key,
             is_new,
+            rank,
         }
     }
 

@@ -3,8 +3,8 @@
 use std::any::type_name;
 use std::hash::Hash;
 use std::io::{Write, stderr};
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Once, OnceLock};
 
 use super::distinct::Distinct;
 use super::fingerprint::{Fingerprint, fingerprint};
@@ -15,6 +15,8 @@ use super::{FingerprintBits, Settings};
 const FIRST_STATES: usize = 1 << 14;
 /// [`Comparison::WhileMemoryLasts`] uses the memory limit divided by this.
 const MEMORY_DIVISOR: usize = 4;
+/// More states with one hash suggest that `Hash` omits a field.
+const SHARING_MAX: usize = 256;
 
 /// The states that are compared. Unless it is `Never`, all states are compared in an actor model,
 /// and in any model after two different states have had one hash.
@@ -34,6 +36,7 @@ pub struct Identities<S> {
     memory: MemoryLimit,
     /// Unset while states are compared, and no two have collided.
     trusts_hash: OnceLock<bool>,
+    warning: Once,
 }
 
 impl<S: Clone + Hash + PartialEq> Identities<S> {
@@ -53,6 +56,7 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
                 _ if type_name::<S>().contains("::ActorModelState<") => false.into(),
                 _ => OnceLock::new(),
             },
+            warning: Once::new(),
         }
     }
 
@@ -61,9 +65,25 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
         let hash = fingerprint(state, self.bits);
         match self.trusts_hash.get() {
             Some(true) => hash,
-            Some(false) => self.states.identify(state, hash).fingerprint,
+            Some(false) => self.compared(state, hash),
             None => self.on_trial(state, hash),
         }
+    }
+
+    fn compared(&self, state: &S, hash: Fingerprint) -> Fingerprint {
+        let identity = self.states.identify(state, hash);
+        if identity.rank == SHARING_MAX {
+            self.warning.call_once(|| {
+                // A test harness would hide the output of `eprintln!` until the test ends.
+                let _ = writeln!(
+                    stderr(),
+                    "note: more than {SHARING_MAX} unequal states have the same hash. The search \
+                     tells them apart with `==`, which is slow and may never end. If `Hash` omits \
+                     a field on purpose, call `ModelCheck::trust_hash` or give --trust-hash true."
+                );
+            });
+        }
+        identity.fingerprint
     }
 
     fn on_trial(&self, state: &S, hash: Fingerprint) -> Fingerprint {

@@ -5,7 +5,8 @@
 //! | safety | `explore`, on `stepper`, `visited` and `fingerprint` |
 //! | steppers | `model_stepper` for any model, on `identities`; `actors` for an `ActorModel` |
 //! | liveness | `liveness`, on `components` and `graph` |
-//! | reductions | `quotient` |
+//! | liveness from every tuple | `synchronous` |
+//! | reductions | `quotient`, `subsumption` |
 //! | random walks | `simulate`, `together` |
 //! | Stateright's searches | `stateright_engine`, on `as_stateright` and `erased` |
 
@@ -31,6 +32,8 @@ mod settings;
 pub(crate) mod simulate;
 pub(crate) mod stateright_engine;
 pub mod stepper;
+pub mod subsumption;
+mod synchronous;
 pub(crate) mod together;
 mod visited;
 

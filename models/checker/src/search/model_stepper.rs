@@ -59,6 +59,8 @@ where
     if representative.is_some() {
         // Otherwise the first state of a class, and so the counts, would depend on timing.
         settings.options.threads = 1;
+        // The stepper omits the successors whose class it has seen.
+        settings.names_nondeterminism = false;
     }
     let identities = &Identities::new(&settings);
     let stepper = || ModelStepper {

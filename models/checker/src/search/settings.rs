@@ -75,6 +75,8 @@ pub struct Settings<'a> {
     pub(crate) depth_max: usize,
     /// Whether the search stops once every property has a witness.
     pub(crate) stops_when_decided: bool,
+    /// Whether a step with several results gets a verdict. Otherwise the search panics.
+    pub(crate) names_nondeterminism: bool,
     pub(crate) comparison: Comparison,
 }
 
@@ -122,6 +124,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             states_max: usize::MAX,
             depth_max: usize::MAX,
             stops_when_decided: false,
+            names_nondeterminism: false,
             comparison: Comparison::WhileMemoryLasts,
         }
     }

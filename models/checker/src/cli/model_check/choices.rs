@@ -70,6 +70,7 @@ impl Choices {
         settings.depth_max = self.flags.depth.unwrap_or(usize::MAX);
         settings.stops_when_decided = self.flags.stop_early == Some(true);
         settings.decides_within_boundary = true;
+        settings.names_nondeterminism = true;
         settings
     }
 }

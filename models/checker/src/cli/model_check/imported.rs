@@ -1,12 +1,14 @@
-//! Searches a user's model, and explains its verdicts.
+//! Searches a user's model.
 
 use std::sync::Arc;
 
 use derive_where::derive_where;
-use itertools::Itertools;
 use stateright::{Expectation, Model};
 
 use super::choices::{Choices, Flags};
+use super::deadlock;
+use super::explanations::{LEAVES_BOUNDARY, NEEDS_DEPTH, NEEDS_MEMORY, RETRIES};
+use super::symmetry::is_symmetric;
 use crate::cli::layout::counted;
 use crate::families::check::Runner;
 use crate::families::request::{NO_PROTOCOL, Report, Request, run, search_with};
@@ -17,22 +19,17 @@ use crate::properties::{
 use crate::reports::actors::{self, ActorView, Actors};
 use crate::reports::exhibit::{Exhibit, Found};
 use crate::reports::listed::MutantSummary;
-use crate::reports::report::{AT_DEPTH, CheckReport, Engine, RunReport, WHEN_DECIDED};
+use crate::reports::report::{AT_DEPTH, Engine, RunReport, WHEN_DECIDED};
 use crate::reports::shown::AsTree;
+use crate::search::actors::DELIVERIES_END;
+use crate::search::actors::tuples::{Declined, Facts, Reduced, Scopes};
 use crate::search::model_stepper::{Representative, explore_model};
-use crate::search::{Options, Settings};
-
-const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
-                               the boundary before it reaches the goal.";
-const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
-                            `quorate_checker::actors` needs far less memory. So does --trust-hash, \
-                            but it may merge different states.";
-const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
+use crate::search::{Options, Search, Settings};
 
 /// A [`ModelCheck`](super::ModelCheck) as the command line uses it.
 #[derive_where(Clone)]
 pub struct Imported<M: Model> {
-    model: Arc<M>,
+    pub model: Arc<M>,
     pub properties: Vec<Property<M>>,
     /// The assumptions that were added.
     pub fairness: Vec<Fairness<M>>,
@@ -44,8 +41,35 @@ pub struct Imported<M: Model> {
     pub choices: Choices,
     /// A search that knows the model's types. It has no symmetry.
     pub explore: Option<Explore<M>>,
+    /// The search from tuples, and what it may assume.
+    pub reduce: Option<Reduce<M>>,
+    pub scopes: Scopes,
+    pub phases: Option<Phases<M>>,
+    /// Whether a state has a step that counts as progress.
+    pub progresses: fn(&M, &M::State) -> bool,
 }
 
+/// What only a [`PartialSynchrony`](crate::PartialSynchrony) has.
+#[derive_where(Clone)]
+pub struct Phases<M: Model> {
+    pub view: fn(&M, &[String]) -> ActorView<M>,
+    /// The model without stabilisation, and optionally without drops.
+    pub prefix: fn(&M, bool) -> M,
+    pub deliveries_end: Property<M>,
+    pub held_back: fn(&M) -> Option<&'static str>,
+    /// The kinds that properties had before they were restricted to the runs that stabilise.
+    pub kinds: Vec<(&'static str, &'static str)>,
+}
+
+/// What a search adds to its [`Exploration`].
+#[derive(Default)]
+struct Ending {
+    /// Why it stopped, if it did so on request.
+    stopped: Option<String>,
+    facts: Option<Facts>,
+}
+
+type Reduce<M> = fn(&Arc<M>, Parts<'_, M>, &Scopes, &Settings<'_>) -> Result<Reduced<M>, Declined>;
 type Explore<M> = fn(Parts<'_, M>, &Settings<'_>) -> Exploration<M>;
 
 fn imported<M: Checkable>(property: stateright::Property<M>) -> Property<M> {
@@ -55,27 +79,6 @@ fn imported<M: Checkable>(property: stateright::Property<M>) -> Property<M> {
         Expectation::Eventually => Condition::eventually(property.condition),
     };
     Property::holds(property.name, condition)
-}
-
-/// A step property, so that it also sees the states that symmetry skips.
-fn is_symmetric<M: Checkable>(
-    properties: Vec<Property<M>>,
-    representative: Representative<M::State>,
-) -> Property<M> {
-    let agrees = move |model: &M, from: &M::State, _: &M::Action, to: &M::State| {
-        let facts = |state: &M::State| {
-            let mut actions = Vec::new();
-            model.actions(state, &mut actions);
-            let shown = (properties.iter()).positions(|it| it.condition.is_shown_by(model, state));
-            (actions.len(), shown.collect_vec())
-        };
-        // No step need lead to an initial state.
-        [from, to].into_iter().all(|state| {
-            let other = representative(state);
-            other == *state || facts(&other) == facts(state)
-        })
-    };
-    Property::holds(SYMMETRIC, Condition::every_step(agrees))
 }
 
 impl<M: Checkable> Imported<M> {
@@ -90,6 +93,10 @@ impl<M: Checkable> Imported<M> {
             representative: None,
             choices: Choices::default(),
             explore: None,
+            reduce: None,
+            scopes: Scopes::default(),
+            phases: None,
+            progresses: deadlock::of_model,
         }
     }
 
@@ -123,18 +130,46 @@ impl<M: Checkable> Imported<M> {
         None
     }
 
-    /// Quorate's search. Also returns why it stopped, if it did so on request.
+    /// Whether a property of states or steps may read the network.
+    pub fn reads_network(&self, properties: &[Property<M>]) -> bool {
+        let is_opaque = |it: &Property<M>| !it.condition.is_liveness() && !self.scopes.ignores_network(it.name);
+        properties.iter().any(is_opaque)
+    }
+
+    /// The search from tuples, if the model and the settings allow it.
+    fn reduced(&self, parts: Parts<'_, M>, settings: &Settings<'_>) -> Option<Reduced<M>> {
+        let Some(reduce) = self.reduce else {
+            settings.decline(NO_PROTOCOL);
+            return None;
+        };
+        let reduced = match settings.search {
+            Search::Full => return None,
+            _ if self.representative.is_some() || self.choices.flags.depth.is_some() => {
+                Err(Declined("it has neither symmetry nor a depth bound".to_owned()))
+            }
+            _ => reduce(&self.model, parts, &self.scopes, settings),
+        };
+        let is_wanted = self.scopes.is_declared || !self.scopes.typed.is_empty();
+        let settings = Settings {
+            explains_search: settings.explains_search || is_wanted,
+            ..settings.clone()
+        };
+        reduced.inspect_err(|why| settings.decline(&why.0)).ok()
+    }
+
+    /// Quorate's search.
     fn search(
         &self,
         parts: Parts<'_, M>,
         representative: Option<Representative<M::State>>,
         settings: &Settings<'_>,
-    ) -> (Exploration<M>, Option<String>) {
-        settings.decline(NO_PROTOCOL);
-        let mut found = match (self.explore, representative) {
-            (Some(explore), None) => explore(parts, settings),
-            _ => explore_model(parts, representative, settings),
+    ) -> (Exploration<M>, Ending) {
+        let (mut found, facts) = match (self.reduced(parts, settings), self.explore, representative) {
+            (Some(reduced), ..) => (reduced.exploration, Some(reduced.facts)),
+            (None, Some(explore), None) => (explore(parts, settings), None),
+            _ => (explore_model(parts, representative, settings), None),
         };
+        (found.verdicts).retain(|it| it.property.name != DELIVERIES_END || it.answer == Answer::Fails);
         let mut open = found.verdicts.iter().filter(|it| it.witness.is_none());
         let stopped = match found.end {
             End::Found if open.all(|it| it.property.name == SYMMETRIC) => {
@@ -155,48 +190,7 @@ impl<M: Checkable> Imported<M> {
             }
             _ => None,
         };
-        (found, stopped)
-    }
-
-    /// The fairness under which a run violates a property, and how to add more.
-    fn fairness_note(&self, report: &CheckReport) -> [String; 2] {
-        let assumed = report.fairness.iter().map(|it| match it.strength {
-            Strength::Weak => format!("{} (weak)", it.name),
-            Strength::Strong => format!("{} (strong)", it.name),
-        });
-        let assumed = match report.fairness.is_empty() {
-            true => "none".to_owned(),
-            false => { assumed }.join("; "),
-        };
-        let remedy = match (&self.actors, actors::has_actor_actions::<M>()) {
-            (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
-            (None, true) => "`ModelCheck::actor_state`, which makes the wrapped actors fair",
-            (None, false) => "`ModelCheck::fairness`",
-        };
-        [
-            format!("Fairness assumed: {assumed}."),
-            format!("If the real system cannot run like this, assume more with {remedy}."),
-        ]
-    }
-
-    /// `why_undecided` applies to every property without a verdict.
-    fn explain(&self, report: &mut CheckReport, why_undecided: Option<&str>) {
-        let fairness = self.fairness_note(report);
-        report.unchecked.retain(|name| *name != SYMMETRIC);
-        for property in &mut report.properties {
-            // Stateright accepts a goal that holds in every initial state.
-            property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
-            if property.name == SYMMETRIC {
-                (property.kind, property.vacuous) = ("reduction", false);
-            }
-            if property.holds.is_none() {
-                property.reason.extend(why_undecided.map(str::to_owned));
-            }
-            let run = property.counterexample.as_ref();
-            if property.expected && run.is_some_and(|run| run.cycle.is_some()) {
-                property.reason.extend(fairness.clone());
-            }
-        }
+        (found, Ending { stopped, facts })
     }
 
     /// The assumptions that these properties need.
@@ -220,8 +214,28 @@ impl<M: Checkable> Imported<M> {
         self.fairness.iter().cloned().chain(defaults).collect()
     }
 
-    fn actor_view(&self) -> Option<ActorView> {
-        actors::is_actor_model::<M>().then(|| ActorView::new(&*self.model, &self.actor_names))
+    fn actor_view(&self) -> Option<ActorView<M>> {
+        let plain = actors::is_actor_model::<M>().then_some(ActorView::new as fn(&M, &[String]) -> _);
+        let view = self.phases.as_ref().map(|phases| phases.view).or(plain)?;
+        Some(view(&self.model, &self.actor_names))
+    }
+
+    /// Adds the property that every check of liveness under partial synchrony has.
+    fn with_deliveries_end(&self, mut properties: Vec<Property<M>>) -> Vec<Property<M>> {
+        let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
+        let phases = self.phases.as_ref().filter(|_| has_liveness);
+        properties.extend(phases.map(|phases| phases.deliveries_end.clone()));
+        properties
+    }
+
+    /// The model for a search of these properties. Safety needs no runs after stabilisation.
+    fn model_for(&self, properties: &[Property<M>], decides_liveness: bool) -> Arc<M> {
+        match &self.phases {
+            Some(phases) if !decides_liveness => {
+                Arc::new((phases.prefix)(&self.model, self.reads_network(properties)))
+            }
+            _ => Arc::clone(&self.model),
+        }
     }
 }
 
@@ -236,20 +250,23 @@ impl<M: Checkable> Runner for Imported<M> {
         }
         let representative = is_own_search.then(|| self.symmetry(&properties)).flatten();
         properties.extend(representative.map(|it| is_symmetric(properties.clone(), it)));
+        let properties = self.with_deliveries_end(properties);
         let fairness = self.assumptions(&properties);
+        let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
+        let model = self.model_for(&properties, is_own_search && has_liveness);
         let describe = |model: &M, run: &Run<M>| match self.actor_view() {
             Some(view) => view.describe(run),
             None => RunReport::of(model, run),
         };
-        let parts = (&*self.model, &properties[..], &fairness[..]);
-        let (mut fatal_action, mut has_boundary, mut stopped) = (None, false, None);
+        let parts = (&*model, &properties[..], &fairness[..]);
+        let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
         let mut whole = run(request, parts, describe, |_| {
             let (found, walks);
             match is_own_search {
                 true => {
-                    ((found, stopped), walks) = (self.search(parts, representative, settings), None)
+                    ((found, ending), walks) = (self.search(parts, representative, settings), None)
                 }
-                false => (found, walks) = search_with(request.engine, &self.model, parts, settings),
+                false => (found, walks) = search_with(request.engine, &model, parts, settings),
             }
             fatal_action = found.panic.as_ref().and_then(|panic| panic.action.clone());
             has_boundary = matches!(found.end, End::Boundary(_));
@@ -262,9 +279,19 @@ impl<M: Checkable> Runner for Imported<M> {
             panic.action = Some(view.describe_action(action));
         }
         report.note_states_max(settings.states_max);
-        if stopped.is_some() {
-            report.stopped = stopped;
-            self.explain(report, Some(NEEDS_DEPTH));
+        report.unchecked.retain(|name| *name != DELIVERIES_END);
+        let held_back = (self.phases.as_ref()).and_then(|phases| (phases.held_back)(&self.model));
+        if let Some((timers, parameters)) = held_back.zip(report.parameters.as_object_mut()) {
+            parameters.insert("held_back_until_stabilisation".to_owned(), timers.into());
+        }
+        if let Some(facts) = ending.facts {
+            report.exhausted |= has_boundary;
+            report.stopped = ending.stopped.or(report.stopped.take());
+            self.explain(report, &[]);
+            self.explain_tuples(report, &facts);
+        } else if ending.stopped.is_some() {
+            report.stopped = ending.stopped;
+            self.explain(report, &[NEEDS_DEPTH]);
         } else {
             report.exhausted |= has_boundary;
             let keeps_states = is_own_search
@@ -272,8 +299,13 @@ impl<M: Checkable> Runner for Imported<M> {
                 && self.explore.is_none()
                 && self.choices.flags.trust_hash != Some(true);
             let needs_memory = keeps_states && report.stopped == End::Memory.stopped();
-            let why = has_boundary.then_some(LEAVES_BOUNDARY);
-            self.explain(report, why.or(needs_memory.then_some(NEEDS_MEMORY)));
+            let why: &[&str] = match has_boundary {
+                true if actors::is_actor_model::<M>() => &[LEAVES_BOUNDARY, RETRIES],
+                true => &[LEAVES_BOUNDARY],
+                false if needs_memory => &[NEEDS_MEMORY],
+                false => &[],
+            };
+            self.explain(report, why);
         }
         whole
     }
@@ -285,9 +317,16 @@ impl<M: Checkable> Runner for Imported<M> {
         check.choices.flags.stop_early = None;
         let search = move |model: &M, properties: &[_], fairness: &[_], options: &Options<'_>| {
             let settings = check.choices.applied_to(&options.clone().into());
-            let (searched, stopped) = check.search((model, properties, fairness), None, &settings);
+            let all = check.with_deliveries_end(properties.to_vec());
+            let (searched, ending) = check.search((model, &all, fairness), None, &settings);
             let mut found = Found::of(model, &searched);
-            found.stopped = stopped.or(found.stopped);
+            found.stopped = ending.stopped.or(found.stopped);
+            // The page lists only the model's own properties.
+            if let Some(added) = searched.verdicts.get(properties.len()) {
+                found.verdicts.truncate(properties.len());
+                found.exhausted = false;
+                found.stopped = Some(format!("at a violation of “{}”", added.property.name));
+            }
             found
         };
         match self.actor_view() {

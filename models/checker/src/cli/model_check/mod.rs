@@ -11,14 +11,22 @@ use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Lo
 use stateright::{Model, Representative};
 
 use super::program::Program;
+use crate::families::check::Runner;
+use crate::families::request::{Report, Request};
 use crate::properties::{Checkable, Condition, Fairness, Property, Strength};
 use crate::reports::actors::Actors;
+use crate::reports::exhibit::Exhibit;
+use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::CheckReport;
 use crate::search::actors::{CheckableActor, explore_actors};
 
+mod actors;
 mod choices;
+mod deadlock;
+mod explanations;
 mod imported;
+mod symmetry;
 
 use choices::Flags;
 use imported::Imported;
@@ -44,6 +52,7 @@ where
     let mut typed = ModelCheck::new(model);
     typed.check.actors = Some(actors);
     typed.check.explore = Some(explore_actors);
+    typed.check.progresses = deadlock::of_actors;
     typed.stop_early(true)
 }
 
@@ -138,6 +147,7 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Names the actors of an `ActorModel`, in the order of their ids. The default is `Actor::name`.
+    /// Further names are for the ids that have no actor, such as a client's.
     pub fn actor_names(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.check.actor_names = names.into_iter().map(Into::into).collect();
         self
@@ -179,6 +189,22 @@ impl<M: Checkable> ModelCheck<M> {
             move |model, state, _| goal(model, state),
         );
         self.property(Property::holds(name, condition))
+    }
+
+    /// Adds the invariant "no deadlock": each state has a step to another state, unless it `is_final`.
+    /// After [`actors`], a drop or a crash does not count as a step.
+    ///
+    /// # Panics
+    ///
+    /// If another property has that name.
+    #[track_caller]
+    pub fn deadlock_free(self, is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        let progresses = self.check.progresses;
+        let condition = Condition::always(move |model, state| is_final(model, state) || progresses(model, state));
+        // It reads the network, whatever is declared about the other properties.
+        let mut check = self.property(Property::holds("no deadlock", condition));
+        check.check.scopes.reads_network.push("no deadlock");
+        check
     }
 
     /// Adds a fairness assumption. The added assumptions replace the default of a plain model. In an
@@ -226,7 +252,8 @@ impl<M: Checkable> ModelCheck<M> {
     /// turns this off. So does a liveness property, because symmetry can hide a cycle.
     ///
     /// An added verdict checks that each state agrees with its representative on the state properties
-    /// and on the number of actions. That detects many wrong symmetries, but not all.
+    /// and on the number of actions, and that their successors do. That detects many wrong
+    /// symmetries, but not all.
     pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
         self.check.representative = Some(representative);
         self
@@ -315,6 +342,17 @@ impl<M: Checkable> ModelCheck<M> {
             presentation: Presentation::default(),
             build: Box::new(move |flags| Ok(Box::new(self.check.with_flags(flags)?))),
         }
+    }
+}
+
+/// This makes a check an [`AnyModel`](crate::check::AnyModel), which a family can return.
+impl<M: Checkable> Runner for ModelCheck<M> {
+    fn run(&self, request: &Request<'_>) -> Report {
+        self.check.run(request)
+    }
+
+    fn open(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+        self.check.open(mutant)
     }
 }
 

@@ -2,12 +2,19 @@
 // page says that a property holds whenever a finished search has no run for it.
 {
   /** @typedef {{ expectation: string, summary: string }} ListedProperty */
-  /** @typedef {{ verdicts: string[] }} StatusResponse */
+  /** @typedef {{ verdicts: string[], is_running: boolean, opens: string | null }} StatusResponse */
 
   /** @type {new (response: StatusResponse) => { properties: ListedProperty[] }} */
   const PlainStatus = Reflect.get(window, "Status");
   /** @type {string} */
   let shown = "";
+  /** @type {number | undefined} */
+  let refresh;
+
+  // Stateright's page would open without a state.
+  const INITIAL = "#/steps/0";
+  let mayOpenRun = location.hash === "" || location.hash === INITIAL;
+  if (location.hash === "") location.replace(INITIAL);
 
   class StatusWithVerdicts extends PlainStatus {
     /** @param {StatusResponse} response */
@@ -25,8 +32,22 @@
         if (shown !== "") Reflect.get(window, "Step")._NEXT_STEPS = {};
         shown = response.verdicts.join();
       }
+      if (response.opens !== null && mayOpenRun) {
+        if (location.hash === INITIAL) location.hash = `#/steps/${response.opens}`;
+        mayOpenRun = false;
+      }
+      // Stateright's page polls only every five seconds.
+      clearTimeout(refresh);
+      if (response.is_running) refresh = setTimeout(() => void poll(), 500);
     }
   }
+
+  /** @returns {Promise<void>} */
+  async function poll() {
+    const response = await fetch("/.status");
+    Reflect.get(window, "app").status(new StatusWithVerdicts(await response.json()));
+  }
+
   Reflect.set(window, "Status", StatusWithVerdicts);
 
   // A long list of properties must not push the actions off the screen.

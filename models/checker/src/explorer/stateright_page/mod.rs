@@ -42,6 +42,8 @@ pub struct StaterightPage {
     limits: Limits,
     /// The search runs once, however often it is requested.
     started: Arc<Once>,
+    /// Whether the search has started without a request.
+    has_begun: Arc<Once>,
 }
 
 impl Debug for StaterightPage {
@@ -81,12 +83,31 @@ impl StaterightPage {
                         searches: Searches::of(exhibit),
                         limits,
                         started: Arc::new(Once::new()),
+                        has_begun: Arc::new(Once::new()),
                     });
                 }
                 std::thread::sleep(PAUSE);
             }
         }
         Err(ServeError::Stateright(std::io::ErrorKind::AddrInUse.into()))
+    }
+
+    /// Starts the search, unless it has begun. That of a mutant ends when `target` is decided.
+    pub(super) fn begin(&self, target: Option<&str>) {
+        self.has_begun.call_once(|| {
+            let claims = self.searches.exhibit.claims();
+            match claims.iter().position(|claim| Some(claim.name) == target) {
+                Some(claim) => drop(self.searches.start(Some(claim), self.limits)),
+                None => self.complete(),
+            }
+        });
+    }
+
+    fn complete(&self) {
+        self.started.call_once(|| {
+            self.searches.stop();
+            self.searches.start(None, self.limits);
+        });
     }
 
     /// Asks Stateright for what is at this path.
@@ -122,7 +143,7 @@ impl StaterightPage {
     /// Sends a command without contents to this path.
     pub fn post(&self, path: &str) -> Result<Answered, ureq::Error> {
         if path == "/.runtocompletion" {
-            (self.started).call_once(|| drop(self.searches.start(None, self.limits)));
+            self.complete();
             return Ok(Answered {
                 status: 200,
                 body: Vec::new(),

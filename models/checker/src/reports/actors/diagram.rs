@@ -13,17 +13,19 @@ struct Sending {
     was_delivered: bool,
 }
 
-struct Builder {
+struct Builder<'a> {
+    names: &'a [String],
     sequence: Sequence,
     in_flight: Vec<Sending>,
 }
 
-/// The diagram of a run. The model has at least one actor.
+/// The diagram of a run. The model has at least one actor, and `names` may name further ids.
 pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
     let mut builder = Builder {
+        names,
         sequence: Sequence {
             has_application: false,
-            lanes: names.to_vec(),
+            lanes: names[..run.initial.actors.len()].to_vec(),
             beats: Vec::new(),
             flights: Vec::new(),
             outages: Vec::new(),
@@ -53,7 +55,7 @@ pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
     builder.sequence
 }
 
-impl Builder {
+impl Builder<'_> {
     fn begin_beat(&mut self, step: usize) -> &mut Beat {
         let beats = &mut self.sequence.beats;
         beats.push(Beat {
@@ -80,12 +82,13 @@ impl Builder {
 
     fn step(&mut self, number: usize, before: &State, action: &Action, next: &State) {
         let (lane, mark, text) = match action {
+            Action::Stabilise(..) => return self.stabilise(number, next),
             Action::Deliver(sent) => (sent.to, Some(Mark::Delivery), sent.message.to_string()),
             Action::Drop(lost) => {
                 let text = format!(
                     "{} ⇢ {}",
                     lost.message,
-                    actor_name(&self.sequence.lanes, lost.to)
+                    actor_name(self.names, lost.to)
                 );
                 (self.lane_of(lost), None, text)
             }
@@ -131,9 +134,23 @@ impl Builder {
                     outage.to = Some(now);
                 }
             }
-            Action::Timeout(..) | Action::Choose(..) => {}
+            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) => {}
         }
         self.send(before.sent(action, next));
+    }
+
+    /// Marks the turning point, and the messages that are lost there without ever being delivered.
+    fn stabilise(&mut self, number: usize, next: &State) {
+        self.begin_beat(number).turning_point = Some(TurningPoint::Stabilisation);
+        let is_lost = |sending: &mut Sending| !next.in_flight.contains(&sending.envelope);
+        for lost in self.in_flight.extract_if(.., is_lost).filter(|it| !it.was_delivered) {
+            let (message, to) = (lost.envelope.message.to_string(), lost.envelope.to);
+            let kind = match to < self.sequence.lanes.len() {
+                true => LineKind::Lost,
+                false => LineKind::InFlight,
+            };
+            self.sequence.beats[lost.beat].not_received(kind, &message, &actor_name(self.names, to));
+        }
     }
 
     fn send(&mut self, envelopes: Vec<Envelope>) {

@@ -5,6 +5,8 @@
 
 use std::fmt::{self, Debug, Display};
 
+use stateright::Model;
+
 use crate::properties::{Checkable, Run};
 use crate::reports::words::words;
 
@@ -88,6 +90,8 @@ pub enum Action {
     Recover(usize),
     /// The actor, the key and the chosen option.
     Choose(usize, Text, Text),
+    /// The actors that stay down, and whether the messages in flight are lost.
+    Stabilise(Vec<usize>, bool),
 }
 
 impl Action {
@@ -116,7 +120,7 @@ impl Action {
             | Self::Crash(id)
             | Self::Recover(id)
             | Self::Choose(id, ..) => Some(id),
-            Self::Drop(_) => None,
+            Self::Drop(_) | Self::Stabilise(..) => None,
         }
     }
 }
@@ -306,6 +310,12 @@ fn link(entry: &str) -> Vec<Envelope> {
     parts(queue).iter().map(envelope).collect()
 }
 
+/// Finds the states and actions of the `ActorModel` in those of a model.
+pub(super) struct Reader<M: Model> {
+    pub state: fn(&M::State) -> State,
+    pub action: fn(&M::Action) -> Action,
+}
+
 /// A run whose states and actions have been read.
 pub(super) struct ReadRun {
     pub initial: State,
@@ -314,12 +324,12 @@ pub(super) struct ReadRun {
 }
 
 impl ReadRun {
-    pub fn of<M: Checkable>(run: &Run<M>) -> Self {
+    pub fn of<M: Checkable>(run: &Run<M>, reader: &Reader<M>) -> Self {
         let steps = run.steps.iter();
         Self {
-            initial: State::read(&run.initial),
+            initial: (reader.state)(&run.initial),
             steps: steps
-                .map(|(action, next)| (Action::read(action), State::read(next)))
+                .map(|(action, next)| ((reader.action)(action), (reader.state)(next)))
                 .collect(),
             cycle: run.cycle,
         }

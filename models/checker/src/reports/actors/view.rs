@@ -1,53 +1,81 @@
 //! Shows an `ActorModel` to people: a card for each actor, the messages in flight, and steps as
 //! sentences.
 
-use std::fmt::Debug;
-
 use itertools::Itertools;
-use stateright::Path;
+use stateright::{Model, Path};
 
 use super::diagram::sequence;
-use super::reading::{Action, Actor, Envelope, ReadRun, State, Text, actor_name};
+use super::reading::{Action, Actor, Envelope, ReadRun, Reader, State, Text, actor_name};
 use crate::properties::{Checkable, Run};
 use crate::reports::changes::changed_fields;
 use crate::reports::report::{RunReport, StepReport};
 use crate::reports::shown::{
     ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
 };
+use crate::search::actors::{CheckableActor, History, PartialSynchrony, PhasedAction};
 
 /// Shows the states and runs of an `ActorModel`.
-#[derive(Debug)]
-pub struct ActorView {
-    /// The actors' names, by id.
+pub struct ActorView<M: Model> {
+    narrator: Narrator,
+    reader: Reader<M>,
+}
+
+/// The part of a view that is the same for all types of model.
+struct Narrator {
+    /// The actors' names by id, and then any names of further ids.
     names: Vec<String>,
 }
 
-impl ActorView {
+impl<M: Checkable> ActorView<M> {
     /// `given` names the first actors. The others have the names that the model gives them.
-    pub fn new<M: Checkable>(model: &M, given: &[String]) -> Self {
-        let Some(initial) = model.init_states().into_iter().next() else {
-            return Self { names: Vec::new() };
-        };
-        let count = State::read(&initial).actors.len();
-        // Only Stateright's sequence diagram shows `Actor::name`.
-        let svg = Path::from_actions(model, initial, []).and_then(|path| model.as_svg(path));
-        let mut names = own_names(&svg.unwrap_or_default(), count);
-        for (name, given) in names.iter_mut().zip(given) {
-            name.clone_from(given);
+    pub fn new(model: &M, given: &[String]) -> Self {
+        let own = model.init_states().into_iter().next().map(|initial| {
+            let count = State::read(&initial).actors.len();
+            // Only Stateright's sequence diagram shows `Actor::name`.
+            let svg = Path::from_actions(model, initial, []).and_then(|path| model.as_svg(path));
+            own_names(&svg.unwrap_or_default(), count)
+        });
+        let others = own.into_iter().flatten().skip(given.len());
+        Self {
+            narrator: Narrator {
+                names: given.iter().cloned().chain(others).collect(),
+            },
+            reader: Reader {
+                state: |state| State::read(state),
+                action: |action| Action::read(action),
+            },
         }
-        Self { names }
     }
 
     /// A counterexample for a report.
-    pub fn describe<M: Checkable>(&self, run: &Run<M>) -> RunReport {
-        self.report(&ReadRun::of(run))
+    pub fn describe(&self, run: &Run<M>) -> RunReport {
+        self.narrator.report(&ReadRun::of(run, &self.reader))
     }
 
     /// An action as a sentence.
-    pub fn describe_action(&self, action: &dyn Debug) -> String {
-        self.sentence(&Action::read(action))
+    pub fn describe_action(&self, action: &M::Action) -> String {
+        self.narrator.sentence(&(self.reader.action)(action))
     }
+}
 
+impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> ActorView<PartialSynchrony<A, C, H>> {
+    pub fn phased(model: &PartialSynchrony<A, C, H>, given: &[String]) -> Self {
+        Self {
+            narrator: ActorView::new(model.actor_model(), given).narrator,
+            reader: Reader {
+                state: |state| State::read(&state.actors),
+                action: |action| match action {
+                    PhasedAction::Actors(action) => Action::read(action),
+                    PhasedAction::Stabilise { down, loses_messages } => {
+                        Action::Stabilise(down.iter().copied().map_into().collect(), *loses_messages)
+                    }
+                },
+            },
+        }
+    }
+}
+
+impl Narrator {
     fn report(&self, run: &ReadRun) -> RunReport {
         let steps = run.transitions().map(|(before, action, next)| StepReport {
             action: self.sentence(action),
@@ -82,6 +110,11 @@ impl ActorView {
             Action::Crash(id) => format!("{} crashes", name(id)),
             Action::Recover(id) => format!("{} recovers", name(id)),
             Action::Choose(id, key, option) => format!("{} chooses {option} for {key}", name(id)),
+            Action::Stabilise(down, loses_messages) => {
+                let lost = loses_messages.then(|| "all messages in flight are lost".to_owned());
+                let down = down.iter().map(|id| format!("{} stays down", name(id)));
+                std::iter::once("the system stabilises".to_owned()).chain(lost).chain(down).join("; ")
+            }
         }
     }
 
@@ -220,20 +253,20 @@ fn card(name: String, actor: &Actor) -> Panel {
     panel
 }
 
-impl<M: Checkable> Shows<M> for ActorView {
+impl<M: Checkable> Shows<M> for ActorView<M> {
     fn state(&self, _: &M, state: &M::State) -> Vec<Panel> {
-        self.panels(&State::read(state))
+        self.narrator.panels(&(self.reader.state)(state))
     }
 
     fn action(&self, _: &M, _: &M::State, action: &M::Action) -> ShownAction {
-        let action = Action::read(action);
+        let action = (self.reader.action)(action);
         ShownAction {
-            words: self.sentence(&action),
+            words: self.narrator.sentence(&action),
             process: action.actor(),
             kind: match action {
                 Action::Deliver(_) => ActionKind::Delivery,
                 Action::Timeout(..) => ActionKind::Timer,
-                Action::Drop(_) | Action::Crash(_) | Action::Recover(_) => ActionKind::Fault,
+                Action::Drop(_) | Action::Crash(_) | Action::Recover(_) | Action::Stabilise(..) => ActionKind::Fault,
                 Action::Choose(..) => ActionKind::Other,
             },
         }
@@ -243,29 +276,26 @@ impl<M: Checkable> Shows<M> for ActorView {
         let Some(next) = model.next_state(state, action.clone()) else {
             return Vec::new();
         };
-        self.effects(
-            &State::read(state),
-            &Action::read(action),
-            &State::read(&next),
-        )
+        let [before, next] = [state, &next].map(self.reader.state);
+        self.narrator.effects(&before, &(self.reader.action)(action), &next)
     }
 
     fn scene(&self, _: &M, state: &M::State) -> Option<Scene> {
-        Some(self.scene_of(&State::read(state)))
+        Some(self.narrator.scene_of(&(self.reader.state)(state)))
     }
 
     fn intervention(&self, _: &M, action: &M::Action) -> Option<Intervention> {
-        match Action::read(action) {
+        match (self.reader.action)(action) {
             Action::Deliver(envelope) => Some(Intervention::Deliver(in_flight(&envelope))),
             Action::Drop(envelope) => Some(Intervention::Drop(in_flight(&envelope))),
             Action::Crash(_) => Some(Intervention::Crash),
             Action::Recover(_) => Some(Intervention::Recover),
-            Action::Timeout(..) | Action::Choose(..) => None,
+            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) => None,
         }
     }
 
     fn diagram(&self, _: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
-        let has_lanes = !self.names.is_empty();
-        has_lanes.then(|| sequence(&self.names, &ReadRun::of(run)).draw(width, colours))
+        let run = Some(ReadRun::of(run, &self.reader)).filter(|it| !it.initial.actors.is_empty())?;
+        Some(sequence(&self.narrator.names, &run).draw(width, colours))
     }
 }

@@ -14,12 +14,15 @@ use crate::properties::{Condition, Exploration, Parts, Property};
 mod network;
 mod parts;
 mod stepper;
+mod synchrony;
 mod table;
+pub mod tuples;
 mod typed;
 
-pub use parts::CheckableActor;
-use parts::{History, Tables};
+use parts::Tables;
+pub use parts::{CheckableActor, History};
 use stepper::ActorStepper;
+pub use synchrony::{DELIVERIES_END, Liveness, PartialSynchrony, Phased, PhasedAction, Running};
 
 /// Has the counts and verdicts of [`explore_model`].
 pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(

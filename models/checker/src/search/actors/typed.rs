@@ -50,6 +50,14 @@ impl<A: Actor, H: History> Typed<A, H> {
         &self.state
     }
 
+    /// The actors and the history of a state, with an ordered network that holds at most one envelope.
+    /// [`of`](Self::of) must not be called on the same value.
+    pub fn holding(&mut self, parts: &Mirrors<'_, A, H>, ids: &[Id], envelope: Option<Id>) -> &ActorModelState<A, H> {
+        self.of(parts, &ids[..parts.in_flight]);
+        self.state.network = Network::new_ordered(envelope.map(|id| parts.envelopes.get(id).clone()));
+        &self.state
+    }
+
     fn edit_actors(&mut self, parts: &Mirrors<'_, A, H>, ids: &[Id]) {
         let state = &mut self.state;
         for at in (LOCALS..parts.in_flight).filter(|at| self.ids[*at] != ids[*at]) {

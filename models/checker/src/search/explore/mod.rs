@@ -16,7 +16,7 @@ use stateright::Model;
 use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
 use super::monitor::{Monitor, REPORT_EVERY};
 use super::segmented::{BitSet, Segmented};
-use super::stepper::{Fingerprint, Plane, Stepper};
+use super::stepper::{Fingerprint, Plane, Stepper, Successors};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
 use super::{Options, Settings};
 use crate::properties::{
@@ -53,7 +53,15 @@ where
     let search = Search::new(claims, strengths, settings);
     let searched = search.run(&Expander::new(&search, model, stepper));
     let (stepper, bits) = (RefCell::new(stepper()), settings.options.fingerprint_bits);
+    let successors = |state: &M::State| {
+        let (stepper, mut words) = (&mut *stepper.borrow_mut(), Vec::new());
+        let (candidate, mut found) = (stepper.propose(state.clone()), Successors::new(bits, None));
+        stepper.keep(candidate, None, &mut words, &mut Vec::new());
+        stepper.expand(&words, &mut found);
+        found.list.iter().map(|it| it.fingerprint).collect()
+    };
     let replay = Replay {
+        successors: settings.names_nondeterminism.then_some(&successors),
         fingerprint: &|state| stepper.borrow_mut().fingerprint(state, bits),
         search: &search,
         model,

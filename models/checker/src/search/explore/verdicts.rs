@@ -7,7 +7,7 @@ use stateright::Model;
 use super::{Caught, Explored, Place, Search, Searched, Witness};
 use crate::properties::validate::validate;
 use crate::properties::{
-    Condition, End, Exploration, Fairness, Panic, Property, Run, Verdict, class_of,
+    Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Panic, Property, Run, Verdict, class_of,
 };
 use crate::search::fingerprint::Fingerprint;
 use crate::search::graph::KnownClasses;
@@ -16,6 +16,28 @@ use crate::search::visited::Number;
 
 const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the model is not deterministic, or equal states have different transitions";
 
+/// A step is taken so often to see whether it has several results.
+const TRIES: usize = 32;
+
+/// A replay that does not match the search.
+struct Diverged<M: Model> {
+    /// The steps so far. `None` if the initial state differs.
+    run: Option<Run<M>>,
+    message: String,
+}
+
+impl<M: Model> Diverged<M> {
+    fn after(run: Option<Run<M>>) -> Self {
+        let message = NOT_DETERMINISTIC.to_owned();
+        Self { run, message }
+    }
+}
+
+type Replayed<M> = Result<Run<M>, Diverged<M>>;
+
+/// The fingerprints of a state's successors, as the search computes them.
+type SearchedSuccessors<'a, M> = &'a dyn Fn(&<M as Model>::State) -> Vec<Fingerprint>;
+
 /// A finished search with its model.
 pub(super) struct Replay<'a, M: Model> {
     pub search: &'a Search<'a>,
@@ -23,6 +45,8 @@ pub(super) struct Replay<'a, M: Model> {
     pub properties: &'a [Property<M>],
     pub fairness: &'a [Fairness<M>],
     pub fingerprint: &'a dyn Fn(&M::State) -> Fingerprint,
+    /// If this is given, a replay that fails becomes a verdict instead of a panic.
+    pub successors: Option<SearchedSuccessors<'a, M>>,
     /// See [`crate::Settings::decides_within_boundary`].
     pub decides_within_boundary: bool,
 }
@@ -39,31 +63,33 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         let is_exhausted = end == End::Exhausted
             || self.decides_within_boundary && matches!(end, End::Boundary(_));
         let caught = self.search.caught().take();
-        let verdicts = (0..self.properties.len()).map(|index| {
+        let verdict = |index: usize| {
             let property = self.properties[index].clone();
             if let Some(decision) = &decisions[index] {
                 let lasso = decision.lasso.as_ref();
-                let witness = lasso.map(|lasso| self.replay_lasso(lasso));
-                self.validate(&property, witness.as_ref());
+                let witness = lasso.map(|lasso| self.replay_lasso(lasso)).transpose()?;
+                let witness = self.validated(&property, witness)?;
                 let mut verdict =
                     Verdict::new(property, witness, is_exhausted && !decision.is_open);
                 verdict.is_vacuous = decision.is_vacuous && is_exhausted;
                 if verdict.witness.is_none() && is_exhausted {
-                    verdict.witness = decision.to_bound.as_ref().map(|way| self.follow_way(way));
+                    let way = decision.to_bound.as_ref();
+                    verdict.witness = way.map(|way| self.follow_way(way)).transpose()?;
                 }
-                return verdict;
+                return Ok(verdict);
             }
             let witness = *self.search.witnesses[index]
                 .lock()
                 .expect("no worker panics holding it");
             let witness = witness.map(|witness| self.replay(&explored, &property, witness));
-            self.validate(&property, witness.as_ref());
-            Verdict {
+            let witness = self.validated(&property, witness.transpose()?)?;
+            Ok(Verdict {
                 is_vacuous: is_exhausted && self.is_about_nothing(&property, &explored),
                 ..Verdict::new(property, witness, is_exhausted)
-            }
-        });
-        let verdicts = verdicts.collect();
+            })
+        };
+        let verdicts: Result<Vec<_>, _> = (0..self.properties.len()).map(verdict).collect();
+        let verdicts = verdicts.unwrap_or_else(|diverged| self.nondeterministic(diverged));
         Exploration {
             progress: self.search.progress(),
             end,
@@ -94,6 +120,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             }
             Place::Expanding(state, begun) => {
                 let run = self.follow_way(&way_to(state, explored));
+                let run = run.unwrap_or_else(|diverged| panic!("{}", diverged.message));
                 let mut actions = Vec::new();
                 if begun > 0 {
                     self.model.actions(run.last(), &mut actions);
@@ -110,21 +137,55 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     }
 
     /// Nothing is reported that does not replay.
-    fn validate(&self, property: &Property<M>, witness: Option<&Run<M>>) {
-        if let Some(run) = witness
-            && let Err(error) = validate(self.model, property, self.fairness, run)
-        {
-            panic!(
-                "the run found for {:?} cannot be replayed: {error}. Either the model is not deterministic, \
-                 or different states have the same `Hash` (make it cover all that `==` compares; Stateright's sets and \
-                 maps hash no length), or two fingerprints collided (use --fingerprint 128), or a reduction merges states that differ",
-                property.name
-            );
-        }
+    fn validated(&self, property: &Property<M>, witness: Option<Run<M>>) -> Result<Option<Run<M>>, Diverged<M>> {
+        let Some(Err(error)) = (witness.as_ref()).map(|run| validate(self.model, property, self.fairness, run)) else {
+            return Ok(witness);
+        };
+        let message = format!(
+            "the run found for {:?} cannot be replayed: {error}. Either the model is not deterministic, \
+             or different states have the same `Hash` (make it cover all that `==` compares; Stateright's sets and \
+             maps hash no length), or two fingerprints collided (use --fingerprint 128), or a reduction merges states that differ",
+            property.name
+        );
+        Err(Diverged { run: witness, message })
+    }
+
+    /// Leaves all properties undecided, and adds a verdict whose run ends with a step that has
+    /// several results.
+    ///
+    /// # Panics
+    ///
+    /// If the settings do not want that verdict, or if no such step is found.
+    fn nondeterministic(&self, Diverged { run, message }: Diverged<M>) -> Vec<Verdict<M>> {
+        let Some(searched) = self.successors else {
+            panic!("{message}");
+        };
+        let witness = run.map(|mut run| {
+            let culprit = run.states().enumerate().find_map(|(steps, state)| {
+                let known = searched(state);
+                let mut tries = (0..TRIES).flat_map(|_| self.steps_from(state));
+                let step = tries.find(|(_, next)| {
+                    next != state && self.model.within_boundary(next) && !known.contains(&(self.fingerprint)(next))
+                });
+                Some((steps, step?))
+            });
+            let (steps, step) = culprit.unwrap_or_else(|| panic!("{message}"));
+            run.steps.truncate(steps);
+            run.steps.push(step);
+            run.cycle = None;
+            run
+        });
+        let undecided = self.properties.iter().map(|it| Verdict::new(it.clone(), None, false));
+        let property = Property::holds(DETERMINISTIC, Condition::always(|_, _| false));
+        let violated = Verdict {
+            answer: Answer::Fails,
+            ..Verdict::new(property, witness, true)
+        };
+        undecided.chain([violated]).collect()
     }
 
     /// Turns numbers back into a run by stepping the model along them.
-    fn replay(&self, explored: &Explored, property: &Property<M>, witness: Witness) -> Run<M> {
+    fn replay(&self, explored: &Explored, property: &Property<M>, witness: Witness) -> Replayed<M> {
         let (state, step_to) = match witness {
             Witness::State(fingerprint) => (
                 self.search
@@ -135,7 +196,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             ),
             Witness::Step(from, to) => (from, Some(to)),
         };
-        let mut run = self.follow_way(&way_to(state, explored));
+        let mut run = self.follow_way(&way_to(state, explored))?;
         // Of several actions that take a step that a property is about, it is one that it is about.
         if let Some(to) = step_to {
             let at = run.last();
@@ -143,10 +204,12 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            let step = self.steps_from(at).find(is_wanted);
-            run.steps.push(step.expect(NOT_DETERMINISTIC));
+            let Some(step) = self.steps_from(at).find(is_wanted) else {
+                return Err(Diverged::after(Some(run)));
+            };
+            run.steps.push(step);
         }
-        run
+        Ok(run)
     }
 
     /// The steps from a state, each when it is asked for: the model may panic at a later one.
@@ -160,8 +223,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         actions.into_iter().filter_map(step)
     }
 
-    fn replay_lasso(&self, lasso: &Lasso) -> Run<M> {
-        let mut run = self.follow_way(&lasso.stem);
+    fn replay_lasso(&self, lasso: &Lasso) -> Replayed<M> {
+        let mut run = self.follow_way(&lasso.stem)?;
         run.cycle = Some(run.steps.len());
         for step in &lasso.cycle {
             // Of several actions that take the step, one of the class that the cycle is to keep.
@@ -172,31 +235,31 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                     .number(class, &mut KnownClasses::default())
                     == step.class
             };
-            self.follow(&mut run, step.target, is_of_class);
+            run = self.follow(run, step.target, is_of_class)?;
         }
-        run
+        Ok(run)
     }
 
     /// The run along the states with these numbers.
-    fn follow_way(&self, way: &[Number]) -> Run<M> {
+    fn follow_way(&self, way: &[Number]) -> Replayed<M> {
         let (&first, rest) = way.split_first().expect("a way has a state");
         let initial = self.model.init_states().into_iter();
         let mut initial = initial
             .filter(|state| self.search.visited.number((self.fingerprint)(state)) == Some(first));
-        let mut run = Run::of(initial.next().expect(NOT_DETERMINISTIC));
-        for &to in rest {
-            self.follow(&mut run, to, |_| true);
-        }
-        run
+        let run = Run::of(initial.next().ok_or_else(|| Diverged::after(None))?);
+        (rest.iter()).try_fold(run, |run, to| self.follow(run, *to, |_| true))
     }
 
     /// Extends a run by a step to the state with this number.
-    fn follow(&self, run: &mut Run<M>, to: Number, is_wanted: impl Fn(&M::Action) -> bool) {
+    fn follow(&self, mut run: Run<M>, to: Number, is_wanted: impl Fn(&M::Action) -> bool) -> Replayed<M> {
         let leads = |(action, next): &(M::Action, M::State)| {
             self.search.visited.number((self.fingerprint)(next)) == Some(to) && is_wanted(action)
         };
-        let step = self.steps_from(run.last()).find(leads);
-        run.steps.push(step.expect(NOT_DETERMINISTIC));
+        let Some(step) = self.steps_from(run.last()).find(leads) else {
+            return Err(Diverged::after(Some(run)));
+        };
+        run.steps.push(step);
+        Ok(run)
     }
 }
 

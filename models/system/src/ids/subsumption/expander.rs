@@ -1,11 +1,11 @@
 //! The successors of a tuple with its messages, on one thread.
 
 use quorate::protocol::ProcessId;
+use quorate_checker::subsumption::{Antichains, Candidate, NO_PARENT, Number};
 use smallvec::SmallVec;
 
 use super::Expansion;
 use super::admission::Method;
-use super::antichains::{Antichains, Candidate, NO_PARENT, Number};
 use super::evidence::Evidence;
 use super::messages::{Catalogue, Delivery};
 use crate::ids::cache::{Cache, Key, key};

@@ -4,6 +4,7 @@
 
 use foldhash::HashMap;
 use quorate::protocol::ProcessId;
+use quorate_checker::subsumption::{MessageSets, Summary};
 
 use crate::ids::model::Subject;
 use crate::ids::state::parts;
@@ -44,23 +45,6 @@ struct Cell {
     delivery: Option<Delivery>,
     /// Whether the receiver meets the condition of some rule for spent messages.
     is_past: Option<bool>,
-}
-
-/// A summary of a set of messages.
-#[derive(Clone, Copy, Default, PartialEq)]
-pub struct Summary {
-    /// One of 128 bits for each message. A subset has a subset of the bits.
-    pub bits: Bits,
-    /// The sum of the hashes.
-    pub hash: u64,
-}
-
-pub type Bits = [u64; 2];
-
-/// Whether a set with the first bits can be a subset of one with the second.
-#[inline]
-pub fn may_be_within(one: Bits, other: Bits) -> bool {
-    one[0] & !other[0] == 0 && one[1] & !other[1] == 0
 }
 
 pub struct Catalogue<'a> {
@@ -244,5 +228,36 @@ impl<'a> Catalogue<'a> {
         keys.sort_unstable();
         keys.dedup();
         keys
+    }
+}
+
+impl MessageSets for Catalogue<'_> {
+    #[inline]
+    fn select(&mut self, set: &[Id]) {
+        self.mark(set);
+    }
+
+    #[inline]
+    fn is_subset(&self, selected: &[Id], other: &[Id]) -> bool {
+        self.marked(other) == selected.len()
+    }
+
+    #[inline]
+    fn is_superset(&self, _: &[Id], other: &[Id]) -> bool {
+        self.marked(other) == other.len()
+    }
+
+    /// Sets are merged if they have the same keys.
+    fn merged<'a>(
+        &mut self,
+        set: &[Id],
+        mut others: impl Iterator<Item = &'a [Id]>,
+    ) -> Option<(Summary, Vec<Id>)> {
+        let keys = self.keys(set);
+        let other = others.find(|other| self.keys(other) == keys)?;
+        self.mark(set);
+        let added = other.iter().filter(|id| !self.is_marked(**id));
+        let union: Vec<Id> = set.iter().chain(added).copied().collect();
+        Some((self.summary(&union), union))
     }
 }

@@ -11,24 +11,21 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate_checker::stepper::Monitor;
+use quorate_checker::subsumption::{Antichains, Candidate, Number, Queue};
 use quorate_checker::{End, Progress, Settings};
 
 use super::model::{Outline, Subject, outlines};
 
 pub mod admission;
-mod antichains;
 mod evidence;
 mod expander;
 mod messages;
 pub mod probe;
-mod queue;
 pub mod replay;
 
 use admission::{Declined, Method};
-use antichains::{Antichains, Candidate, Number};
 use expander::Expander;
 use messages::Catalogue;
-use queue::Queue;
 
 /// How many states of a batch a thread takes at a time.
 const CHUNK: usize = 32;
@@ -113,7 +110,7 @@ impl Search<'_> {
         self.insert(initial);
         loop {
             let progress = &mut self.result.progress;
-            (progress.unique, progress.frontier) = (self.result.kept.states(), self.queue.len());
+            (progress.unique, progress.frontier) = (self.result.kept.states(), self.queue.waiting());
             monitor.report(progress);
             if self.has_found_enough() {
                 return Ok(End::Found);
@@ -189,7 +186,8 @@ impl Search<'_> {
         for candidate in expansion.candidates {
             let (progress, kept) = (candidate.progress, &mut result.kept);
             if let Some(number) = kept.insert(candidate, merges, &mut self.catalogue) {
-                self.queue.push(number, progress, kept);
+                let messages = kept.state(number).1.len() as u32;
+                self.queue.push(number, progress, messages, kept);
                 result.progress.depth = result.progress.depth.max(kept.depth(number) as usize);
             }
         }

@@ -1,6 +1,7 @@
 //! Turns the way to a kept state into a run of the system itself, and shortens that run.
 
-use super::antichains::{Antichains, NO_PARENT, Node, Number};
+use quorate_checker::subsumption::{Antichains, NO_PARENT, Node, Number};
+
 use super::expander::{Expander, Split, Steps};
 use crate::ids::model::{Canonicaliser, Class, IdRun, Kind, Network, Predicate, Subject};
 use crate::ids::state::State;

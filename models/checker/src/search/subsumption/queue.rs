@@ -16,7 +16,8 @@ const BY_DEPTH_EVERY: usize = 32;
 /// Once a state is deeper than this, the space is probably infinite, and all are chosen by depth.
 const DEPTH_MAX: u32 = 256;
 
-#[derive(Default)]
+/// The states that wait for their expansion.
+#[derive(Debug, Default)]
 pub struct Queue {
     /// The least progress comes first, then the most messages, and then the oldest state.
     by_progress: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -29,13 +30,12 @@ pub struct Queue {
 
 impl Queue {
     /// At least the number of states that wait.
-    pub fn len(&self) -> usize {
+    pub fn waiting(&self) -> usize {
         self.by_progress.len()
     }
 
-    /// Adds the newest state.
-    pub fn push(&mut self, number: Number, progress: u32, kept: &Antichains) {
-        let messages = kept.state(number).1.len() as u32;
+    /// Adds the newest state, which has so many messages.
+    pub fn push(&mut self, number: Number, progress: u32, messages: u32, kept: &Antichains) {
         (self.by_progress).push((Reverse(progress), messages, Reverse(number)));
         self.by_depth.push(Reverse((kept.depth(number), number)));
         self.is_taken.push(false);

@@ -3,10 +3,48 @@
 use hashbrown::HashTable;
 use smallvec::SmallVec;
 
-use super::messages::{Bits, Catalogue, Summary, may_be_within};
-use crate::ids::Id;
-use crate::ids::cache::Key;
-use crate::ids::state::State;
+type Id = u32;
+
+/// The hash of a tuple.
+pub type Key = [u64; 2];
+
+type Bits = [u64; 2];
+
+/// A summary of a set of messages.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Summary {
+    /// One of 128 bits for each message. A subset has a subset of the bits.
+    pub bits: Bits,
+    /// A hash of the set, for a search that replays its runs by hashes.
+    pub hash: u64,
+}
+
+/// Whether a set with the first bits can be a subset of one with the second.
+#[inline]
+fn may_be_within(one: Bits, other: Bits) -> bool {
+    one[0] & !other[0] == 0 && one[1] & !other[1] == 0
+}
+
+/// Operations on sets of messages, in whatever words a search encodes them.
+pub trait MessageSets {
+    /// Prepares the comparisons of this set with others.
+    fn select(&mut self, set: &[Id]);
+
+    /// Whether the selected set is a subset of another.
+    fn is_subset(&self, selected: &[Id], other: &[Id]) -> bool;
+
+    /// Whether the selected set is a superset of another.
+    fn is_superset(&self, selected: &[Id], other: &[Id]) -> bool;
+
+    /// For merging: the union of a set with the first of the others that may be merged with it.
+    fn merged<'a>(
+        &mut self,
+        _set: &[Id],
+        _others: impl Iterator<Item = &'a [Id]>,
+    ) -> Option<(Summary, Vec<Id>)> {
+        None
+    }
+}
 
 /// The number of a state, in the order of insertion.
 pub type Number = u32;
@@ -15,27 +53,33 @@ pub type Number = u32;
 pub const NO_PARENT: Number = Number::MAX;
 
 /// A state that no kept state subsumed when its batch began.
+#[derive(Debug)]
 pub struct Candidate {
+    /// The state that was expanded.
     pub parent: Number,
-    /// The canonical tuple, and its 128-bit hash.
-    pub tuple: State,
+    /// The canonical tuple.
+    pub tuple: SmallVec<[Id; 16]>,
+    /// The hash of that tuple.
     pub key: Key,
+    /// A measure that mostly grows along a run.
     pub progress: u32,
     /// The distinct forms of its messages under the permutations that make the tuple canonical.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 
 /// A state that was kept at some time.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub struct Node {
     parent: Number,
     depth: u32,
     is_maximal: bool,
-    /// The hashes of its tuple and of its messages.
+    /// The hash of its tuple.
     pub key: Key,
+    /// The hash of its messages.
     pub hash: u64,
 }
 
+#[derive(Debug)]
 struct Maximal {
     bits: Bits,
     number: Number,
@@ -43,12 +87,14 @@ struct Maximal {
     words: Box<[Id]>,
 }
 
+#[derive(Debug)]
 struct Antichain {
     key: Key,
     states: SmallVec<[Maximal; 1]>,
 }
 
-#[derive(Default)]
+/// The kept states of a search.
+#[derive(Debug, Default)]
 pub struct Antichains {
     table: HashTable<Antichain>,
     nodes: Vec<Node>,
@@ -58,6 +104,7 @@ pub struct Antichains {
 }
 
 impl Antichains {
+    /// The number of distinct tuples.
     pub fn tuples(&self) -> usize {
         self.table.len()
     }
@@ -67,6 +114,17 @@ impl Antichains {
         self.states
     }
 
+    /// Whether some state has this tuple.
+    pub fn has(&self, key: Key) -> bool {
+        !self.of(key).is_empty()
+    }
+
+    /// The state whose expansion found this one.
+    pub fn parent(&self, number: Number) -> Number {
+        self.nodes[number as usize].parent
+    }
+
+    /// Whether no later state subsumes this one.
     pub fn is_maximal(&self, number: Number) -> bool {
         self.nodes[number as usize].is_maximal
     }
@@ -104,15 +162,15 @@ impl Antichains {
         &self,
         key: Key,
         (summary, messages): (Summary, &[Id]),
-        catalogue: &mut Catalogue<'_>,
+        sets: &mut impl MessageSets,
     ) -> bool {
-        let mut is_marked = false;
+        let mut is_selected = false;
         self.of(key).iter().any(|state| {
             may_be_within(summary.bits, state.bits) && {
-                if !std::mem::replace(&mut is_marked, true) {
-                    catalogue.mark(messages);
+                if !std::mem::replace(&mut is_selected, true) {
+                    sets.select(messages);
                 }
-                catalogue.marked(&state.words[self.width..]) == messages.len()
+                sets.is_subset(messages, &state.words[self.width..])
             }
         })
     }
@@ -123,28 +181,30 @@ impl Antichains {
         &mut self,
         mut candidate: Candidate,
         merges: bool,
-        catalogue: &mut Catalogue<'_>,
+        sets: &mut impl MessageSets,
     ) -> Option<Number> {
         let (key, width) = (candidate.key, candidate.tuple.len());
         self.width = width;
         for (summary, messages) in &candidate.images {
-            if self.subsumes(key, (*summary, messages), catalogue) {
+            if self.subsumes(key, (*summary, messages), sets) {
                 return None;
             }
         }
-        if merges && let Some(union) = self.union(&candidate, catalogue) {
-            candidate.images = SmallVec::from([(catalogue.summary(&union), union)]);
+        let others = || self.of(key).iter().map(|other| &other.words[width..]);
+        let mut images = candidate.images.iter().filter(|_| merges);
+        if let Some(union) = images.find_map(|(_, messages)| sets.merged(messages, others())) {
+            candidate.images = SmallVec::from([union]);
         }
         let entry = self.table.entry(key[0], |it| it.key == key, |it| it.key[0]);
         let states = SmallVec::new();
         let states = &mut entry.or_insert(Antichain { key, states }).into_mut().states;
         self.states -= states.len();
         for (summary, messages) in &candidate.images {
-            catalogue.mark(messages);
+            sets.select(messages);
             states.retain(|state| {
                 let own = &state.words[width..];
                 let is_subsumed =
-                    may_be_within(state.bits, summary.bits) && catalogue.marked(own) == own.len();
+                    may_be_within(state.bits, summary.bits) && sets.is_superset(messages, own);
                 if is_subsumed {
                     self.nodes[state.number as usize].is_maximal = false;
                 }
@@ -167,18 +227,5 @@ impl Antichains {
             hash: summary.hash,
         });
         Some(number)
-    }
-
-    /// The messages of a candidate, with those of a maximal state that has the same keys.
-    fn union(&self, candidate: &Candidate, catalogue: &mut Catalogue<'_>) -> Option<Vec<Id>> {
-        candidate.images.iter().find_map(|(_, messages)| {
-            let keys = catalogue.keys(messages);
-            let mut others = self.of(candidate.key).iter();
-            let other = others.find(|other| catalogue.keys(&other.words[self.width..]) == keys)?;
-            catalogue.mark(messages);
-            let other = other.words[self.width..].iter();
-            let added = other.filter(|id| !catalogue.is_marked(**id));
-            Some(messages.iter().chain(added).copied().collect())
-        })
     }
 }

@@ -1,0 +1,196 @@
+//! The three models as a command line selects them.
+//!
+//! This module is public for Quorate's programs, and may change in any release.
+
+use std::net::SocketAddrV4;
+
+use clap::{Args, Command, Subcommand};
+use quorate::protocol::Protocol;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{MutantSummary, UsageError};
+use serde_json::{Value, json};
+
+use crate::mutants::{self, Code, Mutant};
+use crate::spawn::Cluster;
+use crate::{paxos, raft, two_phase_commit};
+
+/// The name of these models among the instances of `cargo models`.
+pub const INSTANCE: &str = "actors";
+
+/// A model with its size.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Model {
+    /// Two-phase commit
+    #[command(name = "2pc", alias = "two-phase-commit")]
+    TwoPhaseCommit(Flags<two_phase_commit::Size>),
+    /// Single-decree Paxos
+    Paxos(Flags<paxos::Size>),
+    /// Raft
+    Raft(Flags<raft::Size>),
+}
+
+/// The flags of a model.
+#[derive(Args, Clone, Debug, Default)]
+pub struct Flags<S: Args> {
+    #[command(flatten)]
+    size: S,
+    /// Plant a bug; `cargo actors mutants` lists them
+    #[arg(long, value_name = "NAME")]
+    mutant: Option<String>,
+}
+
+/// The values that the flags of a size have by default.
+fn by_default<S: Args>() -> S {
+    let matches = S::augment_args(Command::new("size")).get_matches_from(["size"]);
+    S::from_arg_matches(&matches).expect("every flag has a default")
+}
+
+macro_rules! default_sizes {
+    ($($model:ident),*) => {$(
+        impl Default for $model::Size {
+            fn default() -> Self {
+                by_default()
+            }
+        }
+    )*};
+}
+default_sizes!(two_phase_commit, paxos, raft);
+
+fn counted(number: u8, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+impl Model {
+    /// All models at their default sizes.
+    pub fn all() -> [Self; 3] {
+        [
+            Self::TwoPhaseCommit(Flags::default()),
+            Self::Paxos(Flags::default()),
+            Self::Raft(Flags::default()),
+        ]
+    }
+
+    /// Its name in reports, its name on the command line, and its heading.
+    pub fn names(&self) -> [&'static str; 3] {
+        match self {
+            Self::TwoPhaseCommit(_) => ["two-phase-commit", "2pc", "Two-phase commit"],
+            Self::Paxos(_) => ["paxos", "paxos", "Paxos"],
+            Self::Raft(_) => ["raft", "raft", "Raft"],
+        }
+    }
+
+    /// Its size, by flag.
+    pub fn parameters(&self) -> Value {
+        match self {
+            Self::TwoPhaseCommit(flags) => json!(flags.size),
+            Self::Paxos(flags) => json!(flags.size),
+            Self::Raft(flags) => json!(flags.size),
+        }
+    }
+
+    /// Its size in words.
+    pub fn bounds(&self) -> String {
+        match self {
+            Self::TwoPhaseCommit(Flags { size, .. }) => {
+                let restarts = counted(size.restarts, "restart");
+                format!("{}, {restarts} of the coordinator", counted(size.participants, "participant"))
+            }
+            Self::Paxos(Flags { size, .. }) => format!(
+                "{} with {} each, {}",
+                counted(size.proposers, "proposer"),
+                counted(size.ballots, "ballot"),
+                counted(size.acceptors, "acceptor"),
+            ),
+            Self::Raft(Flags { size, .. }) => format!(
+                "{}, {}, {}",
+                counted(size.servers, "server"),
+                counted(size.terms, "term"),
+                counted(size.commands, "command"),
+            ),
+        }
+    }
+
+    /// Its planted bugs.
+    pub fn mutants(&self) -> Vec<MutantSummary> {
+        match self {
+            Self::TwoPhaseCommit(_) => self.summaries(&mutants::two_phase_commit()),
+            Self::Paxos(_) => self.summaries(&mutants::paxos()),
+            Self::Raft(_) => self.summaries(&mutants::raft()),
+        }
+    }
+
+    fn summaries<P: Protocol, R: ?Sized>(&self, mutants: &[Mutant<P, R>]) -> Vec<MutantSummary> {
+        let summary = |mutant: &Mutant<P, R>| MutantSummary {
+            model: self.names()[0],
+            mutant: mutant.name,
+            summary: mutant.summary,
+            breaks: mutant.breaks,
+            instance: INSTANCE,
+        };
+        mutants.iter().map(summary).collect()
+    }
+
+    /// The bug that `--mutant` has chosen.
+    ///
+    /// # Errors
+    ///
+    /// If the model has no such mutant.
+    pub fn mutant(&self) -> Result<Option<MutantSummary>, UsageError> {
+        let (Self::TwoPhaseCommit(Flags { mutant, .. })
+        | Self::Paxos(Flags { mutant, .. })
+        | Self::Raft(Flags { mutant, .. })) = self;
+        let known = self.mutants();
+        let find = |name: &str| {
+            let unknown = || UsageError::unknown("mutant", name, known.iter().map(|it| it.mutant));
+            known.iter().find(|it| it.mutant == name).cloned().ok_or_else(unknown)
+        };
+        mutant.as_deref().map(find).transpose()
+    }
+
+    fn code<P: Protocol, R: ?Sized>(&self, mutants: Vec<Mutant<P, R>>) -> Result<Code<P, R>, UsageError>
+    where
+        Code<P, R>: Default,
+    {
+        let name = self.mutant()?.map(|it| it.mutant);
+        let chosen = mutants.into_iter().find(|it| Some(it.name) == name);
+        Ok(chosen.map(|it| it.code).unwrap_or_default())
+    }
+
+    /// The model with its properties.
+    ///
+    /// # Errors
+    ///
+    /// If it has no such mutant.
+    pub fn check(&self) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(match self {
+            Self::TwoPhaseCommit(flags) => {
+                Box::new(two_phase_commit::check(flags.size, self.code(mutants::two_phase_commit())?))
+            }
+            Self::Paxos(flags) => Box::new(paxos::check(flags.size, self.code(mutants::paxos())?)),
+            Self::Raft(flags) => Box::new(raft::check(flags.size, self.code(mutants::raft())?)),
+        })
+    }
+
+    /// Its actors, on the addresses that `addresses` gives to so many processes.
+    ///
+    /// # Errors
+    ///
+    /// If it has no such mutant, or an address or a file is unusable.
+    pub fn cluster(&self, addresses: impl Fn(usize) -> Result<Vec<SocketAddrV4>, String>) -> Result<Cluster, String> {
+        let text = |error: UsageError| error.0;
+        match self {
+            Self::TwoPhaseCommit(flags) => {
+                let model = two_phase_commit::model(flags.size, self.code(mutants::two_phase_commit()).map_err(text)?);
+                Cluster::new(&model, &addresses(model.actors.len())?)
+            }
+            Self::Paxos(flags) => {
+                let model = paxos::model(flags.size, self.code(mutants::paxos()).map_err(text)?);
+                Cluster::new(&model, &addresses(model.actors.len())?)
+            }
+            Self::Raft(flags) => {
+                let model = raft::model(flags.size, self.code(mutants::raft()).map_err(text)?);
+                Cluster::new(&model, &addresses(model.actors.len())?)
+            }
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! The command line of `cargo actors`.
+
+use std::process::ExitCode;
+
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_checker::cli::{Table, print};
+use quorate_checker::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
+use quorate_checker::report::Outcome;
+
+mod check;
+mod spawn;
+
+const WRONG_USAGE: u8 = 2;
+
+/// Checks Stateright actor models of two-phase commit, Paxos and Raft for safety and liveness
+///
+/// The exit status is 0 if every verdict is the expected one, 1 if one is not, 2 after a usage error,
+/// and 3 if a property is undecided.
+#[derive(Parser)]
+#[command(version, args_conflicts_with_subcommands = true)]
+struct Arguments {
+    #[command(subcommand)]
+    command: Option<Command>,
+    #[command(flatten)]
+    search: check::Search,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Check one model, or all three (the default)
+    Check {
+        #[command(subcommand)]
+        model: Option<Model>,
+        #[command(flatten)]
+        search: check::Search,
+    },
+    /// Open a model in Stateright's Explorer
+    Explore {
+        #[command(subcommand)]
+        model: Model,
+        /// The address to serve; port 0 takes a free one
+        #[arg(long, global = true, value_name = "HOST:PORT", default_value = DEFAULT_ADDRESS)]
+        address: String,
+    },
+    /// Run a model's actors over UDP on loopback
+    Spawn {
+        #[command(subcommand)]
+        model: Model,
+        #[command(flatten)]
+        place: spawn::Place,
+    },
+    /// List the planted bugs
+    Mutants,
+}
+
+/// The command that the user typed. Cargo sets `CARGO_PKG_NAME` for the programs that it runs.
+fn name() -> &'static str {
+    match std::env::var_os("CARGO_PKG_NAME") {
+        Some(package) if package == env!("CARGO_PKG_NAME") => "cargo actors",
+        _ => env!("CARGO_BIN_NAME"),
+    }
+}
+
+fn explore(model: &Model, address: &str) -> Result<Outcome, String> {
+    let mutant = model.mutant().map_err(|error| error.0)?;
+    let exhibit = model.check().map_err(|error| error.0)?.exhibit(mutant.as_ref());
+    let site = Site::claim(address).map_err(|error| error.to_string())?;
+    eprintln!("{}: {}; Ctrl-C stops the Explorer", model.names()[2], model.bounds());
+    site.announce().map_err(|error| error.to_string())?;
+    let about = About {
+        model: model.names()[0],
+        instance: model.bounds(),
+        summary: INSTANCE,
+        mutant,
+    };
+    site.serve_stateright(Opened { about, exhibit })
+}
+
+fn list_mutants() {
+    let mut table = Table::new(["model", "mutant", "bug"]);
+    for model in Model::all() {
+        for it in model.mutants() {
+            table.row([model.names()[1], it.mutant, &format!("{}\nviolates: {}", it.summary, it.breaks)]);
+        }
+    }
+    print(&format!("{table}\n\nTo see one: {} check MODEL --mutant NAME", name()));
+}
+
+fn main() -> ExitCode {
+    let matches = Arguments::command().name(name()).bin_name(name()).get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let outcome = match arguments.command {
+        None => check::run(&Model::all(), &arguments.search),
+        Some(Command::Check { model: None, search }) => check::run(&Model::all(), &search),
+        Some(Command::Check { model: Some(model), search }) => check::run(&[model], &search),
+        Some(Command::Explore { model, address }) => explore(&model, &address),
+        Some(Command::Spawn { model, place }) => spawn::run(&model, &place).map(|()| Outcome::AsExpected),
+        Some(Command::Mutants) => {
+            list_mutants();
+            Ok(Outcome::AsExpected)
+        }
+    };
+    ExitCode::from(outcome.map_or_else(
+        |error| {
+            eprintln!("error: {error}");
+            WRONG_USAGE
+        },
+        Outcome::exit_code,
+    ))
+}

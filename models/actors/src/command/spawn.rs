@@ -1,0 +1,120 @@
+//! The command `spawn`.
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use clap::Args;
+use itertools::Itertools;
+use quorate_actors::catalogue::Model;
+use quorate_checker::cli::print;
+
+/// The client waits so long before each attempt. Raft has usually elected a leader by then.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// Where the processes run.
+#[derive(Args)]
+pub struct Place {
+    /// The first of consecutive UDP ports; 0 takes free ones
+    #[arg(long, global = true, default_value_t = 3001)]
+    port: u16,
+    /// Keep the records here, to start again with them [default: a new temporary directory]
+    #[arg(long, global = true)]
+    directory: Option<PathBuf>,
+    /// Do not send the model's requests, only print them
+    #[arg(long, global = true)]
+    no_client: bool,
+}
+
+impl Place {
+    fn addresses(&self, count: usize) -> Result<Vec<SocketAddrV4>, String> {
+        let ports: Vec<u16> = match self.port {
+            0 => {
+                let sockets: io::Result<Vec<_>> = (0..count).map(|_| loopback_socket()).collect();
+                let ports = sockets.and_then(|all| all.iter().map(|it| Ok(it.local_addr()?.port())).collect());
+                ports.map_err(|error| format!("there is no free port: {error}"))?
+            }
+            first => (first..=u16::MAX).take(count).collect(),
+        };
+        if ports.len() < count {
+            return Err(format!("--port {} leaves no room for {count} processes", self.port));
+        }
+        Ok(ports.into_iter().map(|port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port)).collect())
+    }
+
+    /// Stateright keeps the records in the current directory.
+    fn enter(&self) -> Result<PathBuf, String> {
+        let (directory, created) = match &self.directory {
+            Some(given) => (given.clone(), std::fs::create_dir_all(given)),
+            None => {
+                let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
+                let new = std::env::temp_dir().join(format!("quorate-actors-{now:x}"));
+                (new.clone(), std::fs::create_dir(new))
+            }
+        };
+        match created.and_then(|()| std::env::set_current_dir(&directory)) {
+            Ok(()) => Ok(directory),
+            Err(error) => Err(format!("{}: {error}", directory.display())),
+        }
+    }
+}
+
+fn loopback_socket() -> io::Result<UdpSocket> {
+    UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))
+}
+
+pub fn run(model: &Model, place: &Place) -> Result<(), String> {
+    if place.port == 0 && place.directory.is_some() {
+        return Err("--directory needs the same ports at each start: omit --port 0".to_owned());
+    }
+    let directory = place.enter()?;
+    let cluster = model.cluster(|count| place.addresses(count)).inspect_err(|_| {
+        if place.directory.is_none() {
+            // It is still empty.
+            let _ = std::fs::remove_dir(&directory);
+        }
+    })?;
+    for (name, address) in &cluster.processes {
+        print(&format!("{address} {name}"));
+    }
+    eprintln!("The records are in {}. Ctrl-C stops the processes.", directory.display());
+    let (processes, requests) = (cluster.processes.clone(), cluster.requests.clone());
+    if place.no_client {
+        for (receiver, request) in &requests {
+            let address = processes[*receiver].1;
+            print(&format!("echo '{request}' | nc -u -w 1 {} {}", address.ip(), address.port()));
+        }
+    } else {
+        std::thread::spawn(move || {
+            let Err(error) = client(&processes, requests);
+            eprintln!("the client has stopped: {error}");
+        });
+    }
+    cluster.run()
+}
+
+/// Repeats each request until its receiver has responded, and prints all responses.
+fn client(processes: &[(String, SocketAddrV4)], mut requests: Vec<(usize, String)>) -> io::Result<std::convert::Infallible> {
+    let (socket, mut response) = (loopback_socket()?, vec![0; usize::from(u16::MAX)]);
+    socket.set_read_timeout(Some(PAUSE))?;
+    loop {
+        match socket.recv_from(&mut response) {
+            Ok((length, from)) => {
+                let sender = processes.iter().find_position(|it| SocketAddr::from(it.1) == from);
+                if let Some((index, (name, _))) = sender {
+                    print(&format!("{name} → client: {}", String::from_utf8_lossy(&response[..length])));
+                    requests.retain(|(receiver, _)| *receiver != index);
+                }
+            }
+            Err(error) if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut) => {
+                for (receiver, request) in &requests {
+                    let (name, address) = &processes[*receiver];
+                    print(&format!("client → {name}: {request}"));
+                    socket.send_to(request.as_bytes(), address)?;
+                }
+            }
+            Err(error) => return Err(error),
+        }
+    }
+}

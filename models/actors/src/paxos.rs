@@ -1,0 +1,157 @@
+//! Single-decree Paxos (Lamport, *Paxos Made Simple*, 2001).
+//!
+//! The client gives each proposer its own value: A, B, and so on. One learner counts the votes.
+//!
+//! **Until the system stabilises**, the network loses, duplicates and reorders messages, any process
+//! may restart any number of times, and timers fire at any moment. Safety covers all these runs, up
+//! to a bound on ballots.
+//!
+//! **From then on**, nothing fails, ballots have no bound, and a timer fires only while no message is
+//! in flight. Timers take turns, which is what ends a duel of proposers. Liveness covers every run
+//! that stabilises, also if a minority of the acceptors stays down.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use clap::Args;
+use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
+use quorate_checker::{Liveness, Running};
+use serde::Serialize;
+use stateright::actor::{ActorModel, Envelope, LossyNetwork};
+
+use crate::Check;
+use crate::adapter::{Message, MessageOf, Node};
+use crate::mutants::Code;
+
+/// The protocol that the nodes run, with letters as values.
+pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
+
+/// The size of the model.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Size {
+    /// Competing proposers
+    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=26))]
+    pub proposers: u8,
+    /// Acceptors
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
+    pub acceptors: u8,
+    /// Ballots of each proposer before stabilisation
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
+    pub ballots: u8,
+    /// Let the learner also inquire before stabilisation
+    #[arg(long)]
+    pub early_timers: bool,
+}
+
+/// The values that any process has reported as chosen. A crash does not erase them.
+pub type Chosen = BTreeSet<char>;
+
+fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Option<Chosen> {
+    match envelope.msg {
+        Message::Output(Output::Chosen(value)) => Some(chosen | &Chosen::from([*value])),
+        _ => None,
+    }
+}
+
+/// The actors in their environment.
+pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
+    let quorums = Quorums::majorities(size.acceptors.into()).expect("there is an acceptor");
+    let protocol = Paxos::with_rules(size.proposers.into(), 1, quorums, code.rules).expect("there is a proposer");
+    let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
+    let node = Node {
+        protocol,
+        // A proposer ignores or refuses a repeated request by itself.
+        admits: |_, _| true,
+        tamper: code.tamper,
+    };
+    ActorModel::new((), Chosen::new())
+        .actors(node.all())
+        .init_network(node.network(requests))
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(usize::from(size.acceptors / 2).max(1))
+        .record_msg_out(record)
+}
+
+/// The model with its properties and bounds.
+pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
+    let model = model(size, code);
+    let (names, acceptors) = (model.actors[0].names(), model.actors[0].protocol.acceptors());
+    let minority = usize::from(size.acceptors - 1) / 2;
+
+    let mut check = quorate_checker::actors(model)
+        .actor_names(names)
+        .always("agreement", agreement)
+        .always("validity", validity)
+        // Witnesses show that the bounds leave room for the interesting runs.
+        .sometimes("A is chosen", |_, chosen| chosen.contains(&'A'));
+    if size.proposers > 1 {
+        check = check
+            .sometimes("B is chosen", |_, chosen| chosen.contains(&'B'))
+            .sometimes("a proposer adopts another's value", adopts_a_value);
+    }
+
+    let check = check
+        .partial_synchrony()
+        .bound(move |state| {
+            let ballot = proposer(state).and_then(Proposer::ballot);
+            ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
+        })
+        .liveness(
+            Liveness::leads_to("a proposed value leads to a decision", is_proposed, is_decided)
+                .tolerating(minority, acceptors.map(|it| it.index())),
+        );
+    match size.early_timers {
+        true => check,
+        // Early inquiries multiply the states.
+        false => check.hold_back("the learner's inquiries", |timer| *timer == Timer::Inquire),
+    }
+}
+
+fn proposer(state: &State<char>) -> Option<&Proposer<char>> {
+    match state {
+        State::Proposer(proposer) => Some(proposer),
+        State::Acceptor(_) | State::Learner(_) => None,
+    }
+}
+
+/// The value that a proposer has received from the client. It is on the proposer's disk.
+fn proposal(state: &State<char>) -> Option<char> {
+    proposer(state)?.campaign.map(|(_, value)| value)
+}
+
+// Safety (§2.1)
+
+/// Only a single value is ever chosen.
+fn agreement(_: &[Arc<State<char>>], chosen: &Chosen) -> bool {
+    chosen.len() <= 1
+}
+
+/// Only a value that has been proposed is chosen.
+fn validity(states: &[Arc<State<char>>], chosen: &Chosen) -> bool {
+    (chosen.iter()).all(|value| states.iter().any(|state| proposal(state) == Some(*value)))
+}
+
+/// A proposer asks the acceptors to accept a value that is not its own (P2c).
+fn adopts_a_value(states: &[Arc<State<char>>], _: &Chosen) -> bool {
+    states.iter().any(|state| match proposer(state).map(|it| &it.progress) {
+        Some(Progress::Accepting { value }) => proposal(state) != Some(*value),
+        _ => false,
+    })
+}
+
+// Liveness (§2.4)
+
+/// Some proposer has a value. The network may also lose every request.
+fn is_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
+    running.iter().any(|(_, state)| proposal(state).is_some())
+}
+
+/// The learner knows the chosen value, and so does every proposer that has a value.
+fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
+    running.iter().all(|(_, state)| match state {
+        State::Learner(learner) => matches!(learner, Learner::Learned(_)),
+        State::Proposer(it) => it.campaign.is_none() || matches!(it.progress, Progress::Decided { .. }),
+        State::Acceptor(_) => true,
+    })
+}

@@ -1,0 +1,203 @@
+//! Raft's election and log replication (Ongaro and Ousterhout, 2014).
+//!
+//! All servers compete. The client sends each command to every server, and only a leader takes it.
+//!
+//! **Until the system stabilises**, the network loses, duplicates and reorders messages, any server
+//! may restart any number of times, and election timers fire at any moment. Safety covers all these
+//! runs, up to a bound on terms.
+//!
+//! **From then on**, nothing fails, terms have no bound, and a timer fires only while no message is in
+//! flight. Timers take turns, which is what ends split votes. Liveness covers every run that
+//! stabilises, also if a minority of the servers stays down.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use clap::Args;
+use itertools::{Itertools, iproduct};
+use quorate::protocol::ProcessId;
+use quorate::raft::{self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer};
+use quorate_checker::{Liveness, Running};
+use serde::Serialize;
+use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
+
+use crate::Check;
+use crate::adapter::{Message, MessageOf, Node};
+use crate::mutants::Code;
+
+/// The protocol that the nodes run. Its state machine lists the commands that it has applied.
+pub type Raft = raft::Raft<Register, &'static dyn Rules>;
+
+type Server = raft::State<Register>;
+
+/// The size of the model.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Size {
+    /// Competing servers
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
+    pub servers: u8,
+    /// Terms before stabilisation
+    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
+    pub terms: u8,
+    /// Different commands of the client
+    #[arg(long, default_value_t = 1)]
+    pub commands: u8,
+    /// Let leaders also send heartbeats before stabilisation
+    #[arg(long)]
+    pub early_timers: bool,
+}
+
+/// What the servers have reported to the client. A crash does not erase it.
+#[derive(Clone, Debug, Default, Hash, PartialEq)]
+pub struct History {
+    leaders: BTreeSet<(Term, Id)>,
+    /// The index and the term of each committed entry, with the first term that committed it.
+    committed: BTreeMap<(Index, Term), Term>,
+}
+
+fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Option<History> {
+    let mut next = history.clone();
+    match *envelope.msg {
+        Message::Output(Output::Leads { term }) => _ = next.leaders.insert((term, envelope.src)),
+        Message::Output(Output::Committed { by, term, first, last }) => {
+            for index in first..=last {
+                let earliest = next.committed.entry((index, term)).or_insert(by);
+                *earliest = by.min(*earliest);
+            }
+        }
+        _ => return None,
+    }
+    Some(next)
+}
+
+/// A leader takes a command unless its log already has it.
+fn admits(server: &Server, request: &Request<Register>) -> bool {
+    let has = |wanted| (server.log.entries()).any(|(_, it)| matches!(it, Entry::Command { command, .. } if command == wanted));
+    let Request::Propose(proposals) = request else {
+        return false;
+    };
+    leads(server) && !proposals.iter().any(|it| matches!(it, Proposal::Command { command, .. } if has(command)))
+}
+
+/// The actors in their environment.
+pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
+    // These are the nodes' default limits. The commit index is not written to the disk.
+    let limits = Limits { unmarked_max: u64::MAX, ..Limits::default() };
+    let protocol = Raft::with_rules(size.servers.into(), limits, code.rules).expect("there is a server");
+    let requests = iproduct!(0..size.servers, 1..=size.commands).map(|(server, command)| {
+        let proposal = Proposal::Command { origin: None, command };
+        (ProcessId(server.into()), Request::Propose(vec![proposal]))
+    });
+    let tamper = code.tamper;
+    let node = Node { protocol, admits, tamper };
+    ActorModel::new((), History::default())
+        .actors(node.all())
+        .init_network(node.network(requests))
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(usize::from(size.servers / 2).max(1))
+        .record_msg_out(record)
+}
+
+/// The model with its properties and bounds.
+pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
+    let model = model(size, code);
+    let (names, servers) = (model.actors[0].names(), model.actors.len());
+
+    let mut check = quorate_checker::actors(model)
+        .actor_names(names)
+        .always("Election Safety", election_safety)
+        .every_change("Leader Append-Only", leader_append_only)
+        .always("Log Matching", log_matching)
+        .always("Leader Completeness", leader_completeness)
+        .always("State Machine Safety", state_machine_safety)
+        // Witnesses show that the bounds leave room for the interesting runs.
+        .sometimes("all servers apply all commands", move |servers, _| {
+            (servers.iter()).all(|it| it.commit > 0 && it.applied.machine.0.len() == usize::from(size.commands))
+        });
+    if size.terms > 1 && servers > 2 {
+        check = check.sometimes("a log conflicts with a committed entry", |servers, history| {
+            let differs = |it: &Arc<Server>, (index, term)| it.log.term(index).is_some_and(|own| own != term);
+            iproduct!(servers, history.committed.keys()).any(|(it, entry)| differs(it, *entry))
+        });
+    }
+
+    let check = check
+        .partial_synchrony()
+        .bound(move |server| server.term <= size.terms.into())
+        .due(is_due)
+        .liveness(
+            Liveness::eventually_always("all running servers commit one leader's log", is_settled)
+                .tolerating((servers - 1) / 2, 0..servers),
+        );
+    let check = match std::env::var("SPENT").is_ok() { true => check.spent(is_spent), false => check };
+    match size.early_timers {
+        true => check,
+        // Early heartbeats multiply the states.
+        false => check.hold_back("heartbeats", |timer| *timer == Timer::Heartbeat),
+    }
+}
+
+fn leads(server: &Server) -> bool {
+    matches!(server.role, Role::Leader(_))
+}
+
+/// The responses that a server ignores from now on. The search forgets them, and verifies that.
+fn is_spent(server: &Server, message: &MessageOf<Raft>) -> bool {
+    use raft::Message::{Appended, NotAppended, StaleTerm, Vote};
+    let is_candidate = matches!(server.role, Role::Candidate { .. });
+    match *message {
+        Message::Peer(Vote { term, granted }) => term < server.term || term == server.term && !(granted && is_candidate),
+        Message::Peer(StaleTerm { term }) => term <= server.term,
+        Message::Peer(Appended { term, .. } | NotAppended { term, .. }) => term < server.term,
+        _ => false,
+    }
+}
+
+// Safety (Figure 3)
+
+/// At most one leader is elected in each term.
+fn election_safety(_: &[Arc<Server>], history: &History) -> bool {
+    history.leaders.iter().map(|(term, _)| term).all_unique()
+}
+
+/// A leader never overwrites or deletes entries in its log.
+fn leader_append_only(before: &Server, after: &Server) -> bool {
+    let stays_leader = leads(before) && leads(after) && before.term == after.term;
+    !stays_leader || after.log.entries().take(before.log.entries().count()).eq(before.log.entries())
+}
+
+/// If two logs have an entry with the same index and term, they are identical up to that index.
+fn log_matching(servers: &[Arc<Server>], _: &History) -> bool {
+    servers.iter().array_combinations().all(|[one, other]| {
+        let pairs = one.log.entries().zip(other.log.entries());
+        (pairs.skip_while(|(its, theirs)| its == theirs)).all(|((its, _), (theirs, _))| its != theirs)
+    })
+}
+
+/// An entry that is committed in a term is in the logs of the leaders of all higher terms.
+fn leader_completeness(servers: &[Arc<Server>], history: &History) -> bool {
+    iproduct!(servers, &history.committed).all(|(it, ((index, term), by))| {
+        !leads(it) || it.term <= *by || it.log.term(*index) == Some(*term)
+    })
+}
+
+/// No two servers ever apply different entries at one index. By Log Matching, terms identify them.
+fn state_machine_safety(_: &[Arc<Server>], history: &History) -> bool {
+    history.committed.keys().map(|(index, _)| index).all_unique()
+}
+
+// Liveness
+
+/// After stabilisation, a leader's heartbeats arrive before its followers' election timeouts (§5.6).
+fn is_due(running: &Running<'_, Node<Raft>>, id: Id, timer: &Timer) -> bool {
+    let term = running.iter().find(|(own, _)| *own == id).map(|(_, it)| it.term);
+    *timer == Timer::Heartbeat || !running.iter().any(|(_, it)| leads(it) && Some(it.term) >= term)
+}
+
+/// There is a leader, and every running server is in its term and has committed its whole log.
+fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
+    running.iter().filter(|(_, it)| leads(it)).any(|(_, leader)| {
+        (running.iter()).all(|(_, it)| it.term == leader.term && it.commit == leader.log.last().index)
+    })
+}

@@ -1,0 +1,197 @@
+//! Runs a model's actors over UDP, with [`stateright::actor::spawn`].
+//!
+//! A datagram is one [`Message`] as JSON. Each process keeps its records in the file `IP:PORT.storage`
+//! in the current directory. Stateright does not sync those files, and the network is not
+//! authenticated, so this is for experiments. `quorate cluster` runs durable nodes.
+
+use std::borrow::Cow;
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+use std::io::ErrorKind;
+use std::net::{SocketAddrV4, UdpSocket};
+use std::ops::Range;
+use std::time::Duration;
+
+use itertools::Itertools;
+use quorate::protocol::{DiskState, Protocol, RecordOf, TimerKind};
+use stateright::actor::{Actor, ActorModel, Command, Id, Out};
+
+use crate::adapter::{Message, MessageOf, Node};
+
+const HEARTBEAT: Range<Duration> = Duration::from_millis(50)..Duration::from_millis(50);
+const TIMEOUT: Range<Duration> = Duration::from_millis(200)..Duration::from_millis(600);
+/// A process remembers at most so many clients.
+const CLIENTS_MAX: usize = 64;
+
+/// Processes that are ready to run.
+pub struct Cluster {
+    /// The name and the address of each process.
+    pub processes: Vec<(String, SocketAddrV4)>,
+    /// The requests of the model's client, each with the index of its receiver.
+    pub requests: Vec<(usize, String)>,
+    /// They keep the addresses until the processes start.
+    sockets: Vec<UdpSocket>,
+    run: Box<dyn FnOnce() -> bool + Send>,
+}
+
+impl Cluster {
+    /// Gives the actors of a model these addresses, in order.
+    ///
+    /// # Errors
+    ///
+    /// If the number of addresses is wrong, one of them is unusable, or a file of records is damaged.
+    pub fn new<P, H>(model: &ActorModel<Node<P>, (), H>, addresses: &[SocketAddrV4]) -> Result<Self, String>
+    where
+        P: Protocol + Clone + Send + 'static,
+        H: Clone + Debug + Hash,
+    {
+        if addresses.len() != model.actors.len() {
+            return Err(format!("the model needs {} addresses", model.actors.len()));
+        }
+        let sockets = addresses.iter().map(claim::<P>).try_collect()?;
+        let ids = addresses.iter().copied().map(Id::from).collect_vec();
+        let actors = model.actors.iter().enumerate().map(|(index, node)| {
+            let (node, me) = (node.clone(), Id::from(index));
+            (ids[index], Addressed { node, me, ids: ids.clone() })
+        });
+        let actors = actors.collect_vec();
+        // The last process comes first, so that participants have their work before the commit.
+        let requests = model.init_network.iter_deliverable();
+        let requests = requests.sorted_by_key(|it| (std::cmp::Reverse(it.dst), it.msg));
+        let json = |message| serde_json::to_string(message).expect("messages are plain data");
+        Ok(Self {
+            processes: (model.actors.iter().take(1).flat_map(Node::names)).zip(addresses.iter().copied()).collect(),
+            requests: requests.map(|it| (it.dst.into(), json(it.msg))).collect(),
+            sockets,
+            run: Box::new(move || {
+                let (read, write) = (|bytes: &[u8]| serde_json::from_slice(bytes), serde_json::to_vec);
+                let save = |disk: &P::Durable| serde_json::to_vec(&disk.records());
+                stateright::actor::spawn(write, read, save, restored::<P>, actors).is_ok()
+            }),
+        })
+    }
+
+    /// Runs the processes until the program ends.
+    ///
+    /// # Errors
+    ///
+    /// If all processes have panicked.
+    pub fn run(self) -> Result<(), String> {
+        drop(self.sockets);
+        (self.run)().then_some(()).ok_or_else(|| "the processes panicked".to_owned())
+    }
+}
+
+impl Debug for Cluster {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Cluster").field(&self.processes).finish()
+    }
+}
+
+fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
+    let (records, mut disk): (Vec<RecordOf<P>>, _) = (serde_json::from_slice(bytes)?, P::Durable::default());
+    records.iter().for_each(|record| disk.apply(record));
+    Ok(disk)
+}
+
+/// Stateright would run without a process whose address is in use, and would ignore a damaged file.
+fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
+    if address.port() == 0 || address.ip().is_unspecified() {
+        return Err(format!("{address}: an id needs a specific address and port"));
+    }
+    let file = format!("{address}.storage");
+    match std::fs::read(&file).map(|bytes| restored::<P>(&bytes)) {
+        Ok(Err(error)) => Err(format!("{file} is damaged, or belongs to another protocol: {error}")),
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(format!("{file}: {error}")),
+        _ => UdpSocket::bind(address).map_err(|error| format!("{address}: {error}")),
+    }
+}
+
+/// A [`Node`] that has socket addresses as ids, and timers with durations.
+struct Addressed<P: Protocol> {
+    node: Node<P>,
+    me: Id,
+    /// By process.
+    ids: Vec<Id>,
+}
+
+/// The senders of the latest requests. They receive the process's outputs.
+#[derive(Clone, Debug, Default, Hash, PartialEq)]
+struct Clients {
+    ids: Vec<Id>,
+    have_response: bool,
+}
+
+impl Clients {
+    fn add(&mut self, client: Id) {
+        if std::mem::take(&mut self.have_response) || self.ids.len() == CLIENTS_MAX {
+            self.ids.clear();
+        }
+        if !self.ids.contains(&client) {
+            self.ids.push(client);
+        }
+    }
+}
+
+impl<P: Protocol + Clone> Addressed<P> {
+    /// Lets the node handle an input, and translates its commands.
+    fn step(
+        &self,
+        (state, clients): &mut (P::State, Clients),
+        out: &mut Out<Self>,
+        handle: impl FnOnce(&mut Cow<P::State>, &mut Out<Node<P>>),
+    ) {
+        let (mut next, mut commands) = (Cow::Borrowed(&*state), Out::new());
+        handle(&mut next, &mut commands);
+        if let Cow::Owned(next) = next {
+            *state = next;
+        }
+        for command in commands {
+            match command {
+                Command::Send(_, output @ Message::Output(_)) => {
+                    out.broadcast(&clients.ids, &output);
+                    clients.have_response = true;
+                }
+                Command::Send(to, message) => out.send(self.ids[usize::from(to)], message),
+                Command::SetTimer(timer, _) => match self.node.protocol.timer_kind(state, &timer) {
+                    TimerKind::Heartbeat { .. } => out.set_timer(timer, HEARTBEAT),
+                    _ => out.set_timer(timer, TIMEOUT),
+                },
+                Command::CancelTimer(timer) => out.cancel_timer(timer),
+                Command::Save(disk) => out.save(disk),
+                Command::ChooseRandom(..) => unreachable!("a node makes no random choice"),
+            }
+        }
+    }
+}
+
+impl<P: Protocol + Clone> Actor for Addressed<P> {
+    type Msg = MessageOf<P>;
+    type State = (P::State, Clients);
+    type Storage = P::Durable;
+    type Timer = P::Timer;
+    type Random = ();
+
+    fn on_start(&self, _: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> Self::State {
+        let mut commands = Out::new();
+        let mut state = (self.node.on_start(self.me, disk, &mut commands), Clients::default());
+        self.step(&mut state, out, |_, own| *own = commands);
+        state
+    }
+
+    fn on_msg(&self, _: Id, state: &mut Cow<Self::State>, src: Id, msg: Self::Msg, out: &mut Out<Self>) {
+        let from = match (&msg, self.ids.iter().position(|id| *id == src)) {
+            (Message::Peer(_), Some(peer)) => Id::from(peer),
+            (Message::Request(_), _) => {
+                state.to_mut().1.add(src);
+                self.node.client()
+            }
+            _ => return,
+        };
+        self.step(state.to_mut(), out, |state, out| self.node.on_msg(self.me, state, from, msg, out));
+    }
+
+    fn on_timeout(&self, _: Id, state: &mut Cow<Self::State>, timer: &P::Timer, out: &mut Out<Self>) {
+        self.step(state.to_mut(), out, |state, out| self.node.on_timeout(self.me, state, timer, out));
+    }
+}

@@ -1,0 +1,165 @@
+//! Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, 1986).
+//!
+//! The client begins one transaction, gives each participant work, and requests the commit. A
+//! participant votes No if its work never arrived, or was lost in a crash.
+//!
+//! **Until the system stabilises**, the network loses, duplicates and reorders messages, participants
+//! restart any number of times, and every timer fires at any moment. Safety covers all these runs, up
+//! to a bound on the coordinator's restarts.
+//!
+//! **From then on**, nothing fails, and a timer fires only while no message is in flight. Timers take
+//! turns. Liveness covers every run that stabilises.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use clap::Args;
+use itertools::Itertools;
+use quorate::two_phase_commit::{COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId};
+use quorate_checker::{Liveness, Running};
+use serde::Serialize;
+use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
+
+use crate::Check;
+use crate::adapter::{Message, MessageOf, Node};
+use crate::mutants::Code;
+
+/// The protocol that the nodes run.
+pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
+
+/// The first id that a new coordinator assigns.
+const TRANSACTION: TransactionId = TransactionId { epoch: 1, number: 1 };
+
+/// The size of the model.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Size {
+    /// Participants, besides the coordinator
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=16))]
+    pub participants: u8,
+    /// Restarts of the coordinator
+    #[arg(long, default_value_t = 1)]
+    pub restarts: u8,
+}
+
+/// What the processes have reported to the client. A crash does not erase it.
+#[derive(Clone, Debug, Default, Hash, PartialEq)]
+pub struct History {
+    voted_yes: BTreeSet<Id>,
+    decided: BTreeSet<(Id, Decision)>,
+}
+
+impl History {
+    fn has(&self, decision: Decision) -> bool {
+        self.decided.iter().any(|(_, other)| *other == decision)
+    }
+}
+
+fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<TwoPhaseCommit>>) -> Option<History> {
+    let mut next = history.clone();
+    match envelope.msg {
+        Message::Output(Output::Prepared(_)) => next.voted_yes.insert(envelope.src),
+        Message::Output(Output::Decided(_, decision)) => next.decided.insert((envelope.src, *decision)),
+        _ => return None,
+    };
+    Some(next)
+}
+
+/// The coordinator begins only one transaction, however often the request arrives.
+fn admits(state: &State, request: &Request) -> bool {
+    match (state, request) {
+        (State::Coordinator(it), Request::Begin) => (it.epoch, it.begun) == (TRANSACTION.epoch, 0),
+        _ => true,
+    }
+}
+
+/// The actors in their environment.
+pub fn model(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> ActorModel<Node<TwoPhaseCommit>, (), History> {
+    let protocol = TwoPhaseCommit::with_rules(size.participants.into(), code.rules).expect("there is a participant");
+    let commit = Request::Commit {
+        transaction: TRANSACTION,
+        participants: protocol.participants().collect(),
+    };
+    let work = protocol.participants().map(|id| (id, Request::Work(TRANSACTION)));
+    let requests = work.chain([(COORDINATOR, Request::Begin), (COORDINATOR, commit)]);
+    let tamper = code.tamper;
+    let node = Node { protocol, admits, tamper };
+    ActorModel::new((), History::default())
+        .actors(node.all())
+        .init_network(node.network(requests))
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(1)
+        .record_msg_out(record)
+}
+
+/// The model with its properties and bounds.
+pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
+    let model = model(size, code);
+    let names = model.actors[0].names();
+    quorate_checker::actors(model)
+        .actor_names(names)
+        .always("agreement", agreement)
+        .always("stability", stability)
+        .always("validity", validity)
+        // Witnesses show that the bounds leave room for the interesting runs.
+        .sometimes("all commit", |states, history| {
+            history.decided.len() == states.len() && !history.has(Decision::Abort)
+        })
+        .sometimes("it aborts although all voted Yes", |states, history| {
+            all_voted_yes(states, history) && history.has(Decision::Abort)
+        })
+        .partial_synchrony()
+        // The coordinator counts its starts in its epoch.
+        .bound(move |state| match state {
+            State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
+            State::Participant(_) => true,
+        })
+        .liveness(Liveness::eventually_always("nobody stays in doubt", nobody_is_in_doubt))
+        .liveness(Liveness::eventually_always("the coordinator forgets", coordinator_is_idle))
+        // This is the protocol's known limit: a participant in doubt can only wait.
+        .liveness(
+            Liveness::eventually_always("nobody blocks if the coordinator stays down", nobody_is_in_doubt)
+                .tolerating(1, [COORDINATOR.index()])
+                .expected_to_fail(),
+        )
+}
+
+// Safety (Bernstein, Hadzilacos and Goodman, 1987, §7.3)
+
+/// AC1: all processes that reach a decision reach the same one.
+fn agreement(_: &[Arc<State>], history: &History) -> bool {
+    let mut pairs = history.decided.iter().array_combinations();
+    pairs.all(|[(one, its), (other, theirs)]| one == other || its == theirs)
+}
+
+/// AC2: a process never reverses its decision, even after a crash.
+fn stability(_: &[Arc<State>], history: &History) -> bool {
+    history.decided.iter().map(|(id, _)| id).all_unique()
+}
+
+/// AC3: the decision is commit only if all participants voted Yes.
+fn validity(states: &[Arc<State>], history: &History) -> bool {
+    !history.has(Decision::Commit) || all_voted_yes(states, history)
+}
+
+fn all_voted_yes(states: &[Arc<State>], history: &History) -> bool {
+    history.voted_yes.len() == states.len() - 1
+}
+
+// Liveness
+
+/// AC5: every participant that has voted Yes knows the decision.
+fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
+    running.iter().all(|(_, state)| match state {
+        State::Participant(it) => !matches!(it.statuses.get(&TRANSACTION), Some(Status::Prepared { .. })),
+        State::Coordinator(_) => true,
+    })
+}
+
+/// The coordinator has aborted, or all participants have acknowledged its commit.
+fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
+    running.iter().all(|(_, state)| match state {
+        State::Coordinator(it) => it.transactions.is_empty(),
+        State::Participant(_) => true,
+    })
+}

@@ -1,0 +1,207 @@
+//! The parts of the builder that only an `ActorModel` has.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use stateright::actor::{ActorModel, Id};
+
+use super::ModelCheck;
+use super::imported::{Imported, Phases};
+use crate::properties::{Condition, Property};
+use crate::reports::actors::ActorView;
+use crate::search::actors::tuples::{explore_actor_tuples, explore_tuples};
+use crate::search::actors::{CheckableActor, Liveness, PartialSynchrony, Running};
+use crate::search::as_stateright::AsStateright;
+
+/// Properties that cannot read the network. On a duplicating network, they are checked by
+/// *subsumption*: the search skips a state if another differs from it only by having more messages.
+/// That often makes it a thousand times as small, but its counterexamples need not be shortest.
+///
+/// Every property and the boundary must allow this. Otherwise a note says why the full search runs.
+///
+/// # Panics
+///
+/// Each method that adds a property panics if another has the same name.
+impl<A, C, H> ModelCheck<ActorModel<A, C, H>>
+where
+    A: CheckableActor,
+    C: Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    /// Adds an invariant of the actors' states and the history. A crashed actor has the state that
+    /// it had before the crash.
+    #[track_caller]
+    pub fn always(
+        self,
+        name: &'static str,
+        holds: impl Fn(&[Arc<A::State>], &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.typed(name, Condition::always(move |_: &ActorModel<A, C, H>, it| holds(&it.actor_states, &it.history)))
+    }
+
+    /// Adds the property that some run reaches such states and such a history.
+    #[track_caller]
+    pub fn sometimes(
+        self,
+        name: &'static str,
+        holds: impl Fn(&[Arc<A::State>], &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.typed(name, Condition::sometimes(move |_: &ActorModel<A, C, H>, it| holds(&it.actor_states, &it.history)))
+    }
+
+    /// Adds a property of an actor's state before and after each step that changes it.
+    #[track_caller]
+    pub fn every_change(
+        self,
+        name: &'static str,
+        holds: impl Fn(&A::State, &A::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let condition = Condition::every_step(move |_: &ActorModel<A, C, H>, from, _, to| {
+            let mut pairs = from.actor_states.iter().zip(&to.actor_states);
+            pairs.all(|(before, after)| before == after || holds(before, after))
+        });
+        self.typed(name, condition)
+    }
+
+    /// Declares that the model's own `always` and `sometimes` properties and its boundary read no
+    /// messages. The search compares their results on an empty and a full network, which detects
+    /// most wrong declarations, but not all. The report therefore names the declaration.
+    pub fn ignore_network(mut self) -> Self {
+        self.check.scopes.is_declared = true;
+        self.check.reduce = Some(explore_actor_tuples);
+        self
+    }
+
+    #[track_caller]
+    fn typed(mut self, name: &'static str, condition: Condition<ActorModel<A, C, H>>) -> Self {
+        self.check.scopes.typed.push(name);
+        self.check.reduce = Some(explore_actor_tuples);
+        self.property(Property::holds(name, condition))
+    }
+
+    /// Checks liveness only in the runs that *stabilise*. Add the properties of states and steps
+    /// before this call. They cover the runs up to stabilisation.
+    ///
+    /// | | before stabilisation | after it |
+    /// | --- | --- | --- |
+    /// | messages | as the model's network allows | each is delivered once |
+    /// | crashes | as `max_crashes` allows | none; see [`Liveness::tolerating`] |
+    /// | timers | fire at any time | fire only while no message or random choice is pending |
+    /// | bounds and the boundary | apply | are lifted |
+    ///
+    /// After stabilisation, timers fire in *rounds*: none fires again before every timer that is
+    /// [due](ModelCheck::due) has had its turn. An endless exchange of messages is a violation.
+    ///
+    /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search. On
+    /// a duplicating network, a [`Liveness`] property needs only the search by subsumption.
+    ///
+    /// ```
+    /// # use std::borrow::Cow;
+    /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out, model_timeout};
+    /// use quorate_checker::Liveness;
+    ///
+    /// /// Needs two timeouts in a row, and starts again after a crash.
+    /// struct Job;
+    /// # impl Actor for Job {
+    /// #     type Msg = (); type Timer = (); type State = u8; type Storage = (); type Random = ();
+    /// #     fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 { out.set_timer((), model_timeout()); 0 }
+    /// #     fn on_timeout(&self, _: Id, done: &mut Cow<u8>, _: &(), out: &mut Out<Self>) {
+    /// #         *done.to_mut() += 1;
+    /// #         if **done < 2 { out.set_timer((), model_timeout()) }
+    /// #     }
+    /// # }
+    ///
+    /// quorate_checker::actors(ActorModel::new((), ()).actor(Job).max_crashes(1))
+    ///     .always("it does no extra work", |jobs, _| *jobs[0] <= 2)
+    ///     .partial_synchrony()
+    ///     .liveness(Liveness::eventually_always("it is done", |jobs| *jobs[0].1 == 2))
+    ///     .assert_properties();
+    /// ```
+    pub fn partial_synchrony(self) -> ModelCheck<PartialSynchrony<A, C, H>> {
+        let old = self.check;
+        let mut model = PartialSynchrony::new(Arc::clone(&old.model));
+        let properties = old.properties.iter().map(|it| model.lift(it)).collect();
+        let mut check = Imported::new(model);
+        check.properties = properties;
+        check.fairness = PartialSynchrony::fairness(&old.fairness);
+        check.default_strength = None;
+        check.actor_names = old.actor_names;
+        check.choices = old.choices;
+        check.reduce = Some(explore_tuples);
+        check.phases = Some(Phases {
+            view: ActorView::phased,
+            prefix: PartialSynchrony::prefix,
+            deliveries_end: PartialSynchrony::deliveries_end(),
+            held_back: |model| model.held_back.as_ref().map(|it| it.0),
+            kinds: old.properties.iter().map(|it| (it.name, it.condition.kind())).collect(),
+        });
+        check.scopes = old.scopes;
+        ModelCheck { name: self.name, check }
+    }
+}
+
+impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
+where
+    A: CheckableActor,
+    C: Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    fn model_mut(&mut self) -> &mut PartialSynchrony<A, C, H> {
+        Arc::make_mut(&mut self.check.model)
+    }
+
+    /// Disables each step before stabilisation that gives an actor a state outside this bound. For
+    /// liveness, that may only be a timeout or a recovery.
+    pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
+        self.model_mut().bound = Some(Arc::new(is_within));
+        self
+    }
+
+    /// Lets some timers fire only after stabilisation. Safety then does not cover them. Reports use
+    /// `name` for them, such as "heartbeats".
+    pub fn hold_back(
+        mut self,
+        name: &'static str,
+        is_held_back: impl Fn(&A::Timer) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.model_mut().held_back = Some((name, Arc::new(is_held_back)));
+        self
+    }
+
+    /// Says whether an actor's timer may fire after stabilisation. By default, every timer that is
+    /// set may. An accurate failure detector, for example, is not due while its peer is running.
+    pub fn due(
+        mut self,
+        is_due: impl Fn(&Running<'_, A>, Id, &A::Timer) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.model_mut().is_due = Some(Arc::new(is_due));
+        self
+    }
+
+    /// Names the messages that an actor in some state ignores from then on, so that subsumption can
+    /// forget them. The search verifies this, and falls back to the full search if it is wrong. To
+    /// ignore a message, a handler must neither call `to_mut` nor send anything.
+    pub fn spent(mut self, is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static) -> Self {
+        self.model_mut().is_spent = Some(Arc::new(is_spent));
+        self
+    }
+
+    /// Adds a liveness property.
+    ///
+    /// # Panics
+    ///
+    /// If another property has the same name, or if it tolerates an id that is no actor's or more
+    /// crashed actors than `max_crashes`.
+    #[track_caller]
+    pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
+        let property = self.model_mut().add(liveness);
+        self.property(property)
+    }
+
+    /// The runs before stabilisation with the properties of states, for Stateright's own checkers.
+    pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
+        let model = self.check.model.prefix(self.check.reads_network(&self.check.properties));
+        AsStateright::to_search(model, &self.check.properties)
+    }
+}

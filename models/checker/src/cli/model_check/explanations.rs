@@ -1,0 +1,116 @@
+//! Adds reasons and advice to the verdicts on a user's model.
+
+use itertools::Itertools;
+
+use super::imported::Imported;
+use crate::cli::layout::counted;
+use crate::properties::{Checkable, DETERMINISTIC, SYMMETRIC, Strength};
+use crate::reports::actors;
+use crate::reports::report::{CheckReport, PropertyReport};
+use crate::search::actors::tuples::Facts;
+
+pub const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
+                                   the boundary before it reaches the goal.";
+pub const RETRIES: &str = "If retries fill the network, call `ModelCheck::partial_synchrony`. The \
+                           boundary then limits only the runs before stabilisation.";
+pub const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
+                                `quorate_checker::actors` needs far less memory. So does --trust-hash, \
+                                but it may merge different states.";
+pub const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
+
+const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
+                           clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
+const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
+                        on an empty and a full one)";
+
+impl<M: Checkable> Imported<M> {
+    /// The fairness under which a run violates a property, and how to assume more.
+    fn fairness_note(&self, report: &CheckReport) -> Vec<String> {
+        let assumed = report.fairness.iter().map(|it| match it.strength {
+            Strength::Weak => format!("{} (weak)", it.name),
+            Strength::Strong => format!("{} (strong)", it.name),
+        });
+        let assumed = match report.fairness.is_empty() {
+            true => "none".to_owned(),
+            false => { assumed }.join("; "),
+        };
+        let advice = |remedy| format!("If the real system cannot run like this, assume more with {remedy}.");
+        let mut note = vec![format!("Fairness assumed: {assumed}.")];
+        note.push(advice(match (&self.actors, self.default_strength) {
+            _ if self.phases.is_some() => return Vec::new(),
+            (Some(_), Some(Strength::Strong)) => "`ModelCheck::fairness`",
+            (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
+            (None, _) if actors::has_actor_actions::<M>() => {
+                "`ModelCheck::actor_state`, which makes the wrapped actors fair"
+            }
+            (None, _) => "`ModelCheck::fairness`",
+        }));
+        if actors::is_actor_model::<M>() {
+            note.push("If crashes and losses eventually end, call `ModelCheck::partial_synchrony`.".to_owned());
+        }
+        note
+    }
+
+    /// `why_undecided` applies to every property without a verdict.
+    pub(super) fn explain(&self, report: &mut CheckReport, why_undecided: &[&str]) {
+        let fairness = self.fairness_note(report);
+        report.unchecked.retain(|name| *name != SYMMETRIC);
+        for property in &mut report.properties {
+            let mut kinds = self.phases.iter().flat_map(|phases| &phases.kinds);
+            if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
+                property.kind = kind;
+            }
+            // Stateright accepts a goal that holds in every initial state.
+            property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
+            if property.name == SYMMETRIC {
+                (property.kind, property.vacuous) = ("reduction", false);
+            }
+            if property.name == DETERMINISTIC {
+                let last = property.counterexample.as_ref().and_then(|run| run.steps.last());
+                property.reason.push(match last {
+                    Some(step) => format!("This step has different results in equal states: {}.", step.action),
+                    None => "The initial state differs from one call to the next.".to_owned(),
+                });
+                property.reason.push(NEEDS_ORDER.to_owned());
+            }
+            if property.holds.is_none() {
+                property.reason.extend(why_undecided.iter().map(ToString::to_string));
+            }
+            let run = property.counterexample.as_ref();
+            if property.expected && run.is_some_and(|run| run.cycle.is_some()) {
+                property.reason.extend(fairness.clone());
+            }
+        }
+    }
+
+    /// Adds what a search from tuples has found.
+    pub(super) fn explain_tuples(&self, report: &mut CheckReport, facts: &Facts) {
+        for property in &mut report.properties {
+            if let Some((_, why)) = facts.refused.iter().find(|it| it.0 == property.name) {
+                // The first line of a run's description blames a bound.
+                let run = std::mem::take(&mut property.reason).into_iter().skip(1);
+                property.reason = std::iter::once(why.clone()).chain(run).collect();
+                if property.address.is_none() {
+                    property.reason.push("--search full does not have this condition.".to_owned());
+                }
+            }
+            if let Some(settled) = facts.settled.iter().find(|it| it.name == property.name) {
+                let timeouts = settled.timeouts.map(|most| counted(most.into(), "timeout"));
+                let time = timeouts.map_or("eventually".to_owned(), |most| format!("within {most}"));
+                property.reason.push(match settled.down_max {
+                    0 => format!("{time} after stabilisation"),
+                    down => format!("{time} after stabilisation, also with {} down", counted(down, "actor")),
+                });
+            }
+        }
+        report.note_subsumption(facts.tuples, false);
+        if self.scopes.is_declared {
+            let subsumed = report.properties.last().expect("a verdict was added").clone();
+            report.properties.push(PropertyReport {
+                name: DECLARED,
+                reason: Vec::new(),
+                ..subsumed
+            });
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Checks the symmetry that a user declares.
+
+use itertools::Itertools;
+
+use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
+use crate::search::model_stepper::Representative;
+
+/// Successors with different representatives are followed until there are so many in total.
+const FOLLOWED_MAX: usize = 64;
+
+struct Symmetry<M: Checkable> {
+    properties: Vec<Property<M>>,
+    representative: Representative<M::State>,
+}
+
+/// The verdict on a symmetry. It is a step property, so that it also sees the skipped states.
+pub fn is_symmetric<M: Checkable>(
+    properties: Vec<Property<M>>,
+    representative: Representative<M::State>,
+) -> Property<M> {
+    let symmetry = Symmetry { properties, representative };
+    // No step need lead to an initial state.
+    let condition = Condition::every_step(move |model, from, _, to| {
+        [from, to].into_iter().all(|state| symmetry.agrees(model, state))
+    });
+    Property::holds(SYMMETRIC, condition)
+}
+
+impl<M: Checkable> Symmetry<M> {
+    /// What a true symmetry preserves of each state, in a fixed order.
+    fn facts(&self, model: &M, states: &[M::State]) -> Vec<(usize, Vec<usize>)> {
+        let facts = |state| {
+            let mut actions = Vec::new();
+            model.actions(state, &mut actions);
+            let shown = (self.properties.iter()).positions(|it| it.condition.is_shown_by(model, state));
+            (actions.len(), shown.collect_vec())
+        };
+        states.iter().map(facts).sorted().collect()
+    }
+
+    /// Compares a state and its representative, and then their successors.
+    ///
+    /// Symmetric successors may have different representatives, as Stateright's do after a tie in
+    /// sorting. Such successors therefore count as different only once their facts differ.
+    fn agrees(&self, model: &M, state: &M::State) -> bool {
+        let other = (self.representative)(state);
+        if other == *state {
+            return true;
+        }
+        let (mut sides, mut followed) = ([vec![state.clone()], vec![other]], 0);
+        while self.facts(model, &sides[0]) == self.facts(model, &sides[1]) {
+            followed += sides[0].len();
+            if sides[0].is_empty() || followed > FOLLOWED_MAX {
+                return true;
+            }
+            let [own, others] = sides.map(|side| {
+                let successors = side.iter().flat_map(|state| model.next_states(state));
+                let successors = successors.filter(|next| model.within_boundary(next));
+                successors.map(|next| ((self.representative)(&next), next)).collect_vec()
+            });
+            sides = unmatched(own, others);
+        }
+        false
+    }
+}
+
+/// The states that remain on each side when pairs with the same representative are removed.
+fn unmatched<S: PartialEq>(mut own: Vec<(S, S)>, mut others: Vec<(S, S)>) -> [Vec<S>; 2] {
+    own.retain(|(class, _)| {
+        let partner = others.iter().position(|(other, _)| other == class);
+        partner.map(|at| others.swap_remove(at)).is_none()
+    });
+    [own, others].map(|side| side.into_iter().map(|(_, state)| state).collect())
+}

@@ -1,0 +1,331 @@
+//! The definition of partial synchrony for an `ActorModel`, as a model whose steps are that model's.
+//!
+//! The full search and the Explorers step it, and the search from tuples replays its runs on it.
+
+use std::collections::BTreeSet;
+use std::fmt::{self, Debug};
+use std::sync::Arc;
+
+use derive_where::derive_where;
+use itertools::Itertools;
+use stateright::Model;
+use stateright::actor::{
+    Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, LossyNetwork, Network,
+};
+
+use super::parts::{Action, CheckableActor, History};
+
+mod liveness;
+mod properties;
+
+pub use liveness::{Liveness, Running};
+pub use properties::DELIVERIES_END;
+use properties::Obligation;
+
+type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
+type IsSpent<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool + Send + Sync>;
+type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + Send + Sync>;
+
+/// An `ActorModel` that is asynchronous until it stabilises. [`ModelCheck::partial_synchrony`] makes
+/// one, and states the assumptions.
+///
+/// [`ModelCheck::partial_synchrony`]: crate::ModelCheck::partial_synchrony
+#[derive_where(Clone)]
+pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
+    pub(crate) model: Arc<ActorModel<A, C, H>>,
+    pub(crate) bound: Option<OnValue<A::State>>,
+    /// The timers that start at stabilisation, with their name.
+    pub(crate) held_back: Option<(&'static str, OnValue<A::Timer>)>,
+    pub(crate) is_due: Option<IsDue<A>>,
+    pub(crate) is_spent: Option<IsSpent<A>>,
+    pub(super) liveness: Vec<Liveness<A>>,
+    obligations: Vec<Obligation<A, C, H>>,
+    /// Whether a liveness property may read the history. If none does, it ends at stabilisation.
+    extends_history: bool,
+    stabilises: bool,
+    drops: bool,
+}
+
+/// A state of [`PartialSynchrony`].
+#[derive(Clone, Debug, Hash, PartialEq)]
+pub struct Phased<S, T> {
+    /// The state of the `ActorModel`.
+    pub actors: S,
+    is_stable: bool,
+    /// The timers that have fired in this round.
+    fired: BTreeSet<(Id, T)>,
+    /// For each obligation: whether it was triggered, and its goal has not followed.
+    pending: Vec<bool>,
+}
+
+impl<S, T> Phased<S, T> {
+    /// Whether the system has stabilised.
+    pub fn is_stable(&self) -> bool {
+        self.is_stable
+    }
+}
+
+/// An action of [`PartialSynchrony`].
+#[derive(Clone, Debug, Hash, PartialEq)]
+#[non_exhaustive]
+pub enum PhasedAction<T> {
+    /// An action of the `ActorModel`.
+    Actors(T),
+    /// Faults end.
+    #[non_exhaustive]
+    Stabilise {
+        /// The actors that are down, and stay down.
+        down: Vec<Id>,
+        /// Whether all messages in flight are lost. Otherwise each is delivered once.
+        loses_messages: bool,
+    },
+}
+
+pub(super) type State<A, H> = Phased<ActorModelState<A, H>, <A as Actor>::Timer>;
+
+fn crashed<A: Actor, H>(actors: &ActorModelState<A, H>) -> Vec<Id> {
+    actors.crashed.iter().positions(|it| *it).map_into().collect()
+}
+
+fn running<A: Actor, H>(state: &State<A, H>) -> Vec<(Id, &A::State)> {
+    let all = state.actors.actor_states.iter().enumerate();
+    let up = all.filter(|(index, _)| !state.is_stable || !state.actors.crashed[*index]);
+    up.map(|(index, own)| (index.into(), &**own)).collect()
+}
+
+/// Whether only a timeout can happen.
+fn is_quiescent<A: Actor, H>(actors: &ActorModelState<A, H>) -> bool {
+    actors.network.len() == 0 && actors.random_choices.iter().all(|it| it.map.is_empty())
+}
+
+impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
+    pub(crate) fn new(model: Arc<ActorModel<A, C, H>>) -> Self {
+        Self {
+            model,
+            bound: None,
+            held_back: None,
+            is_due: None,
+            is_spent: None,
+            liveness: Vec::new(),
+            obligations: Vec::new(),
+            extends_history: false,
+            stabilises: false,
+            drops: true,
+        }
+    }
+
+    /// The `ActorModel` that takes every step.
+    pub fn actor_model(&self) -> &ActorModel<A, C, H> {
+        &self.model
+    }
+
+    /// The runs before stabilisation. If no property reads the network, a lost message is the same
+    /// as one that is never delivered, so `drops` may be false.
+    pub(crate) fn prefix(&self, drops: bool) -> Self {
+        let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
+        Self {
+            obligations: Vec::new(),
+            stabilises: false,
+            drops: drops || is_ordered,
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn is_lossy(&self) -> bool {
+        self.model.lossy_network == LossyNetwork::Yes
+    }
+
+    pub(super) fn is_held_back(&self, timer: &A::Timer) -> bool {
+        (self.held_back.as_ref()).is_some_and(|(_, is_it)| is_it(timer))
+    }
+
+    pub(super) fn is_within_bound(&self, own: &A::State) -> bool {
+        self.bound.as_ref().is_none_or(|bound| bound(own))
+    }
+
+    fn is_within(&self, actors: &ActorModelState<A, H>) -> bool {
+        (actors.actor_states.iter()).all(|own| self.is_within_bound(own))
+            && Model::within_boundary(&*self.model, actors)
+    }
+
+    /// A state before stabilisation, for the properties of states and steps.
+    pub(super) fn unstable(actors: ActorModelState<A, H>) -> State<A, H> {
+        Phased {
+            actors,
+            is_stable: false,
+            fired: BTreeSet::new(),
+            pending: Vec::new(),
+        }
+    }
+
+    fn stabilisations(&self, state: &State<A, H>, actions: &mut Vec<PhasedAction<Action<A>>>) {
+        let down = crashed(&state.actors);
+        let is_tolerated = down.is_empty() || self.liveness.iter().any(|it| it.down.contains(&down));
+        let may_lose = self.is_lossy() && state.actors.network.len() > 0;
+        for loses_messages in [false, true] {
+            if self.stabilises && is_tolerated && (may_lose || !loses_messages) {
+                actions.push(PhasedAction::Stabilise {
+                    down: down.clone(),
+                    loses_messages,
+                });
+            }
+        }
+    }
+
+    /// The timers that may fire in a quiescent state, if it is their turn.
+    fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
+        let running = running(state);
+        let timers = running.iter().flat_map(|(id, _)| {
+            let own = state.actors.timers_set[usize::from(*id)].iter();
+            own.map(|timer| (*id, timer.clone()))
+        });
+        let is_due = |(id, timer): &(Id, A::Timer)| {
+            let timeout = ActorModelAction::Timeout(*id, timer.clone());
+            (self.is_due.as_ref()).is_none_or(|is_due| is_due(&running, *id, timer))
+                && self.model.next_state(&state.actors, timeout).is_some()
+        };
+        timers.filter(is_due).sorted().collect()
+    }
+
+    fn stable_actions(&self, state: &State<A, H>) -> Vec<Action<A>> {
+        let mut actions = Vec::new();
+        if is_quiescent(&state.actors) {
+            let due = self.due(state);
+            let begins_round = due.iter().all(|it| state.fired.contains(it));
+            let next = (due.into_iter()).filter(|it| begins_round || !state.fired.contains(it));
+            actions.extend(next.map(|(id, timer)| ActorModelAction::Timeout(id, timer)));
+        } else {
+            self.model.actions(&state.actors, &mut actions);
+            actions.retain(|action| {
+                matches!(action, ActorModelAction::Deliver { .. } | ActorModelAction::SelectRandom { .. })
+            });
+        }
+        actions
+    }
+
+    fn stabilised(actors: &ActorModelState<A, H>, loses_messages: bool) -> ActorModelState<A, H> {
+        let mut next = actors.clone();
+        next.network = match next.network {
+            Network::Ordered(_) if loses_messages => Network::new_ordered([]),
+            _ if loses_messages => Network::new_unordered_nonduplicating([]),
+            Network::UnorderedDuplicating(set, _) => {
+                Network::new_unordered_nonduplicating(set.iter().cloned())
+            }
+            network => network,
+        };
+        next
+    }
+
+    fn stable_step(&self, state: &State<A, H>, action: Action<A>) -> Option<ActorModelState<A, H>> {
+        let step = |action| self.model.next_state(&state.actors, action);
+        // The `ActorModel` leaves a message in flight if its receiver ignores it.
+        let mut next = step(action.clone()).or_else(|| match action {
+            ActorModelAction::Deliver { src, dst, msg } => {
+                step(ActorModelAction::Drop(Envelope { src, dst, msg }))
+            }
+            _ => None,
+        })?;
+        if !self.extends_history {
+            next.history.clone_from(&state.actors.history);
+        }
+        Some(next)
+    }
+
+    /// Drops the messages whose receiver is down, or is no actor.
+    fn without_undeliverable(&self, mut actors: ActorModelState<A, H>) -> ActorModelState<A, H> {
+        loop {
+            let is_absent = |id: Id| actors.crashed.get(usize::from(id)) != Some(&false);
+            let found = actors.network.iter_deliverable().find(|it| is_absent(it.dst));
+            let Some(envelope) = found.map(|it| it.to_cloned_msg()) else {
+                return actors;
+            };
+            let next = self.model.next_state(&actors, ActorModelAction::Drop(envelope));
+            actors = next.expect("a drop is always a step");
+        }
+    }
+}
+
+impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
+    type State = State<A, H>;
+    type Action = PhasedAction<Action<A>>;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        let within = self.model.init_states().into_iter().filter(|it| self.is_within(it));
+        let phased = within.map(|actors| {
+            let mut state = Self::unstable(actors);
+            state.pending = self.pending(None, &state);
+            state
+        });
+        phased.collect()
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        if state.is_stable {
+            return actions.extend(self.stable_actions(state).into_iter().map(PhasedAction::Actors));
+        }
+        let mut own = Vec::new();
+        self.model.actions(&state.actors, &mut own);
+        own.retain(|action| match action {
+            ActorModelAction::Timeout(_, timer) => !self.is_held_back(timer),
+            ActorModelAction::Drop(_) => self.drops,
+            _ => true,
+        });
+        // The Explorers list the actions in this order, and drops are the least interesting.
+        let (drops, others): (Vec<_>, Vec<_>) =
+            (own.into_iter()).partition(|action| matches!(action, ActorModelAction::Drop(_)));
+        actions.extend(others.into_iter().map(PhasedAction::Actors));
+        self.stabilisations(state, actions);
+        actions.extend(drops.into_iter().map(PhasedAction::Actors));
+    }
+
+    fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
+        let mut fired = state.fired.clone();
+        let (actors, is_stable) = match action {
+            PhasedAction::Stabilise { loses_messages, .. } => {
+                (Self::stabilised(&state.actors, loses_messages), true)
+            }
+            PhasedAction::Actors(action) if state.is_stable => {
+                // A timer fires again only after all that are due, and so begins the next round.
+                if let ActorModelAction::Timeout(id, timer) = &action
+                    && !fired.insert((*id, timer.clone()))
+                {
+                    fired = BTreeSet::from([(*id, timer.clone())]);
+                }
+                (self.stable_step(state, action)?, true)
+            }
+            PhasedAction::Actors(action) => {
+                let mut next = self.model.next_state(&state.actors, action)?;
+                if let Network::UnorderedDuplicating(_, last_delivered) = &mut next.network {
+                    *last_delivered = None;
+                }
+                (Some(next).filter(|next| self.is_within(next))?, false)
+            }
+        };
+        let mut next = Phased {
+            actors: match is_stable {
+                true => self.without_undeliverable(actors),
+                false => actors,
+            },
+            is_stable,
+            fired,
+            pending: Vec::new(),
+        };
+        next.pending = self.pending(Some(state), &next);
+        Some(next)
+    }
+
+    fn format_action(&self, action: &Self::Action) -> String {
+        match action {
+            PhasedAction::Actors(action) => self.model.format_action(action),
+            stabilise => format!("{stabilise:?}"),
+        }
+    }
+}
+
+impl<A: CheckableActor, C, H: History> Debug for PartialSynchrony<A, C, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PartialSynchrony")
+            .field("liveness", &self.liveness)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,264 @@
+//! The model's own code behind ids, so that the searches are compiled once for all models.
+
+use itertools::Itertools;
+use stateright::Model;
+use stateright::actor::{self, ActorModelAction, Envelope, Network};
+
+use super::Declined;
+use crate::properties::{Condition, Property};
+use crate::search::actors::network::{HISTORY, Kind, LAST_DELIVERED, LOCALS, NONE};
+use crate::search::actors::parts::{Action, CheckableActor, History, Local, Mirrors, Tables};
+use crate::search::actors::synchrony::{PartialSynchrony, PhasedAction, State};
+use crate::search::actors::table::Id;
+use crate::search::actors::typed::Typed;
+use crate::search::synchronous::{Mask, each};
+
+/// The cause of an actor's step.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Input {
+    /// The id is an envelope's.
+    Deliver(Id),
+    /// The ids are those of actions.
+    Timeout(Id),
+    Choose(Id),
+    /// A crash, and then the recovery.
+    Restart,
+}
+
+pub struct Outcome {
+    pub local: Id,
+    pub history: Id,
+    pub sent: Vec<Id>,
+}
+
+/// What the liveness properties say about the running actors.
+#[derive(Clone, Copy, Default)]
+pub struct Goals {
+    /// The goal is false. In a *leads to*, the trigger is also true.
+    pub pending: Mask,
+    /// Both the trigger and the goal of a *leads to* are false.
+    pub idle: Mask,
+}
+
+/// A *tuple* is a state of [`Mirrors`] without envelopes. `locals` are only its actors, with `NONE`
+/// for those that are down.
+pub trait Code {
+    /// The initial tuple and envelopes.
+    fn initial(&mut self) -> (Vec<Id>, Vec<Id>);
+    /// `None` if the model takes no step.
+    fn step(&mut self, tuple: &[Id], actor: usize, input: Input) -> Option<Outcome>;
+    /// The timeouts and the random choices of a local state.
+    fn inputs(&mut self, local: Id) -> Vec<Input>;
+    fn is_held_back(&self, input: Input) -> bool;
+    fn is_within_bound(&self, local: Id) -> bool;
+    fn is_spent(&self, local: Id, envelope: Id) -> bool;
+    fn receiver(&self, envelope: Id) -> usize;
+    /// Whether receiving or sending an envelope changes a history.
+    fn is_recorded(&self, history: Id, envelope: Id, is_received: bool) -> bool;
+    /// Those of the `open` properties of which a state is a witness; `None` outside the boundary.
+    /// The actors in `down` have crashed.
+    fn judge(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> Option<Mask>;
+    /// The same for a step.
+    fn judge_step(&mut self, tuple: &[Id], actor: usize, input: Input, open: Mask) -> Mask;
+    fn goals(&self, locals: &[Id]) -> Goals;
+    fn is_due(&self, locals: &[Id], timeout: Id) -> bool;
+    /// An input in words.
+    fn describe(&self, actor: usize, input: Input) -> String;
+}
+
+pub struct TypedCode<'a, A: CheckableActor, C, H: History> {
+    model: &'a PartialSynchrony<A, C, H>,
+    properties: &'a [Property<PartialSynchrony<A, C, H>>],
+    parts: Mirrors<'a, A, H>,
+    /// Its network is ordered, and holds only the input. After a step, it holds what was sent.
+    stepped: Typed<A, H>,
+    judged: Typed<A, H>,
+    initial: Vec<Id>,
+}
+
+impl<'a, A: CheckableActor, C, H: History> TypedCode<'a, A, C, H> {
+    pub fn new(
+        model: &'a PartialSynchrony<A, C, H>,
+        properties: &'a [Property<PartialSynchrony<A, C, H>>],
+        tables: &'a Tables<A, H>,
+    ) -> Result<Self, Declined> {
+        if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
+            return Err(Declined::new("it needs a duplicating network"));
+        }
+        let Some(state) = model.init_states().pop() else {
+            return Err(Declined::new("the initial state is outside the boundary"));
+        };
+        let mut parts = Mirrors::new(tables, Kind::Duplicating, model.model.actors.len());
+        let mut initial = parts.ids_of(&state.actors);
+        initial[LAST_DELIVERED] = NONE;
+        Ok(Self {
+            model,
+            properties,
+            stepped: Typed::new(&parts, &initial, Kind::Ordered),
+            judged: Typed::new(&parts, &initial, Kind::Duplicating),
+            parts,
+            initial,
+        })
+    }
+
+    pub fn actions(&self, actor: usize, input: Input) -> Vec<Action<A>> {
+        match input {
+            Input::Deliver(envelope) => {
+                let Envelope { src, dst, msg } = self.parts.envelopes.get(envelope).clone();
+                vec![ActorModelAction::Deliver { src, dst, msg }]
+            }
+            Input::Timeout(id) | Input::Choose(id) => vec![self.parts.actions.get(id).clone()],
+            Input::Restart => vec![
+                ActorModelAction::Crash(actor.into()),
+                ActorModelAction::Recover(actor.into()),
+            ],
+        }
+    }
+
+    /// Takes the steps of an input, and shows each to `visit`.
+    fn take(
+        &mut self,
+        tuple: &[Id],
+        (actor, input): (usize, Input),
+        visit: &mut dyn FnMut(&actor::ActorModelState<A, H>, &Action<A>, &actor::ActorModelState<A, H>),
+    ) -> Option<actor::ActorModelState<A, H>> {
+        let envelope = match input {
+            Input::Deliver(envelope) => Some(envelope),
+            _ => None,
+        };
+        let actions = self.actions(actor, input);
+        let (first, mut last) = (self.stepped.holding(&self.parts, tuple, envelope), None);
+        for action in actions {
+            let before = last.as_ref().unwrap_or(first);
+            let next = self.model.model.next_state(before, action.clone())?;
+            visit(before, &action, &next);
+            last = Some(next);
+        }
+        last
+    }
+
+    fn running(&self, locals: &[Id]) -> Vec<(actor::Id, &A::State)> {
+        let up = locals.iter().filter(|id| **id != NONE);
+        let up = up.map(|id| self.parts.locals.get(*id));
+        up.map(|local| (local.actor.into(), &*local.state)).collect()
+    }
+
+    fn witnessed(&self, open: Mask, shows: impl Fn(&Condition<PartialSynchrony<A, C, H>>) -> bool) -> Mask {
+        let witnessed = each(open).filter(|index| shows(&self.properties[*index].condition));
+        witnessed.map(|index| 1 << index).sum()
+    }
+}
+
+impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
+    fn initial(&mut self) -> (Vec<Id>, Vec<Id>) {
+        let (tuple, envelopes) = self.initial.split_at(self.parts.in_flight);
+        (tuple.to_vec(), envelopes.to_vec())
+    }
+
+    fn step(&mut self, tuple: &[Id], actor: usize, input: Input) -> Option<Outcome> {
+        let next = self.take(tuple, (actor, input), &mut |_, _, _| ())?;
+        Some(Outcome {
+            local: self.parts.locals.intern(Local::of(&next, actor)),
+            sent: self.parts.copies(&next.network),
+            history: match next.history == *self.parts.histories.get(tuple[HISTORY]) {
+                true => tuple[HISTORY],
+                false => self.parts.histories.intern(next.history),
+            },
+        })
+    }
+
+    fn inputs(&mut self, local: Id) -> Vec<Input> {
+        let Mirrors { locals, actions, .. } = &mut self.parts;
+        let own = locals.get(local).actions().into_iter().skip(1);
+        let ids = own.map(|action| actions.intern(action)).collect_vec();
+        let ids = ids.into_iter().sorted_by_key(|id| actions.hash(*id)).dedup();
+        let input = |id| match actions.get(id) {
+            ActorModelAction::Timeout(..) => Input::Timeout(id),
+            _ => Input::Choose(id),
+        };
+        ids.map(input).collect()
+    }
+
+    fn is_held_back(&self, input: Input) -> bool {
+        matches!(input, Input::Timeout(id) if matches!(self.parts.actions.get(id),
+            ActorModelAction::Timeout(_, timer) if self.model.is_held_back(timer)))
+    }
+
+    fn is_within_bound(&self, local: Id) -> bool {
+        self.model.is_within_bound(&self.parts.locals.get(local).state)
+    }
+
+    fn is_spent(&self, local: Id, envelope: Id) -> bool {
+        let (local, envelope) = (self.parts.locals.get(local), self.parts.envelopes.get(envelope));
+        (self.model.is_spent.as_ref()).is_some_and(|is_spent| is_spent(&local.state, &envelope.msg))
+    }
+
+    fn receiver(&self, envelope: Id) -> usize {
+        self.parts.envelopes.get(envelope).dst.into()
+    }
+
+    fn is_recorded(&self, history: Id, envelope: Id, is_received: bool) -> bool {
+        let (model, history) = (&self.model.model, self.parts.histories.get(history));
+        let &Envelope { src, dst, ref msg } = self.parts.envelopes.get(envelope);
+        let record = match is_received {
+            true => model.record_msg_in,
+            false => model.record_msg_out,
+        };
+        record(&model.cfg, history, Envelope { src, dst, msg }).is_some_and(|next| next != *history)
+    }
+
+    fn judge(&mut self, (tuple, envelopes): (&[Id], &[Id]), down: &[usize], open: Mask) -> Option<Mask> {
+        let mut ids = tuple.to_vec();
+        envelopes.iter().for_each(|id| self.parts.send(&mut ids, *id));
+        let (model, mut actors) = (self.model, self.judged.of(&self.parts, &ids).clone());
+        for &actor in down {
+            let crashed = model.model.next_state(&actors, ActorModelAction::Crash(actor.into()));
+            actors = crashed.expect("a crash is always a step");
+        }
+        Model::within_boundary(&*model.model, &actors).then(|| {
+            let state: State<A, H> = PartialSynchrony::<A, C, H>::unstable(actors);
+            self.witnessed(open, |condition| condition.is_shown_by(model, &state))
+        })
+    }
+
+    fn judge_step(&mut self, tuple: &[Id], actor: usize, input: Input, open: Mask) -> Mask {
+        let mut steps = Vec::new();
+        self.take(tuple, (actor, input), &mut |from, action, to| {
+            let [from, to] = [from, to].map(|it| PartialSynchrony::<A, C, H>::unstable(it.clone()));
+            steps.push((from, PhasedAction::Actors(action.clone()), to));
+        });
+        self.witnessed(open, |condition| {
+            (steps.iter()).any(|(from, action, to)| condition.is_shown_by_step(self.model, from, action, to))
+        })
+    }
+
+    fn goals(&self, locals: &[Id]) -> Goals {
+        let (running, mut goals) = (self.running(locals), Goals::default());
+        for (index, liveness) in self.model.liveness.iter().enumerate() {
+            match &liveness.trigger {
+                _ if (liveness.goal)(&running) => {}
+                Some(trigger) if !trigger(&running) => goals.idle |= 1 << index,
+                _ => goals.pending |= 1 << index,
+            }
+        }
+        goals
+    }
+
+    fn is_due(&self, locals: &[Id], timeout: Id) -> bool {
+        match (&self.model.is_due, self.parts.actions.get(timeout)) {
+            (Some(is_due), ActorModelAction::Timeout(id, timer)) => {
+                is_due(&self.running(locals), *id, timer)
+            }
+            _ => true,
+        }
+    }
+
+    fn describe(&self, actor: usize, input: Input) -> String {
+        self.model.model.format_action(&self.actions(actor, input)[0])
+    }
+}
+
+/// The actors of a tuple.
+pub fn locals(tuple: &[Id]) -> &[Id] {
+    &tuple[LOCALS..]
+}

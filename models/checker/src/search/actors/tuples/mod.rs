@@ -1,0 +1,269 @@
+//! Safety by subsumption, and liveness from every tuple, for actors on a duplicating network.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `code` | calls the model, and gives ids to its values |
+//! | `prefix`, on `moves` and `bits` | finds every tuple before stabilisation |
+//! | `starts`, on `stable` | searches the runs after stabilisation from each tuple |
+//! | `search` | runs both, on one thread |
+//! | `replay` | turns their findings into runs of the model |
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use itertools::Itertools;
+use stateright::actor::ActorModel;
+
+use super::parts::{CheckableActor, History, Tables};
+use super::synchrony::{DELIVERIES_END, PartialSynchrony, PhasedAction};
+use crate::properties::validate::validate;
+use crate::properties::{Condition, End, Exploration, Memory, Parts, Property, Run, Verdict};
+use crate::search::Settings;
+use crate::search::explore::panic_message;
+use crate::search::synchronous::Mask;
+
+mod bits;
+mod code;
+mod moves;
+mod prefix;
+mod replay;
+mod search;
+mod stable;
+mod starts;
+
+use code::TypedCode;
+use prefix::Outline;
+use search::{Finding, Method, Plan};
+use stable::Down;
+
+const NEEDS_LOSS: &str = "A run violates it if the messages in flight at stabilisation are lost, but \
+                          this network is not lossy.";
+const UNFAIR: &str = "A cycle avoids the goal, but it does not keep the fairness assumptions.";
+
+/// Why a model needs the full search.
+#[derive(Debug)]
+pub struct Declined(pub String);
+
+impl Declined {
+    fn new(why: &str) -> Self {
+        Self(why.to_owned())
+    }
+}
+
+/// What is known about the properties of an `ActorModel`.
+#[derive(Clone, Default)]
+pub struct Scopes {
+    /// The properties whose types hide the network and the crashes.
+    pub typed: Vec<&'static str>,
+    /// Whether the user has declared that the others, and the boundary, ignore the network.
+    pub is_declared: bool,
+    /// The exceptions to that declaration.
+    pub reads_network: Vec<&'static str>,
+}
+
+impl Scopes {
+    pub fn ignores_network(&self, name: &'static str) -> bool {
+        self.typed.contains(&name) || self.is_declared && !self.reads_network.contains(&name)
+    }
+}
+
+/// The result of a search from tuples.
+pub struct Reduced<M: stateright::Model> {
+    pub exploration: Exploration<M>,
+    pub facts: Facts,
+}
+
+/// What an [`Exploration`] cannot express.
+#[derive(Clone, Debug, Default)]
+pub struct Facts {
+    pub tuples: usize,
+    pub settled: Vec<Settled>,
+    /// The liveness properties for which a condition fails, with the reason.
+    pub refused: Vec<(&'static str, String)>,
+}
+
+/// A liveness property that holds.
+#[derive(Clone, Debug)]
+pub struct Settled {
+    pub name: &'static str,
+    /// The most timeouts while the goal is due, if that number has a limit.
+    pub timeouts: Option<u16>,
+    /// The most actors that stay down.
+    pub down_max: usize,
+}
+
+fn method<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    scopes: &Scopes,
+    Property { name, condition, .. }: &Property<PartialSynchrony<A, C, H>>,
+) -> Result<Method, Declined> {
+    let is_typed = scopes.typed.contains(name);
+    match (model.liveness.iter().position(|it| it.name == *name), condition) {
+        (Some(own), _) => Ok(Method::Liveness(own)),
+        _ if *name == DELIVERIES_END => Ok(Method::Cascades),
+        (_, Condition::Always(_) | Condition::Sometimes(_)) if scopes.ignores_network(name) => Ok(Method::States),
+        (_, Condition::EveryStep(_)) if is_typed => Ok(Method::Steps),
+        (_, Condition::Always(_) | Condition::Sometimes(_)) => Err(Declined(format!(
+            "'{name}' may read the network: see `ModelCheck::always` and `ModelCheck::ignore_network`"
+        ))),
+        _ => Err(Declined(format!("'{name}' needs every state with its messages"))),
+    }
+}
+
+fn plan<A: CheckableActor, C, H: History>(
+    (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
+    scopes: &Scopes,
+    settings: &Settings<'_>,
+) -> Result<Plan, Declined> {
+    if properties.len().max(model.liveness.len()) > Mask::BITS as usize {
+        return Err(Declined(format!("it takes at most {} properties", Mask::BITS)));
+    }
+    let methods: Vec<Method> = properties.iter().map(|it| method(model, scopes, it)).try_collect()?;
+    let mask = |indexes: &mut dyn Iterator<Item = usize>| indexes.map(|index| 1 << index).sum::<Mask>();
+    let of = |wanted| mask(&mut methods.iter().positions(|method| *method == wanted));
+    let selected = || (model.liveness.iter().enumerate()).filter(|it| methods.contains(&Method::Liveness(it.0)));
+    let none = Vec::new();
+    let sets = std::iter::once(&none).chain(selected().flat_map(|(_, it)| &it.down)).unique();
+    let downs = sets.map(|set| Down {
+        actors: set.iter().copied().map_into().collect(),
+        properties: mask(&mut selected().filter(|(_, it)| it.down.contains(set)).map(|it| it.0)),
+    });
+    let ends_search = properties.iter().map(|it| {
+        let is_unexpected = it.expected != it.condition.witness_is_example();
+        settings.options.stop_at == Some(it.name) || settings.fails_fast && is_unexpected
+    });
+    let leads_to = mask(&mut model.liveness.iter().positions(|it| it.trigger.is_some()));
+    Ok(Plan {
+        outline: Outline {
+            crashes_max: model.model.max_crashes,
+            of_states: of(Method::States),
+            of_steps: of(Method::Steps),
+            is_declared: scopes.is_declared,
+        },
+        downs: downs.collect(),
+        liveness: (model.liveness.len(), leads_to),
+        properties: methods.iter().copied().zip(ends_search).collect(),
+    })
+}
+
+fn reduce<A: CheckableActor, C, H: History>(
+    parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
+    scopes: &Scopes,
+    settings: &Settings<'_>,
+) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
+    let (tables, plan) = (Tables::default(), plan(parts, scopes, settings)?);
+    let mut code = TypedCode::new(model, properties, &tables)?;
+    let searched = search::search(&mut code, plan, settings)?;
+    let is_exhausted = matches!(searched.end, End::Exhausted | End::Boundary(_));
+    let (mut facts, mut verdicts) = (Facts::default(), Vec::new());
+    for (property, finding) in properties.iter().zip(searched.findings) {
+        let mut verdict = Verdict::new(property.clone(), None, false);
+        let run_of = |script| replay::run_of(model, &code, &script);
+        match finding {
+            Finding::Absent(timeouts) => {
+                verdict = Verdict::new(property.clone(), None, is_exhausted);
+                let liveness = model.liveness.iter().find(|it| it.name == property.name);
+                if let Some(liveness) = liveness.filter(|_| is_exhausted) {
+                    verdict.is_vacuous = timeouts.is_none();
+                    facts.settled.extend(timeouts.map(|most| Settled {
+                        name: property.name,
+                        timeouts: (most < u16::MAX).then_some(most),
+                        down_max: liveness.down.iter().map(Vec::len).max().unwrap_or(0),
+                    }));
+                }
+            }
+            Finding::Refused(why, script) => {
+                verdict.witness = script.and_then(run_of);
+                facts.refused.push((property.name, why));
+            }
+            Finding::Witness(script) => {
+                let run = run_of(script).map(|run| first_witness(model, property, run));
+                match run.map(|run| (validate(model, property, fairness, &run), run)) {
+                    Some((Ok(()), run)) => verdict = Verdict::new(property.clone(), Some(run), true),
+                    _ if !model.is_lossy() && property.condition.is_liveness() => {
+                        facts.refused.push((property.name, NEEDS_LOSS.to_owned()));
+                    }
+                    Some((_, run)) if run.cycle.is_some() => facts.refused.push((property.name, UNFAIR.to_owned())),
+                    _ => return Err(Declined(format!("the run for '{}' cannot be replayed", property.name))),
+                }
+            }
+        }
+        verdicts.push(verdict);
+    }
+    facts.tuples = searched.tuples;
+    let exploration = Exploration {
+        progress: searched.progress,
+        end: searched.end,
+        verdicts,
+        steps: 0,
+        classes: 0,
+        memory: Memory::default(),
+        fingerprint_bits: 128,
+        panic: None,
+    };
+    Ok(Reduced { exploration, facts })
+}
+
+/// Ends a run with the first step that violates a property of steps, because a restart is two steps.
+fn first_witness<M: stateright::Model>(model: &M, property: &Property<M>, mut run: Run<M>) -> Run<M> {
+    let shows = |(from, action, to)| property.condition.is_shown_by_step(model, from, action, to);
+    let first = crate::properties::validate::steps(&run).position(shows);
+    run.steps.truncate(first.map_or(usize::MAX, |at| at + 1));
+    run
+}
+
+/// Checks a model by subsumption, and its liveness from every tuple.
+///
+/// # Errors
+///
+/// If the model needs the full search, which also reports a panic with its run.
+pub fn explore_tuples<A: CheckableActor, C, H: History>(
+    _: &Arc<PartialSynchrony<A, C, H>>,
+    parts: Parts<'_, PartialSynchrony<A, C, H>>,
+    scopes: &Scopes,
+    settings: &Settings<'_>,
+) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
+    let reduced = catch_unwind(AssertUnwindSafe(|| reduce(parts, scopes, settings)));
+    reduced.unwrap_or_else(|panic| Err(Declined(format!("the model panicked: {}", panic_message(&*panic)))))
+}
+
+/// [`explore_tuples`] for a model that never stabilises.
+pub fn explore_actor_tuples<A: CheckableActor, C: 'static, H: History + 'static>(
+    model: &Arc<ActorModel<A, C, H>>,
+    (_, properties, _): Parts<'_, ActorModel<A, C, H>>,
+    scopes: &Scopes,
+    settings: &Settings<'_>,
+) -> Result<Reduced<ActorModel<A, C, H>>, Declined> {
+    let mut phased = PartialSynchrony::new(Arc::clone(model));
+    let lifted = properties.iter().map(|it| phased.lift(it)).collect_vec();
+    let phased = Arc::new(phased);
+    let Reduced { exploration: found, facts } = explore_tuples(&phased, (&phased, &lifted, &[]), scopes, settings)?;
+    // The `ActorModel` also remembers the last delivery, so it takes the steps again.
+    let own_run = |run: Run<PartialSynchrony<A, C, H>>| {
+        let mut own = Run::of(run.initial.actors);
+        for (action, _) in run.steps {
+            if let PhasedAction::Actors(action) = action {
+                let next = stateright::Model::next_state(&**model, own.last(), action.clone());
+                own.steps.push((action, next.expect("the run has been replayed")));
+            }
+        }
+        own
+    };
+    let verdicts = found.verdicts.into_iter().zip(properties).map(|(verdict, property)| Verdict {
+        property: property.clone(),
+        answer: verdict.answer,
+        is_vacuous: verdict.is_vacuous,
+        witness: verdict.witness.map(own_run),
+    });
+    let exploration = Exploration {
+        progress: found.progress,
+        end: found.end,
+        verdicts: verdicts.collect(),
+        steps: 0,
+        classes: 0,
+        memory: found.memory,
+        fingerprint_bits: found.fingerprint_bits,
+        panic: None,
+    };
+    Ok(Reduced { exploration, facts })
+}

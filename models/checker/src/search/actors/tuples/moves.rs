@@ -1,0 +1,265 @@
+//! The steps of actors before stabilisation. The model computes each distinct one once.
+
+use foldhash::HashMap;
+use itertools::Itertools;
+
+use super::Declined;
+use super::bits::{self, Slot};
+use super::code::{Code, Input, locals};
+use crate::search::actors::network::{HISTORY, LOCALS};
+use crate::search::actors::table::Id;
+use crate::search::synchronous::cascades::Reaction;
+
+/// An index into [`Moves::all`].
+pub type MoveId = u32;
+
+/// A step from one local state. It is the same in every tuple, apart from the history.
+pub struct Move {
+    pub actor: usize,
+    pub input: Input,
+    pub from: Id,
+    pub to: Id,
+    pub is_within_bound: bool,
+    /// Whether the properties of steps have seen it.
+    pub is_judged: bool,
+    envelopes: Box<[Id]>,
+    /// Those of the envelopes that stay in the network.
+    pub sent: Box<[Slot]>,
+}
+
+/// What is known about a local state.
+#[derive(Default)]
+pub struct Row {
+    /// The messages that have been delivered to it.
+    known: Vec<u32>,
+    /// Those that cause a step, and those of them that keep the local state.
+    pub taken: Vec<u32>,
+    pub answered: Vec<u32>,
+    /// The messages that it is declared to ignore from now on.
+    pub spent: Vec<u32>,
+    /// By slot, for the messages in `taken`.
+    pub deliveries: Vec<MoveId>,
+    /// Its timeouts, its random choices and its restart.
+    pub own: Option<Box<[MoveId]>>,
+    /// The actor's steps on the first way to it.
+    pub depth: u32,
+    is_reached: bool,
+}
+
+pub struct Moves {
+    pub all: Vec<Move>,
+    /// By local state.
+    pub rows: Vec<Row>,
+    /// By slot: the envelope and its receiver.
+    pub messages: Vec<(Id, usize)>,
+    slots: HashMap<Id, Slot>,
+    /// By actor: the messages to it.
+    inboxes: Vec<Vec<u32>>,
+    /// By history, and by envelope when it is sent and when it is received.
+    is_recorded: Vec<Vec<[Option<bool>; 2]>>,
+    histories: HashMap<(Id, MoveId), Id>,
+    /// By history: the changes on the first way to it.
+    history_depths: HashMap<Id, u32>,
+    restarts: bool,
+    /// Whether messages to no actor stay in the network.
+    keeps_all: bool,
+}
+
+/// The element with this index, which is added if it is missing.
+#[inline]
+fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
+    if list.len() <= index as usize {
+        list.resize_with(index as usize + 1, T::default);
+    }
+    &mut list[index as usize]
+}
+
+impl Moves {
+    pub fn new(tuple: &[Id], restarts: bool, keeps_all: bool) -> Self {
+        let mut rows = Vec::new();
+        locals(tuple).iter().for_each(|local| at::<Row>(&mut rows, *local).is_reached = true);
+        Self {
+            all: Vec::new(),
+            rows,
+            messages: Vec::new(),
+            slots: HashMap::default(),
+            inboxes: vec![Vec::new(); locals(tuple).len()],
+            is_recorded: Vec::new(),
+            histories: HashMap::default(),
+            history_depths: HashMap::from_iter([(tuple[HISTORY], 0)]),
+            restarts,
+            keeps_all,
+        }
+    }
+
+    /// `None` if the envelope has no effect while it is in flight.
+    pub fn slot(&mut self, code: &dyn Code, envelope: Id) -> Option<Slot> {
+        let receiver = code.receiver(envelope);
+        let is_kept = self.keeps_all || receiver < self.inboxes.len();
+        is_kept.then(|| {
+            *self.slots.entry(envelope).or_insert_with(|| {
+                let slot = self.messages.len() as Slot;
+                self.messages.push((envelope, receiver));
+                if let Some(inbox) = self.inboxes.get_mut(receiver) { bits::insert(inbox, slot); }
+                slot
+            })
+        })
+    }
+
+    /// A measure that mostly grows along a run.
+    pub fn progress(&self, tuple: &[Id]) -> u32 {
+        let depths = locals(tuple).iter().map(|local| self.rows[*local as usize].depth);
+        depths.sum::<u32>() + self.history_depths[&tuple[HISTORY]]
+    }
+
+    /// Completes the row of an actor for the messages in a network.
+    #[inline]
+    pub fn learn(&mut self, code: &mut dyn Code, tuple: &[Id], actor: usize, network: &[u32]) {
+        let local = tuple[LOCALS + actor] as usize;
+        if self.rows[local].own.is_none() {
+            self.learn_own(code, tuple, actor);
+        }
+        for (index, word) in network.iter().enumerate() {
+            let inbox = bits::word(&self.inboxes[actor], index);
+            let unknown = word & inbox & !bits::word(&self.rows[local].known, index);
+            bits::slots(index, unknown).for_each(|slot| self.learn_delivery(code, tuple, actor, slot));
+        }
+    }
+
+    #[cold]
+    fn learn_own(&mut self, code: &mut dyn Code, tuple: &[Id], actor: usize) {
+        let local = tuple[LOCALS + actor];
+        let mut inputs = code.inputs(local);
+        inputs.retain(|input| !code.is_held_back(*input));
+        inputs.extend(self.restarts.then_some(Input::Restart));
+        let own = inputs.into_iter().filter_map(|input| self.add(code, tuple, actor, input));
+        self.rows[local as usize].own = Some(own.collect());
+    }
+
+    #[cold]
+    fn learn_delivery(&mut self, code: &mut dyn Code, tuple: &[Id], actor: usize, slot: Slot) {
+        let (local, envelope) = (tuple[LOCALS + actor], self.messages[slot as usize].0);
+        let added = self.add(code, tuple, actor, Input::Deliver(envelope));
+        let row = &mut self.rows[local as usize];
+        bits::insert(&mut row.known, slot);
+        if code.is_spent(local, envelope) {
+            bits::insert(&mut row.spent, slot);
+        }
+        if let Some(id) = added {
+            *at(&mut row.deliveries, slot) = id;
+            bits::insert(&mut row.taken, slot);
+            if self.all[id as usize].to == local {
+                bits::insert(&mut row.answered, slot);
+            }
+        }
+    }
+
+    fn add(&mut self, code: &mut dyn Code, tuple: &[Id], actor: usize, input: Input) -> Option<MoveId> {
+        let (from, outcome) = (tuple[LOCALS + actor], code.step(tuple, actor, input)?);
+        let depth = self.rows[from as usize].depth + 1;
+        let row = at(&mut self.rows, outcome.local);
+        if !std::mem::replace(&mut row.is_reached, true) {
+            row.depth = depth;
+        }
+        let sent = outcome.sent.iter().filter_map(|envelope| self.slot(code, *envelope)).collect();
+        self.all.push(Move {
+            actor,
+            input,
+            from,
+            to: outcome.local,
+            is_within_bound: code.is_within_bound(outcome.local),
+            is_judged: false,
+            envelopes: outcome.sent.into(),
+            sent,
+        });
+        Some(self.all.len() as MoveId - 1)
+    }
+
+    /// The history after a move. The model takes the step again if that may differ.
+    #[inline]
+    pub fn history(&mut self, code: &mut dyn Code, tuple: &[Id], id: MoveId) -> Id {
+        let (step, history) = (&self.all[id as usize], tuple[HISTORY]);
+        let known = at(&mut self.is_recorded, history);
+        let mut is_recorded = |envelope: Id, is_received: bool| {
+            let known = &mut at(known, envelope)[usize::from(is_received)];
+            *known.get_or_insert_with(|| code.is_recorded(history, envelope, is_received))
+        };
+        let may_change = matches!(step.input, Input::Deliver(it) if is_recorded(it, true))
+            || step.envelopes.iter().any(|envelope| is_recorded(*envelope, false));
+        if !may_change {
+            return history;
+        }
+        *self.histories.entry((history, id)).or_insert_with(|| {
+            let next = code.step(tuple, step.actor, step.input);
+            let next = next.expect("the model has taken this step before").history;
+            let depth = self.history_depths[&history] + 1;
+            self.history_depths.entry(next).or_insert(depth);
+            next
+        })
+    }
+
+    /// Checks the declaration of spent messages. A message must have no effect in a local state for
+    /// which it is spent, and must stay spent after every step from there.
+    pub fn check_spent(&mut self, code: &mut dyn Code, initial: &[Id]) -> Result<(), Declined> {
+        let wrong = |code: &dyn Code, (envelope, actor): (Id, usize), what: &str| {
+            let delivery = code.describe(actor, Input::Deliver(envelope));
+            Err(Declined(format!("{delivery} is declared spent, but {what}")))
+        };
+        // Each round may add messages to the rows of successors, but no moves unless it fails.
+        let mut is_complete = false;
+        while !std::mem::replace(&mut is_complete, true) {
+            for id in 0..self.all.len() {
+                let Move { actor, from, to, is_within_bound, .. } = self.all[id];
+                let mut missing = self.rows[from as usize].spent.clone();
+                bits::remove_all(&mut missing, &self.rows[to as usize].spent);
+                for slot in bits::members(&missing).filter(|_| is_within_bound) {
+                    let mut tuple = initial.to_vec();
+                    tuple[LOCALS + actor] = to;
+                    if !code.is_spent(to, self.messages[slot as usize].0) {
+                        let step = code.describe(actor, self.all[id].input);
+                        return wrong(code, self.messages[slot as usize], &format!("not after {step}"));
+                    }
+                    self.learn_delivery(code, &tuple, actor, slot);
+                    is_complete = false;
+                }
+            }
+        }
+        for row in &self.rows {
+            if let Some(slot) = bits::members(&row.spent).find(|it| bits::contains(&row.taken, *it)) {
+                return wrong(code, self.messages[slot as usize], "its receiver reacts to it");
+            }
+        }
+        Ok(())
+    }
+
+    /// The deliveries and random choices, and their inputs by number. A choice counts as a message
+    /// that is sent by the step which leaves it pending.
+    pub fn reactions(&self, code: &mut dyn Code) -> (Vec<Reaction>, Vec<(usize, Input)>) {
+        let (mut inputs, mut numbers) = (Vec::new(), HashMap::default());
+        let mut number = |input: (usize, Input)| {
+            *numbers.entry(input).or_insert_with(|| {
+                inputs.push(input);
+                inputs.len() - 1
+            })
+        };
+        let is_choice = |input: &Input| matches!(input, Input::Choose(_));
+        let mut choices: HashMap<Id, Vec<Input>> = HashMap::default();
+        let mut reactions = Vec::new();
+        for step in self.all.iter().filter(|it| matches!(it.input, Input::Deliver(_) | Input::Choose(_))) {
+            let [before, mut after] = [step.from, step.to].map(|local| {
+                let listed = || code.inputs(local).into_iter().filter(is_choice).collect_vec();
+                choices.entry(local).or_insert_with(listed).clone()
+            });
+            after.retain(|choice| is_choice(&step.input) || !before.contains(choice));
+            let messages = step.sent.iter().map(|slot| self.messages[*slot as usize]);
+            let messages = messages.map(|(envelope, receiver)| (receiver, Input::Deliver(envelope)));
+            let sent = messages.chain(after.into_iter().map(|choice| (step.actor, choice)));
+            reactions.push(Reaction {
+                states: [step.from as usize, step.to as usize],
+                received: number((step.actor, step.input)),
+                sent: sent.map(&mut number).collect(),
+            });
+        }
+        (reactions, inputs)
+    }
+}

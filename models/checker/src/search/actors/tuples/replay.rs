@@ -1,0 +1,172 @@
+//! Turns what the searches find into runs of the model.
+
+use stateright::Model;
+use stateright::actor::{ActorModelAction, Envelope};
+
+use super::bits;
+use super::code::{Code, Input, TypedCode, locals};
+use super::moves::MoveId;
+use super::prefix::{Prefix, Tuple};
+use crate::properties::Run;
+use crate::search::actors::network::{HISTORY, LOCALS};
+use crate::search::actors::parts::{Action, CheckableActor, History};
+use crate::search::actors::synchrony::{PartialSynchrony, PhasedAction};
+use crate::search::actors::table::Id;
+use crate::search::subsumption::{NO_PARENT, Number};
+
+/// An actor with its input.
+pub type Event = (usize, Input);
+
+/// A run on ids.
+#[derive(Default)]
+pub struct Script {
+    pub prefix: Vec<Event>,
+    /// If the run stabilises: the actors that stay down, and the steps from then on.
+    pub stable: Option<(Vec<usize>, Vec<Event>)>,
+    /// The number of those steps before the cycle.
+    pub cycle: Option<usize>,
+}
+
+impl Prefix {
+    /// The steps to a state, including those that only add messages.
+    fn way_to(&mut self, code: &mut dyn Code, number: Number) -> (Vec<Event>, Tuple) {
+        let parent = |number: &Number| Some(self.kept.parent(*number)).filter(|it| *it != NO_PARENT);
+        let numbers: Vec<Number> = std::iter::successors(Some(number), parent).collect();
+        let ((mut tuple, mut network), mut way) = (self.initial.clone(), Vec::new());
+        for number in numbers.into_iter().rev() {
+            if let Some(id) = self.causes[number as usize] {
+                self.take(code, (&mut tuple, &mut network), id);
+                way.push(id);
+            }
+            self.close(code, &tuple, &mut network, &mut |id| way.push(id));
+        }
+        (way.into_iter().map(|id| self.event(id)).collect(), tuple)
+    }
+
+    pub fn event(&self, id: MoveId) -> Event {
+        let step = &self.moves.all[id as usize];
+        (step.actor, step.input)
+    }
+
+    fn take(&mut self, code: &mut dyn Code, (tuple, network): (&mut Tuple, &mut Vec<u32>), id: MoveId) {
+        tuple[HISTORY] = self.moves.history(code, tuple, id);
+        let step = &self.moves.all[id as usize];
+        tuple[LOCALS + step.actor] = step.to;
+        self.send(network, id);
+    }
+
+    /// Takes those of the events that are enabled, and returns them with the last state.
+    fn play(&mut self, code: &mut dyn Code, events: &[Event]) -> Option<(Vec<Event>, Tuple, Vec<u32>)> {
+        let ((mut tuple, mut network), mut taken) = (self.initial.clone(), Vec::new());
+        for &event in events {
+            if let Some(id) = self.enabled(code, (&tuple, &network), event) {
+                self.take(code, (&mut tuple, &mut network), id);
+                code.judge((&tuple, &[]), &[], 0)?;
+                taken.push(event);
+            }
+        }
+        Some((taken, tuple, network))
+    }
+
+    fn enabled(&mut self, code: &mut dyn Code, (tuple, network): (&[Id], &[u32]), event: Event) -> Option<MoveId> {
+        self.moves.learn(code, tuple, event.0, network);
+        let row = &self.moves.rows[locals(tuple)[event.0] as usize];
+        let slots = bits::members(network).filter(|slot| bits::contains(&row.taken, *slot));
+        let mut moves = slots.map(|it| row.deliveries[it as usize]).chain(row.own.iter().flatten().copied());
+        moves.find(|id| self.event(*id) == event && self.moves.all[*id as usize].is_within_bound)
+    }
+
+    /// A run to a state, and then through `last`. The search is not breadth first, so this omits each
+    /// step without which the run still ends in a tuple that `is_wanted`. That function also gets
+    /// the tuple of the state.
+    pub fn shortened(
+        &mut self,
+        code: &mut dyn Code,
+        (number, last): (Number, Option<Event>),
+        is_wanted: &dyn Fn(&mut dyn Code, &[Id], &[Id]) -> bool,
+    ) -> Vec<Event> {
+        let (mut events, target) = self.way_to(code, number);
+        let mut before = usize::MAX;
+        while std::mem::replace(&mut before, events.len()) > events.len() {
+            for omitted in (0..events.len()).rev() {
+                let fewer = events.iter().enumerate().filter(|(at, _)| *at != omitted);
+                let fewer: Vec<Event> = fewer.map(|(_, event)| *event).collect();
+                if let Some((taken, tuple, network)) = self.play(code, &fewer)
+                    && is_wanted(code, &tuple, &target)
+                    && last.is_none_or(|last| self.enabled(code, (&tuple, &network), last).is_some())
+                {
+                    events = taken;
+                }
+            }
+        }
+        events.extend(last);
+        events
+    }
+}
+
+type Phased<A, C, H> = PartialSynchrony<A, C, H>;
+
+/// Appends a step, if the model offers it.
+fn take<A: CheckableActor, C, H: History>(
+    model: &Phased<A, C, H>,
+    run: &mut Run<Phased<A, C, H>>,
+    action: PhasedAction<Action<A>>,
+) -> Option<()> {
+    let mut offered = Vec::new();
+    model.actions(run.last(), &mut offered);
+    let next = offered.contains(&action).then(|| model.next_state(run.last(), action.clone()))??;
+    run.steps.push((action, next));
+    Some(())
+}
+
+/// Stabilises with an empty network. If the network loses nothing, its messages are delivered, and
+/// the rest of the run shows whether that matters.
+fn stabilise<A: CheckableActor, C, H: History>(
+    model: &Phased<A, C, H>,
+    run: &mut Run<Phased<A, C, H>>,
+    down: &[usize],
+) -> Option<()> {
+    for actor in down {
+        take(model, run, PhasedAction::Actors(ActorModelAction::Crash((*actor).into())))?;
+    }
+    let stabilise = PhasedAction::Stabilise {
+        down: down.iter().map(|actor| (*actor).into()).collect(),
+        loses_messages: model.is_lossy() && run.last().actors.network.len() > 0,
+    };
+    take(model, run, stabilise)?;
+    let mut left: Vec<_> = run.last().actors.network.iter_deliverable().map(|it| it.to_cloned_msg()).collect();
+    left.sort();
+    left.into_iter().try_for_each(|Envelope { src, dst, msg }| {
+        take(model, run, PhasedAction::Actors(ActorModelAction::Deliver { src, dst, msg }))
+    })
+}
+
+/// `None` if the model has no such run.
+pub fn run_of<A: CheckableActor, C, H: History>(
+    model: &Phased<A, C, H>,
+    code: &TypedCode<'_, A, C, H>,
+    script: &Script,
+) -> Option<Run<Phased<A, C, H>>> {
+    let follow = |run: &mut Run<_>, events: &[Event]| {
+        let mut actions = events.iter().flat_map(|(actor, input)| code.actions(*actor, *input));
+        actions.try_for_each(|action| take(model, run, PhasedAction::Actors(action)))
+    };
+    let mut run = Run::of(model.init_states().pop()?);
+    follow(&mut run, &script.prefix)?;
+    let Some((down, events)) = &script.stable else {
+        return Some(run);
+    };
+    stabilise(model, &mut run, down)?;
+    let (stem, cycle) = events.split_at(script.cycle.unwrap_or(events.len()));
+    follow(&mut run, stem)?;
+    // The first lap may meet the obligation of another property.
+    for _ in 0..2 * usize::from(script.cycle.is_some()) {
+        let first = run.last().clone();
+        run.cycle = Some(run.steps.len());
+        follow(&mut run, cycle)?;
+        if *run.last() == first {
+            break;
+        }
+    }
+    Some(run)
+}

@@ -1,0 +1,190 @@
+//! Tarjan's algorithm for strongly connected components, on a graph that is generated as it goes.
+
+use std::convert::Infallible;
+
+/// Nodes are numbered densely from 0.
+pub type Node = u32;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Edge {
+    pub to: Node,
+    pub is_timeout: bool,
+}
+
+pub trait Digraph {
+    /// A reason to abandon the search.
+    type Stop;
+
+    /// Appends the edges of a node, which is `depth` edges from the root.
+    fn edges(&mut self, node: Node, depth: usize, edges: &mut Vec<Edge>) -> Result<(), Self::Stop>;
+
+    /// Receives each component after all that it leads to.
+    fn component(&mut self, component: &Component<'_>);
+}
+
+const UNVISITED: u32 = u32::MAX;
+const FINISHED: u32 = u32::MAX - 1;
+
+/// A node on the way from the root.
+struct Frame {
+    /// Its position on the stack.
+    position: usize,
+    /// The lowest position that it is known to reach.
+    lowest: usize,
+    /// The positions of its edges that are still to be followed.
+    edges: std::ops::Range<usize>,
+}
+
+#[derive(Default)]
+pub struct Tarjan {
+    /// By node: its position on the stack, if it is there.
+    positions: Vec<u32>,
+    /// The nodes whose component is unfinished, each with the position of its first edge.
+    stack: Vec<(Node, usize)>,
+    edges: Vec<Edge>,
+    way: Vec<Frame>,
+}
+
+/// A finished component. Its members are indexed from 0, which is where the search entered it.
+pub struct Component<'a> {
+    search: &'a Tarjan,
+    first: usize,
+}
+
+impl Component<'_> {
+    pub fn size(&self) -> usize {
+        self.search.stack.len() - self.first
+    }
+
+    pub fn node(&self, member: usize) -> Node {
+        self.search.stack[self.first + member].0
+    }
+
+    pub fn edges(&self, member: usize) -> &[Edge] {
+        let Tarjan { stack, edges, .. } = self.search;
+        let end = stack.get(self.first + member + 1);
+        &edges[stack[self.first + member].1..end.map_or(edges.len(), |next| next.1)]
+    }
+
+    /// The index of an edge's target, if that is a member.
+    pub fn member(&self, node: Node) -> Option<usize> {
+        let position = self.search.positions[node as usize];
+        (position != FINISHED).then(|| position as usize - self.first)
+    }
+
+    pub fn has_cycle(&self) -> bool {
+        self.size() > 1 || self.edges(0).iter().any(|edge| edge.to == self.node(0))
+    }
+
+    /// The nodes from the root on, without the first member.
+    pub fn way(&self) -> Vec<Node> {
+        self.search.way()
+    }
+}
+
+impl Tarjan {
+    /// Finds the components that `root` reaches, and that no earlier call has found. After an error,
+    /// only [`way`](Self::way) may be called.
+    pub fn visit<G: Digraph>(&mut self, root: Node, graph: &mut G) -> Result<(), G::Stop> {
+        if self.position(root) == UNVISITED {
+            self.enter(root, graph)?;
+        }
+        while let Some(frame) = self.way.last_mut() {
+            let reached = match frame.edges.next() {
+                None => self.leave(graph),
+                Some(edge) => match (self.edges[edge].to, self.position(self.edges[edge].to)) {
+                    (node, UNVISITED) => self.enter(node, graph).map(|()| usize::MAX)?,
+                    (_, position) => position as usize,
+                },
+            };
+            if let Some(frame) = self.way.last_mut() {
+                frame.lowest = frame.lowest.min(reached);
+            }
+        }
+        Ok(())
+    }
+
+    /// The nodes from the root to the current one.
+    pub fn way(&self) -> Vec<Node> {
+        let positions = self.way.iter().map(|frame| frame.position);
+        positions.map(|position| self.stack[position].0).collect()
+    }
+
+    fn position(&self, node: Node) -> u32 {
+        *self.positions.get(node as usize).unwrap_or(&UNVISITED)
+    }
+
+    fn enter<G: Digraph>(&mut self, node: Node, graph: &mut G) -> Result<(), G::Stop> {
+        let (position, first) = (self.stack.len(), self.edges.len());
+        graph.edges(node, self.way.len(), &mut self.edges)?;
+        if self.positions.len() <= node as usize {
+            self.positions.resize(node as usize + 1, UNVISITED);
+        }
+        self.positions[node as usize] = position as u32;
+        self.stack.push((node, first));
+        self.way.push(Frame {
+            position,
+            lowest: position,
+            edges: first..self.edges.len(),
+        });
+        Ok(())
+    }
+
+    /// Returns the lowest position that the current node reaches.
+    fn leave(&mut self, graph: &mut impl Digraph) -> usize {
+        let frame = self.way.pop().expect("there is a current node");
+        let first = frame.position;
+        if frame.lowest == first {
+            graph.component(&Component {
+                search: self,
+                first,
+            });
+            self.edges.truncate(self.stack[first].1);
+            for (node, _) in self.stack.drain(first..) {
+                self.positions[node as usize] = FINISHED;
+            }
+        }
+        frame.lowest
+    }
+}
+
+/// The components of a graph of adjacency lists. Each comes after those that it leads to.
+pub fn components(successors: &[Vec<usize>]) -> Vec<Vec<usize>> {
+    struct Listed<'a>(&'a [Vec<usize>], Vec<Vec<usize>>);
+
+    impl Digraph for Listed<'_> {
+        type Stop = Infallible;
+
+        fn edges(&mut self, node: Node, _: usize, edges: &mut Vec<Edge>) -> Result<(), Infallible> {
+            edges.extend(self.0[node as usize].iter().map(|to| Edge {
+                to: *to as Node,
+                is_timeout: false,
+            }));
+            Ok(())
+        }
+
+        fn component(&mut self, component: &Component<'_>) {
+            let members = (0..component.size()).map(|member| component.node(member) as usize);
+            self.1.push(members.collect());
+        }
+    }
+
+    let (mut search, mut graph) = (Tarjan::default(), Listed(successors, Vec::new()));
+    for node in 0..successors.len() {
+        let Ok(()) = search.visit(node as Node, &mut graph);
+    }
+    graph.1
+}
+
+/// All nodes, each after those that it leads to.
+///
+/// # Errors
+///
+/// A node on a cycle.
+pub fn sorted(successors: &[Vec<usize>]) -> Result<Vec<usize>, usize> {
+    let only_node = |component: Vec<usize>| match component[..] {
+        [node] if !successors[node].contains(&node) => Ok(node),
+        _ => Err(component[0]),
+    };
+    components(successors).into_iter().map(only_node).collect()
+}
