@@ -28,7 +28,7 @@
 //! | [`prove`], [`refinement`] | proofs of the abstract protocols, and their tie to the code |
 //! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
 //!
-//! The environment is the crate [`quorate_system`]. Depend on that crate to check a protocol of
+//! The crate [`quorate_actors`] has three smaller models, which are easier to read. The environment is the crate [`quorate_system`]. Depend on that crate to check a protocol of
 //! your own.
 
 pub use quorate_system as system;
@@ -36,6 +36,7 @@ pub use quorate_system as system;
 pub use quorate_system::{actor, adversary, cost, framework, other_words, reduction};
 
 mod actor_mutants;
+mod actors;
 pub mod atomic_commit;
 pub mod catalogue;
 pub mod entry;

@@ -14,7 +14,8 @@ pub struct Example {
 pub fn pages() -> Vec<(PathBuf, Vec<Example>)> {
     let mut ancestors = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     let root = ancestors.find(|path| path.join("docs").is_dir()).unwrap();
-    let directories = ["", "docs", "specs"].map(|name| root.join(name).read_dir().unwrap());
+    let directories =
+        ["", "docs", "models", "specs"].map(|name| root.join(name).read_dir().unwrap());
     let files = directories.into_iter().flatten();
     let files = files.map(|file| file.unwrap().path());
     let pages = files.filter(|path| path.extension().is_some_and(|it| it == "md"));
@@ -29,12 +30,16 @@ fn examples(page: &Path) -> Vec<Example> {
             (Some(""), None) => panic!("{} has a block without a language", page.display()),
             (Some(language), None) => block = Some(language),
             (Some(_), Some(_)) => block = None,
-            (None, Some("sh")) if !line.is_empty() => {
+            (None, Some(language @ ("sh" | "sh slow"))) if !line.is_empty() => {
                 let (command, comment) = line.split_once(" # ").unwrap_or((line, ""));
-                examples.push(Example {
+                let mut example = Example {
                     command: command.trim().to_owned(),
                     comment: comment.to_owned(),
-                });
+                };
+                if language != "sh" && !example.is_server() && !comment.contains("needs ") {
+                    example.comment.push_str("; slow");
+                }
+                examples.push(example);
             }
             (None, _) => {}
         }

@@ -10,9 +10,14 @@ mod command_line;
 mod exact;
 mod fairness;
 mod paxos;
+mod pitfalls;
 mod program;
 mod same_search;
+mod scripted;
 mod searches;
+mod subsumption;
+mod synchrony;
+mod three_models;
 mod view;
 
 fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {

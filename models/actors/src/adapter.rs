@@ -9,7 +9,9 @@
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
 
-use quorate::protocol::{DiskState, Driver, HoldBack, Input, Outside, ProcessId, Protocol, RecordOf};
+use quorate::protocol::{
+    DiskState, Driver, HoldBack, Input, Outside, ProcessId, Protocol, RecordOf,
+};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Network, Out, model_timeout};
 
@@ -28,48 +30,68 @@ pub enum Message<M, R, O> {
 }
 
 /// The [`Message`] of a protocol.
-pub type MessageOf<P> = Message<<P as Protocol>::Message, <P as Protocol>::Request, <P as Protocol>::Output>;
+pub type MessageOf<P> =
+    Message<<P as Protocol>::Message, <P as Protocol>::Request, <P as Protocol>::Output>;
 
-/// A process of a protocol. All processes are alike, and their ids determine their roles.
+/// A process of a protocol. Its id determines its role.
 #[derive(Clone, Debug)]
 pub struct Node<P: Protocol> {
     pub(crate) protocol: P,
+    me: ProcessId,
     /// Whether a process in this state takes a request. This keeps repeated requests finite.
-    pub(crate) admits: fn(&P::State, &P::Request) -> bool,
+    admits: Admits<P>,
     /// Plants a bug before a step. It does nothing unless the user asks for a mutant.
-    pub(crate) tamper: fn(&mut P::State, &mut Input<P>),
+    tamper: Tamper<P>,
+}
+
+type Admits<P> = fn(&<P as Protocol>::State, &<P as Protocol>::Request) -> bool;
+pub(crate) type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
+
+/// The id of the client.
+pub(crate) fn client(protocol: &impl Protocol) -> Id {
+    Id::from(protocol.processes())
+}
+
+/// The names of the processes and of the client.
+pub(crate) fn names<P: Protocol + Clone>(nodes: &[Node<P>]) -> Vec<String> {
+    nodes
+        .iter()
+        .map(Node::name)
+        .chain(["client".to_owned()])
+        .collect()
+}
+
+/// A network that duplicates and reorders, with the client's requests in flight.
+pub(crate) fn network<P: Protocol>(
+    protocol: &P,
+    requests: impl Iterator<Item = (ProcessId, P::Request)>,
+) -> Network<MessageOf<P>> {
+    Network::new_unordered_duplicating(requests.map(|(to, request)| Envelope {
+        src: client(protocol),
+        dst: Id::from(to.index()),
+        msg: Message::Request(request),
+    }))
 }
 
 impl<P: Protocol + Clone> Node<P> {
     /// One actor for each process.
-    pub(crate) fn all(&self) -> Vec<Self> {
-        vec![self.clone(); self.protocol.processes()]
+    pub(crate) fn all(protocol: &P, admits: Admits<P>, tamper: Tamper<P>) -> Vec<Self> {
+        let node = |me| Self {
+            protocol: protocol.clone(),
+            me,
+            admits,
+            tamper,
+        };
+        (0..)
+            .map(ProcessId)
+            .take(protocol.processes())
+            .map(node)
+            .collect()
     }
 
-    /// The id of the client.
-    pub fn client(&self) -> Id {
-        Id::from(self.protocol.processes())
-    }
-
-    /// The names of the processes and of the client.
-    pub fn names(&self) -> Vec<String> {
-        let processes = (0..).map(ProcessId).take(self.protocol.processes());
-        let names = processes.map(|process| self.protocol.name(process));
-        names.chain(["client".to_owned()]).collect()
-    }
-
-    /// A network that duplicates and reorders, with these requests in flight.
-    pub(crate) fn network(&self, requests: impl IntoIterator<Item = (ProcessId, P::Request)>) -> Network<MessageOf<P>> {
-        Network::new_unordered_duplicating(requests.into_iter().map(|(to, request)| Envelope {
-            src: self.client(),
-            dst: Id::from(to.index()),
-            msg: Message::Request(request),
-        }))
-    }
-
-    /// Steps a process, and makes its records durable.
-    fn step(&self, id: Id, state: &mut Cow<P::State>, mut input: Input<P>, out: &mut Out<Self>) {
-        let (protocol, me) = (&self.protocol, process(id));
+    /// Steps the process, and makes its records durable.
+    fn step(&self, state: &mut Cow<P::State>, mut input: Input<P>, out: &mut Out<Self>) {
+        let Self { protocol, me, .. } = self;
         let mut driver = Driver {
             state: state.as_ref().clone(),
             hold_back: HoldBack::new(),
@@ -80,11 +102,15 @@ impl<P: Protocol + Clone> Node<P> {
             Input::Start(recovered) => recovered.clone(),
             _ => protocol.durable(&driver.state),
         };
-        let client = self.client();
+        let client = client(protocol);
         let mut commands = Commands { out, client, disk };
-        driver.step(protocol, me, input, &mut commands);
-        driver.all_durable(protocol, me, &mut commands);
-        assert_eq!(commands.disk, protocol.durable(&driver.state), "a record is missing");
+        driver.step(protocol, *me, input, &mut commands);
+        driver.all_durable(protocol, *me, &mut commands);
+        assert_eq!(
+            commands.disk,
+            protocol.durable(&driver.state),
+            "a record is missing"
+        );
         if driver.state != **state {
             *state = Cow::Owned(driver.state);
         }
@@ -98,30 +124,41 @@ impl<P: Protocol + Clone> Actor for Node<P> {
     type Timer = P::Timer;
     type Random = ();
 
-    fn on_start(&self, id: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> P::State {
-        let mut state = Cow::Owned(self.protocol.initial(process(id)));
-        self.step(id, &mut state, Input::Start(disk.clone().unwrap_or_default()), out);
+    fn on_start(&self, _: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> P::State {
+        let mut state = Cow::Owned(self.protocol.initial(self.me));
+        self.step(
+            &mut state,
+            Input::Start(disk.clone().unwrap_or_default()),
+            out,
+        );
         state.into_owned()
     }
 
-    fn on_msg(&self, id: Id, state: &mut Cow<P::State>, src: Id, msg: Self::Msg, out: &mut Out<Self>) {
-        let from = process(src);
+    fn on_msg(
+        &self,
+        _: Id,
+        state: &mut Cow<P::State>,
+        src: Id,
+        msg: Self::Msg,
+        out: &mut Out<Self>,
+    ) {
+        let from = ProcessId(usize::from(src) as u16);
         match msg {
-            Message::Peer(message) => self.step(id, state, Input::Receive { from, message }, out),
+            Message::Peer(message) => self.step(state, Input::Receive { from, message }, out),
             Message::Request(request) if (self.admits)(state, &request) => {
-                self.step(id, state, Input::Submit(request), out);
+                self.step(state, Input::Submit(request), out);
             }
             Message::Request(_) | Message::Output(_) => {}
         }
     }
 
-    fn on_timeout(&self, id: Id, state: &mut Cow<P::State>, timer: &P::Timer, out: &mut Out<Self>) {
-        self.step(id, state, Input::Timeout(timer.clone()), out);
+    fn on_timeout(&self, _: Id, state: &mut Cow<P::State>, timer: &P::Timer, out: &mut Out<Self>) {
+        self.step(state, Input::Timeout(timer.clone()), out);
     }
-}
 
-fn process(id: Id) -> ProcessId {
-    ProcessId(usize::from(id) as u16)
+    fn name(&self) -> String {
+        self.protocol.name(self.me)
+    }
 }
 
 /// Turns the effects that the driver releases into Stateright's commands.

@@ -39,6 +39,17 @@ pub struct Flags<S: Args> {
     mutant: Option<String>,
 }
 
+/// The names of a model.
+#[derive(Clone, Copy, Debug)]
+pub struct Names {
+    /// In JSON, and in `cargo models`.
+    pub report: &'static str,
+    /// On the command line.
+    pub command: &'static str,
+    /// For people.
+    pub heading: &'static str,
+}
+
 /// The values that the flags of a size have by default.
 fn by_default<S: Args>() -> S {
     let matches = S::augment_args(Command::new("size")).get_matches_from(["size"]);
@@ -70,12 +81,17 @@ impl Model {
         ]
     }
 
-    /// Its name in reports, its name on the command line, and its heading.
-    pub fn names(&self) -> [&'static str; 3] {
-        match self {
+    /// What it is called.
+    pub fn names(&self) -> Names {
+        let [report, command, heading] = match self {
             Self::TwoPhaseCommit(_) => ["two-phase-commit", "2pc", "Two-phase commit"],
             Self::Paxos(_) => ["paxos", "paxos", "Paxos"],
             Self::Raft(_) => ["raft", "raft", "Raft"],
+        };
+        Names {
+            report,
+            command,
+            heading,
         }
     }
 
@@ -93,7 +109,10 @@ impl Model {
         match self {
             Self::TwoPhaseCommit(Flags { size, .. }) => {
                 let restarts = counted(size.restarts, "restart");
-                format!("{}, {restarts} of the coordinator", counted(size.participants, "participant"))
+                format!(
+                    "{}, {restarts} of the coordinator",
+                    counted(size.participants, "participant")
+                )
             }
             Self::Paxos(Flags { size, .. }) => format!(
                 "{} with {} each, {}",
@@ -121,7 +140,7 @@ impl Model {
 
     fn summaries<P: Protocol, R: ?Sized>(&self, mutants: &[Mutant<P, R>]) -> Vec<MutantSummary> {
         let summary = |mutant: &Mutant<P, R>| MutantSummary {
-            model: self.names()[0],
+            model: self.names().report,
             mutant: mutant.name,
             summary: mutant.summary,
             breaks: mutant.breaks,
@@ -142,12 +161,19 @@ impl Model {
         let known = self.mutants();
         let find = |name: &str| {
             let unknown = || UsageError::unknown("mutant", name, known.iter().map(|it| it.mutant));
-            known.iter().find(|it| it.mutant == name).cloned().ok_or_else(unknown)
+            known
+                .iter()
+                .find(|it| it.mutant == name)
+                .cloned()
+                .ok_or_else(unknown)
         };
         mutant.as_deref().map(find).transpose()
     }
 
-    fn code<P: Protocol, R: ?Sized>(&self, mutants: Vec<Mutant<P, R>>) -> Result<Code<P, R>, UsageError>
+    fn code<P: Protocol, R: ?Sized>(
+        &self,
+        mutants: Vec<Mutant<P, R>>,
+    ) -> Result<Code<P, R>, UsageError>
     where
         Code<P, R>: Default,
     {
@@ -163,9 +189,10 @@ impl Model {
     /// If it has no such mutant.
     pub fn check(&self) -> Result<Box<dyn AnyModel>, UsageError> {
         Ok(match self {
-            Self::TwoPhaseCommit(flags) => {
-                Box::new(two_phase_commit::check(flags.size, self.code(mutants::two_phase_commit())?))
-            }
+            Self::TwoPhaseCommit(flags) => Box::new(two_phase_commit::check(
+                flags.size,
+                self.code(mutants::two_phase_commit())?,
+            )),
             Self::Paxos(flags) => Box::new(paxos::check(flags.size, self.code(mutants::paxos())?)),
             Self::Raft(flags) => Box::new(raft::check(flags.size, self.code(mutants::raft())?)),
         })
@@ -176,11 +203,17 @@ impl Model {
     /// # Errors
     ///
     /// If it has no such mutant, or an address or a file is unusable.
-    pub fn cluster(&self, addresses: impl Fn(usize) -> Result<Vec<SocketAddrV4>, String>) -> Result<Cluster, String> {
+    pub fn cluster(
+        &self,
+        addresses: impl Fn(usize) -> Result<Vec<SocketAddrV4>, String>,
+    ) -> Result<Cluster, String> {
         let text = |error: UsageError| error.0;
         match self {
             Self::TwoPhaseCommit(flags) => {
-                let model = two_phase_commit::model(flags.size, self.code(mutants::two_phase_commit()).map_err(text)?);
+                let model = two_phase_commit::model(
+                    flags.size,
+                    self.code(mutants::two_phase_commit()).map_err(text)?,
+                );
                 Cluster::new(&model, &addresses(model.actors.len())?)
             }
             Self::Paxos(flags) => {

@@ -7,6 +7,7 @@ use quorate::raft::{Batch, Configuration, Entry, Index, Position, Purpose, Role,
 use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{paxos, raft};
 
+use crate::adapter::Tamper;
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
@@ -14,7 +15,7 @@ use crate::two_phase_commit::TwoPhaseCommit;
 /// The code that a model runs. The default is the nodes' code, and a [`Mutant`] changes it.
 pub struct Code<P: Protocol, R: ?Sized + 'static> {
     pub(crate) rules: &'static R,
-    pub(crate) tamper: fn(&mut P::State, &mut Input<P>),
+    pub(crate) tamper: Tamper<P>,
 }
 
 /// A planted bug.
@@ -37,15 +38,28 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
         Self { rules, tamper }
     }
 
-    fn tampering(tamper: fn(&mut P::State, &mut Input<P>)) -> Self
+    fn tampering(tamper: Tamper<P>) -> Self
     where
         Self: Default,
     {
-        Self { tamper, ..Self::default() }
+        Self {
+            tamper,
+            ..Self::default()
+        }
     }
 
-    fn named(self, name: &'static str, breaks: &'static str, summary: &'static str) -> Mutant<P, R> {
-        Mutant { name, summary, breaks, code: self }
+    fn named(
+        self,
+        name: &'static str,
+        breaks: &'static str,
+        summary: &'static str,
+    ) -> Mutant<P, R> {
+        Mutant {
+            name,
+            summary,
+            breaks,
+            code: self,
+        }
     }
 }
 
@@ -94,22 +108,60 @@ fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {
 /// The mutants of two-phase commit.
 pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
     vec![
-        with_rule!(tpc::Rules, fn in_doubt(&self, _: usize) -> Option<Decision> { Some(Decision::Abort) })
-            .named("aborts-in-doubt", "agreement", "a participant in doubt aborts after a timeout"),
-        with_rule!(tpc::Rules, fn epoch(&self, _: u64) -> u64 { 1 })
-            .named("reuses-ids", "stability", "a restarted coordinator uses a transaction's id again"),
-        with_rule!(tpc::Rules, fn commits(&self, yes: usize, all: usize) -> bool { 2 * yes > all })
-            .named("majority-commits", "validity", "the coordinator commits once a majority has voted Yes"),
-        with_rule!(tpc::Rules, fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
-            (phase == Some(Phase::Committed)).then_some(Decision::Commit)
-        })
-        .named("presumes-nothing", "nobody stays in doubt", "the coordinator ignores inquiries about unknown transactions"),
+        with_rule!(
+            tpc::Rules,
+            fn in_doubt(&self, _: usize) -> Option<Decision> {
+                Some(Decision::Abort)
+            }
+        )
+        .named(
+            "aborts-in-doubt",
+            "agreement",
+            "a participant in doubt aborts after a timeout",
+        ),
+        with_rule!(
+            tpc::Rules,
+            fn epoch(&self, _: u64) -> u64 {
+                1
+            }
+        )
+        .named(
+            "reuses-ids",
+            "stability",
+            "a restarted coordinator uses a transaction's id again",
+        ),
+        with_rule!(
+            tpc::Rules,
+            fn commits(&self, yes: usize, all: usize) -> bool {
+                2 * yes > all
+            }
+        )
+        .named(
+            "majority-commits",
+            "validity",
+            "the coordinator commits once a majority has voted Yes",
+        ),
+        with_rule!(
+            tpc::Rules,
+            fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
+                (phase == Some(Phase::Committed)).then_some(Decision::Commit)
+            }
+        )
+        .named(
+            "presumes-nothing",
+            "nobody stays in doubt",
+            "the coordinator ignores inquiries about unknown transactions",
+        ),
         Code::<TwoPhaseCommit, _>::tampering(|_, input| {
             if let Input::Timeout(tpc::Timer::Resend(transaction)) = *input {
                 *input = Input::Timeout(tpc::Timer::Inquire(transaction));
             }
         })
-        .named("never-resends", "the coordinator forgets", "the coordinator sends its commit only once"),
+        .named(
+            "never-resends",
+            "the coordinator forgets",
+            "the coordinator sends its commit only once",
+        ),
     ]
 }
 
@@ -118,23 +170,54 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
     use paxos::{Ballot, Message, Quorums};
     const DECIDES: &str = "a proposed value leads to a decision";
     vec![
-        with_rule!(paxos::Rules, fn adopts(&self, _: Option<Ballot>, _: Ballot, _: usize) -> bool { false })
-            .named("keeps-own-value", "agreement", "a proposer ignores the values that promises report"),
+        with_rule!(
+            paxos::Rules,
+            fn adopts(&self, _: Option<Ballot>, _: Ballot, _: usize) -> bool {
+                false
+            }
+        )
+        .named(
+            "keeps-own-value",
+            "agreement",
+            "a proposer ignores the values that promises report",
+        ),
         Code::tampering(forget).named("no-storage", "agreement", "a restart loses the disk"),
         Code::<Paxos, _>::tampering(|_, input| {
-            if let Input::Receive { message: Message::Promise { ballot, accepted }, .. } = input {
+            if let Input::Receive {
+                message: Message::Promise { ballot, accepted },
+                ..
+            } = input
+            {
                 accepted.get_or_insert((*ballot, char::default()));
             }
         })
-        .named("adopts-a-default", "validity", "a promise without a vote reports a default value"),
-        with_rule!(paxos::Rules, fn promises(&self, promised: Option<Ballot>, ballot: Ballot) -> bool {
-            promised < Some(ballot)
-        })
-        .named("promises-once", DECIDES, "an acceptor does not repeat a promise that was lost"),
-        with_rule!(paxos::Rules, fn is_quorum(&self, quorums: &Quorums, _: paxos::Phase, set: ProcessSet) -> bool {
-            set.len() == quorums.acceptors()
-        })
-        .named("needs-all-acceptors", DECIDES, "a quorum needs every acceptor"),
+        .named(
+            "adopts-a-default",
+            "validity",
+            "a promise without a vote reports a default value",
+        ),
+        with_rule!(
+            paxos::Rules,
+            fn promises(&self, promised: Option<Ballot>, ballot: Ballot) -> bool {
+                promised < Some(ballot)
+            }
+        )
+        .named(
+            "promises-once",
+            DECIDES,
+            "an acceptor does not repeat a promise that was lost",
+        ),
+        with_rule!(
+            paxos::Rules,
+            fn is_quorum(&self, quorums: &Quorums, _: paxos::Phase, set: ProcessSet) -> bool {
+                set.len() == quorums.acceptors()
+            }
+        )
+        .named(
+            "needs-all-acceptors",
+            DECIDES,
+            "a quorum needs every acceptor",
+        ),
     ]
 }
 
@@ -142,32 +225,94 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
 pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     const SETTLES: &str = "all running servers commit one leader's log";
     vec![
-        with_rule!(raft::Rules, fn may_vote(&self, current: Term, asked: Term, _: Option<ProcessId>, _: ProcessId) -> bool {
-            asked == current
-        })
-        .named("votes-twice", "Election Safety", "a server votes for every candidate of its term"),
+        with_rule!(
+            raft::Rules,
+            fn may_vote(
+                &self,
+                current: Term,
+                asked: Term,
+                _: Option<ProcessId>,
+                _: ProcessId,
+            ) -> bool {
+                asked == current
+            }
+        )
+        .named(
+            "votes-twice",
+            "Election Safety",
+            "a server votes for every candidate of its term",
+        ),
         Code::<Raft, _>::tampering(|server, input| {
             let is_command = matches!(input, Input::Submit(raft::Request::Propose(_)));
             if is_command && matches!(server.role, Role::Leader(_)) && server.commit == 0 {
-                let entry = Entry::Command { origin: None, command: 0 };
+                let entry = Entry::Command {
+                    origin: None,
+                    command: 0,
+                };
                 server.log.truncate(server.log.last().index - 1);
                 server.log.append(Batch::new(server.term, vec![entry]));
             }
         })
-        .named("overwrites-its-log", "Leader Append-Only", "a leader overwrites its last uncommitted entry"),
-        with_rule!(raft::Rules, fn matches(&self, here: Option<Term>, _: Term) -> bool { here.is_some() })
-            .named("ignores-previous-term", "Log Matching", "a follower checks only the index before new entries"),
-        with_rule!(raft::Rules, fn is_up_to_date(&self, _: Position, _: Position) -> bool { true })
-            .named("votes-for-stale-logs", "Leader Completeness", "a server votes without comparing logs"),
-        with_rule!(raft::Rules, fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
-            purpose == Purpose::Commitment && !set.is_empty() || voters.is_quorum(set)
-        })
-        .named("commits-alone", "State Machine Safety", "a leader commits an entry that only it has"),
-        with_rule!(raft::Rules, fn commits_to(&self, _: Index, _: Index) -> Index { 0 })
-            .named("ignores-commit-index", SETTLES, "a follower ignores the leader's commit index"),
-        with_rule!(raft::Rules, fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
-            voters.is_quorum(set) && (purpose != Purpose::Commitment || voters.voters.without(set).is_empty())
-        })
-        .named("needs-all-servers", SETTLES, "a leader commits only the entries that every server has"),
+        .named(
+            "overwrites-its-log",
+            "Leader Append-Only",
+            "a leader overwrites its last uncommitted entry",
+        ),
+        with_rule!(
+            raft::Rules,
+            fn replaces_from(&self, _: Index, _: Option<Index>) -> Option<Index> {
+                None
+            }
+        )
+        .named(
+            "keeps-conflicts",
+            "Log Matching",
+            "a follower keeps the entries that conflict with the leader's",
+        ),
+        with_rule!(
+            raft::Rules,
+            fn is_up_to_date(&self, _: Position, _: Position) -> bool {
+                true
+            }
+        )
+        .named(
+            "votes-for-stale-logs",
+            "Leader Completeness",
+            "a server votes without comparing logs",
+        ),
+        with_rule!(
+            raft::Rules,
+            fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
+                purpose == Purpose::Commitment && !set.is_empty() || voters.is_quorum(set)
+            }
+        )
+        .named(
+            "commits-alone",
+            "State Machine Safety",
+            "a leader commits an entry that only it has",
+        ),
+        with_rule!(
+            raft::Rules,
+            fn commits_to(&self, _: Index, _: Index) -> Index {
+                0
+            }
+        )
+        .named(
+            "ignores-commit-index",
+            SETTLES,
+            "a follower ignores the leader's commit index",
+        ),
+        with_rule!(
+            raft::Rules,
+            fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
+                voters.is_quorum(set)
+                    && (purpose != Purpose::Commitment || voters.voters.without(set).is_empty())
+            }
+        )
+        .named(
+            "needs-all-servers",
+            SETTLES,
+            "a leader commits only the entries that every server has",
+        ),
     ]
 }

@@ -20,7 +20,7 @@ use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Message, MessageOf, Node};
+use crate::adapter::{Message, MessageOf, Node, names, network};
 use crate::mutants::Code;
 
 /// The protocol that the nodes run, with letters as values.
@@ -57,17 +57,14 @@ fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Opt
 /// The actors in their environment.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
     let quorums = Quorums::majorities(size.acceptors.into()).expect("there is an acceptor");
-    let protocol = Paxos::with_rules(size.proposers.into(), 1, quorums, code.rules).expect("there is a proposer");
+    let protocol = Paxos::with_rules(size.proposers.into(), 1, quorums, code.rules)
+        .expect("there is a proposer");
     let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
-    let node = Node {
-        protocol,
-        // A proposer ignores or refuses a repeated request by itself.
-        admits: |_, _| true,
-        tamper: code.tamper,
-    };
+    // A proposer ignores or refuses a repeated request by itself.
+    let admits = |_: &_, _: &_| true;
     ActorModel::new((), Chosen::new())
-        .actors(node.all())
-        .init_network(node.network(requests))
+        .actors(Node::all(&protocol, admits, code.tamper))
+        .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
         .max_crashes(usize::from(size.acceptors / 2).max(1))
         .record_msg_out(record)
@@ -76,7 +73,7 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let model = model(size, code);
-    let (names, acceptors) = (model.actors[0].names(), model.actors[0].protocol.acceptors());
+    let (names, acceptors) = (names(&model.actors), model.actors[0].protocol.acceptors());
     let minority = usize::from(size.acceptors - 1) / 2;
 
     let mut check = quorate_checker::actors(model)
@@ -98,8 +95,12 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
         })
         .liveness(
-            Liveness::leads_to("a proposed value leads to a decision", is_proposed, is_decided)
-                .tolerating(minority, acceptors.map(|it| it.index())),
+            Liveness::leads_to(
+                "a proposed value leads to a decision",
+                is_proposed,
+                is_decided,
+            )
+            .tolerating(minority, acceptors.map(|it| it.index())),
         );
     match size.early_timers {
         true => check,
@@ -134,10 +135,12 @@ fn validity(states: &[Arc<State<char>>], chosen: &Chosen) -> bool {
 
 /// A proposer asks the acceptors to accept a value that is not its own (P2c).
 fn adopts_a_value(states: &[Arc<State<char>>], _: &Chosen) -> bool {
-    states.iter().any(|state| match proposer(state).map(|it| &it.progress) {
-        Some(Progress::Accepting { value }) => proposal(state) != Some(*value),
-        _ => false,
-    })
+    states
+        .iter()
+        .any(|state| match proposer(state).map(|it| &it.progress) {
+            Some(Progress::Accepting { value }) => proposal(state) != Some(*value),
+            _ => false,
+        })
 }
 
 // Liveness (§2.4)
@@ -151,7 +154,9 @@ fn is_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
 fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Learner(learner) => matches!(learner, Learner::Learned(_)),
-        State::Proposer(it) => it.campaign.is_none() || matches!(it.progress, Progress::Decided { .. }),
+        State::Proposer(it) => {
+            it.campaign.is_none() || matches!(it.progress, Progress::Decided { .. })
+        }
         State::Acceptor(_) => true,
     })
 }

@@ -16,13 +16,15 @@ use std::sync::Arc;
 use clap::Args;
 use itertools::{Itertools, iproduct};
 use quorate::protocol::ProcessId;
-use quorate::raft::{self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer};
+use quorate::raft::{
+    self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer,
+};
 use quorate_checker::{Liveness, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Message, MessageOf, Node};
+use crate::adapter::{Message, MessageOf, Node, names, network};
 use crate::mutants::Code;
 
 /// The protocol that the nodes run. Its state machine lists the commands that it has applied.
@@ -60,7 +62,12 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
     let mut next = history.clone();
     match *envelope.msg {
         Message::Output(Output::Leads { term }) => _ = next.leaders.insert((term, envelope.src)),
-        Message::Output(Output::Committed { by, term, first, last }) => {
+        Message::Output(Output::Committed {
+            by,
+            term,
+            first,
+            last,
+        }) => {
             for index in first..=last {
                 let earliest = next.committed.entry((index, term)).or_insert(by);
                 *earliest = by.min(*earliest);
@@ -73,27 +80,33 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
 
 /// A leader takes a command unless its log already has it.
 fn admits(server: &Server, request: &Request<Register>) -> bool {
-    let has = |wanted| (server.log.entries()).any(|(_, it)| matches!(it, Entry::Command { command, .. } if command == wanted));
+    let has = |wanted| {
+        (server.log.entries())
+            .any(|(_, it)| matches!(it, Entry::Command { command, .. } if command == wanted))
+    };
     let Request::Propose(proposals) = request else {
         return false;
     };
-    leads(server) && !proposals.iter().any(|it| matches!(it, Proposal::Command { command, .. } if has(command)))
+    leads(server)
+        && !proposals
+            .iter()
+            .any(|it| matches!(it, Proposal::Command { command, .. } if has(command)))
 }
 
 /// The actors in their environment.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    // These are the nodes' default limits. The commit index is not written to the disk.
-    let limits = Limits { unmarked_max: u64::MAX, ..Limits::default() };
-    let protocol = Raft::with_rules(size.servers.into(), limits, code.rules).expect("there is a server");
+    let protocol = Raft::with_rules(size.servers.into(), Limits::default(), code.rules)
+        .expect("there is a server");
     let requests = iproduct!(0..size.servers, 1..=size.commands).map(|(server, command)| {
-        let proposal = Proposal::Command { origin: None, command };
+        let proposal = Proposal::Command {
+            origin: None,
+            command,
+        };
         (ProcessId(server.into()), Request::Propose(vec![proposal]))
     });
-    let tamper = code.tamper;
-    let node = Node { protocol, admits, tamper };
     ActorModel::new((), History::default())
-        .actors(node.all())
-        .init_network(node.network(requests))
+        .actors(Node::all(&protocol, admits, code.tamper))
+        .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
         .max_crashes(usize::from(size.servers / 2).max(1))
         .record_msg_out(record)
@@ -102,7 +115,7 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let model = model(size, code);
-    let (names, servers) = (model.actors[0].names(), model.actors.len());
+    let (names, servers) = (names(&model.actors), model.actors.len());
 
     let mut check = quorate_checker::actors(model)
         .actor_names(names)
@@ -113,24 +126,30 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .always("State Machine Safety", state_machine_safety)
         // Witnesses show that the bounds leave room for the interesting runs.
         .sometimes("all servers apply all commands", move |servers, _| {
-            (servers.iter()).all(|it| it.commit > 0 && it.applied.machine.0.len() == usize::from(size.commands))
+            (servers.iter())
+                .all(|it| it.commit > 0 && it.applied.machine.0.len() == usize::from(size.commands))
         });
     if size.terms > 1 && servers > 2 {
-        check = check.sometimes("a log conflicts with a committed entry", |servers, history| {
-            let differs = |it: &Arc<Server>, (index, term)| it.log.term(index).is_some_and(|own| own != term);
-            iproduct!(servers, history.committed.keys()).any(|(it, entry)| differs(it, *entry))
-        });
+        check = check.sometimes(
+            "a log conflicts with a committed entry",
+            |servers, history| {
+                let differs = |it: &Arc<Server>, (index, term)| {
+                    it.log.term(index).is_some_and(|own| own != term)
+                };
+                iproduct!(servers, history.committed.keys()).any(|(it, entry)| differs(it, *entry))
+            },
+        );
     }
 
     let check = check
         .partial_synchrony()
         .bound(move |server| server.term <= size.terms.into())
+        .spent(is_spent)
         .due(is_due)
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
                 .tolerating((servers - 1) / 2, 0..servers),
         );
-    let check = match std::env::var("SPENT").is_ok() { true => check.spent(is_spent), false => check };
     match size.early_timers {
         true => check,
         // Early heartbeats multiply the states.
@@ -147,7 +166,9 @@ fn is_spent(server: &Server, message: &MessageOf<Raft>) -> bool {
     use raft::Message::{Appended, NotAppended, StaleTerm, Vote};
     let is_candidate = matches!(server.role, Role::Candidate { .. });
     match *message {
-        Message::Peer(Vote { term, granted }) => term < server.term || term == server.term && !(granted && is_candidate),
+        Message::Peer(Vote { term, granted }) => {
+            term < server.term || term == server.term && !(granted && is_candidate)
+        }
         Message::Peer(StaleTerm { term }) => term <= server.term,
         Message::Peer(Appended { term, .. } | NotAppended { term, .. }) => term < server.term,
         _ => false,
@@ -164,14 +185,20 @@ fn election_safety(_: &[Arc<Server>], history: &History) -> bool {
 /// A leader never overwrites or deletes entries in its log.
 fn leader_append_only(before: &Server, after: &Server) -> bool {
     let stays_leader = leads(before) && leads(after) && before.term == after.term;
-    !stays_leader || after.log.entries().take(before.log.entries().count()).eq(before.log.entries())
+    !stays_leader
+        || after
+            .log
+            .entries()
+            .take(before.log.entries().count())
+            .eq(before.log.entries())
 }
 
 /// If two logs have an entry with the same index and term, they are identical up to that index.
 fn log_matching(servers: &[Arc<Server>], _: &History) -> bool {
     servers.iter().array_combinations().all(|[one, other]| {
         let pairs = one.log.entries().zip(other.log.entries());
-        (pairs.skip_while(|(its, theirs)| its == theirs)).all(|((its, _), (theirs, _))| its != theirs)
+        (pairs.skip_while(|(its, theirs)| its == theirs))
+            .all(|((its, _), (theirs, _))| its != theirs)
     })
 }
 
@@ -184,20 +211,34 @@ fn leader_completeness(servers: &[Arc<Server>], history: &History) -> bool {
 
 /// No two servers ever apply different entries at one index. By Log Matching, terms identify them.
 fn state_machine_safety(_: &[Arc<Server>], history: &History) -> bool {
-    history.committed.keys().map(|(index, _)| index).all_unique()
+    history
+        .committed
+        .keys()
+        .map(|(index, _)| index)
+        .all_unique()
 }
 
 // Liveness
 
 /// After stabilisation, a leader's heartbeats arrive before its followers' election timeouts (§5.6).
 fn is_due(running: &Running<'_, Node<Raft>>, id: Id, timer: &Timer) -> bool {
-    let term = running.iter().find(|(own, _)| *own == id).map(|(_, it)| it.term);
-    *timer == Timer::Heartbeat || !running.iter().any(|(_, it)| leads(it) && Some(it.term) >= term)
+    let term = running
+        .iter()
+        .find(|(own, _)| *own == id)
+        .map(|(_, it)| it.term);
+    *timer == Timer::Heartbeat
+        || !running
+            .iter()
+            .any(|(_, it)| leads(it) && Some(it.term) >= term)
 }
 
 /// There is a leader, and every running server is in its term and has committed its whole log.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
-    running.iter().filter(|(_, it)| leads(it)).any(|(_, leader)| {
-        (running.iter()).all(|(_, it)| it.term == leader.term && it.commit == leader.log.last().index)
-    })
+    running
+        .iter()
+        .filter(|(_, it)| leads(it))
+        .any(|(_, leader)| {
+            (running.iter())
+                .all(|(_, it)| it.term == leader.term && it.commit == leader.log.last().index)
+        })
 }

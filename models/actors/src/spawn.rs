@@ -16,7 +16,7 @@ use itertools::Itertools;
 use quorate::protocol::{DiskState, Protocol, RecordOf, TimerKind};
 use stateright::actor::{Actor, ActorModel, Command, Id, Out};
 
-use crate::adapter::{Message, MessageOf, Node};
+use crate::adapter::{Message, MessageOf, Node, client};
 
 const HEARTBEAT: Range<Duration> = Duration::from_millis(50)..Duration::from_millis(50);
 const TIMEOUT: Range<Duration> = Duration::from_millis(200)..Duration::from_millis(600);
@@ -40,7 +40,10 @@ impl Cluster {
     /// # Errors
     ///
     /// If the number of addresses is wrong, one of them is unusable, or a file of records is damaged.
-    pub fn new<P, H>(model: &ActorModel<Node<P>, (), H>, addresses: &[SocketAddrV4]) -> Result<Self, String>
+    pub fn new<P, H>(
+        model: &ActorModel<Node<P>, (), H>,
+        addresses: &[SocketAddrV4],
+    ) -> Result<Self, String>
     where
         P: Protocol + Clone + Send + 'static,
         H: Clone + Debug + Hash,
@@ -52,7 +55,14 @@ impl Cluster {
         let ids = addresses.iter().copied().map(Id::from).collect_vec();
         let actors = model.actors.iter().enumerate().map(|(index, node)| {
             let (node, me) = (node.clone(), Id::from(index));
-            (ids[index], Addressed { node, me, ids: ids.clone() })
+            (
+                ids[index],
+                Addressed {
+                    node,
+                    me,
+                    ids: ids.clone(),
+                },
+            )
         });
         let actors = actors.collect_vec();
         // The last process comes first, so that participants have their work before the commit.
@@ -60,11 +70,19 @@ impl Cluster {
         let requests = requests.sorted_by_key(|it| (std::cmp::Reverse(it.dst), it.msg));
         let json = |message| serde_json::to_string(message).expect("messages are plain data");
         Ok(Self {
-            processes: (model.actors.iter().take(1).flat_map(Node::names)).zip(addresses.iter().copied()).collect(),
+            processes: model
+                .actors
+                .iter()
+                .map(Node::name)
+                .zip(addresses.iter().copied())
+                .collect(),
             requests: requests.map(|it| (it.dst.into(), json(it.msg))).collect(),
             sockets,
             run: Box::new(move || {
-                let (read, write) = (|bytes: &[u8]| serde_json::from_slice(bytes), serde_json::to_vec);
+                let (read, write) = (
+                    |bytes: &[u8]| serde_json::from_slice(bytes),
+                    serde_json::to_vec,
+                );
                 let save = |disk: &P::Durable| serde_json::to_vec(&disk.records());
                 stateright::actor::spawn(write, read, save, restored::<P>, actors).is_ok()
             }),
@@ -78,7 +96,9 @@ impl Cluster {
     /// If all processes have panicked.
     pub fn run(self) -> Result<(), String> {
         drop(self.sockets);
-        (self.run)().then_some(()).ok_or_else(|| "the processes panicked".to_owned())
+        (self.run)()
+            .then_some(())
+            .ok_or_else(|| "the processes panicked".to_owned())
     }
 }
 
@@ -89,7 +109,8 @@ impl Debug for Cluster {
 }
 
 fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
-    let (records, mut disk): (Vec<RecordOf<P>>, _) = (serde_json::from_slice(bytes)?, P::Durable::default());
+    let (records, mut disk): (Vec<RecordOf<P>>, _) =
+        (serde_json::from_slice(bytes)?, P::Durable::default());
     records.iter().for_each(|record| disk.apply(record));
     Ok(disk)
 }
@@ -97,11 +118,15 @@ fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
 /// Stateright would run without a process whose address is in use, and would ignore a damaged file.
 fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
     if address.port() == 0 || address.ip().is_unspecified() {
-        return Err(format!("{address}: an id needs a specific address and port"));
+        return Err(format!(
+            "{address}: an id needs a specific address and port"
+        ));
     }
     let file = format!("{address}.storage");
     match std::fs::read(&file).map(|bytes| restored::<P>(&bytes)) {
-        Ok(Err(error)) => Err(format!("{file} is damaged, or belongs to another protocol: {error}")),
+        Ok(Err(error)) => Err(format!(
+            "{file} is damaged, or belongs to another protocol: {error}"
+        )),
         Err(error) if error.kind() != ErrorKind::NotFound => Err(format!("{file}: {error}")),
         _ => UdpSocket::bind(address).map_err(|error| format!("{address}: {error}")),
     }
@@ -174,24 +199,44 @@ impl<P: Protocol + Clone> Actor for Addressed<P> {
 
     fn on_start(&self, _: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> Self::State {
         let mut commands = Out::new();
-        let mut state = (self.node.on_start(self.me, disk, &mut commands), Clients::default());
+        let mut state = (
+            self.node.on_start(self.me, disk, &mut commands),
+            Clients::default(),
+        );
         self.step(&mut state, out, |_, own| *own = commands);
         state
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<Self::State>, src: Id, msg: Self::Msg, out: &mut Out<Self>) {
+    fn on_msg(
+        &self,
+        _: Id,
+        state: &mut Cow<Self::State>,
+        src: Id,
+        msg: Self::Msg,
+        out: &mut Out<Self>,
+    ) {
         let from = match (&msg, self.ids.iter().position(|id| *id == src)) {
             (Message::Peer(_), Some(peer)) => Id::from(peer),
             (Message::Request(_), _) => {
                 state.to_mut().1.add(src);
-                self.node.client()
+                client(&self.node.protocol)
             }
             _ => return,
         };
-        self.step(state.to_mut(), out, |state, out| self.node.on_msg(self.me, state, from, msg, out));
+        self.step(state.to_mut(), out, |state, out| {
+            self.node.on_msg(self.me, state, from, msg, out)
+        });
     }
 
-    fn on_timeout(&self, _: Id, state: &mut Cow<Self::State>, timer: &P::Timer, out: &mut Out<Self>) {
-        self.step(state.to_mut(), out, |state, out| self.node.on_timeout(self.me, state, timer, out));
+    fn on_timeout(
+        &self,
+        _: Id,
+        state: &mut Cow<Self::State>,
+        timer: &P::Timer,
+        out: &mut Out<Self>,
+    ) {
+        self.step(state.to_mut(), out, |state, out| {
+            self.node.on_timeout(self.me, state, timer, out)
+        });
     }
 }

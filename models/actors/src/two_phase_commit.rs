@@ -15,20 +15,25 @@ use std::sync::Arc;
 
 use clap::Args;
 use itertools::Itertools;
-use quorate::two_phase_commit::{COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId};
+use quorate::two_phase_commit::{
+    COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId,
+};
 use quorate_checker::{Liveness, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Message, MessageOf, Node};
+use crate::adapter::{Message, MessageOf, Node, names, network};
 use crate::mutants::Code;
 
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
 
 /// The first id that a new coordinator assigns.
-const TRANSACTION: TransactionId = TransactionId { epoch: 1, number: 1 };
+const TRANSACTION: TransactionId = TransactionId {
+    epoch: 1,
+    number: 1,
+};
 
 /// The size of the model.
 #[derive(Args, Clone, Copy, Debug, Serialize)]
@@ -55,11 +60,17 @@ impl History {
     }
 }
 
-fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<TwoPhaseCommit>>) -> Option<History> {
+fn record(
+    _: &(),
+    history: &History,
+    envelope: Envelope<&MessageOf<TwoPhaseCommit>>,
+) -> Option<History> {
     let mut next = history.clone();
     match envelope.msg {
         Message::Output(Output::Prepared(_)) => next.voted_yes.insert(envelope.src),
-        Message::Output(Output::Decided(_, decision)) => next.decided.insert((envelope.src, *decision)),
+        Message::Output(Output::Decided(_, decision)) => {
+            next.decided.insert((envelope.src, *decision))
+        }
         _ => return None,
     };
     Some(next)
@@ -74,19 +85,23 @@ fn admits(state: &State, request: &Request) -> bool {
 }
 
 /// The actors in their environment.
-pub fn model(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> ActorModel<Node<TwoPhaseCommit>, (), History> {
-    let protocol = TwoPhaseCommit::with_rules(size.participants.into(), code.rules).expect("there is a participant");
+pub fn model(
+    size: Size,
+    code: Code<TwoPhaseCommit, dyn Rules>,
+) -> ActorModel<Node<TwoPhaseCommit>, (), History> {
+    let protocol = TwoPhaseCommit::with_rules(size.participants.into(), code.rules)
+        .expect("there is a participant");
     let commit = Request::Commit {
         transaction: TRANSACTION,
         participants: protocol.participants().collect(),
     };
-    let work = protocol.participants().map(|id| (id, Request::Work(TRANSACTION)));
+    let work = protocol
+        .participants()
+        .map(|id| (id, Request::Work(TRANSACTION)));
     let requests = work.chain([(COORDINATOR, Request::Begin), (COORDINATOR, commit)]);
-    let tamper = code.tamper;
-    let node = Node { protocol, admits, tamper };
     ActorModel::new((), History::default())
-        .actors(node.all())
-        .init_network(node.network(requests))
+        .actors(Node::all(&protocol, admits, code.tamper))
+        .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
         .max_crashes(1)
         .record_msg_out(record)
@@ -95,7 +110,7 @@ pub fn model(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> ActorModel<No
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
     let model = model(size, code);
-    let names = model.actors[0].names();
+    let names = names(&model.actors);
     quorate_checker::actors(model)
         .actor_names(names)
         .always("agreement", agreement)
@@ -114,13 +129,22 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
             State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
             State::Participant(_) => true,
         })
-        .liveness(Liveness::eventually_always("nobody stays in doubt", nobody_is_in_doubt))
-        .liveness(Liveness::eventually_always("the coordinator forgets", coordinator_is_idle))
+        .liveness(Liveness::eventually_always(
+            "nobody stays in doubt",
+            nobody_is_in_doubt,
+        ))
+        .liveness(Liveness::eventually_always(
+            "the coordinator forgets",
+            coordinator_is_idle,
+        ))
         // This is the protocol's known limit: a participant in doubt can only wait.
         .liveness(
-            Liveness::eventually_always("nobody blocks if the coordinator stays down", nobody_is_in_doubt)
-                .tolerating(1, [COORDINATOR.index()])
-                .expected_to_fail(),
+            Liveness::eventually_always(
+                "nobody blocks if the coordinator stays down",
+                nobody_is_in_doubt,
+            )
+            .tolerating(1, [COORDINATOR.index()])
+            .expected_to_fail(),
         )
 }
 
@@ -151,7 +175,9 @@ fn all_voted_yes(states: &[Arc<State>], history: &History) -> bool {
 /// AC5: every participant that has voted Yes knows the decision.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
-        State::Participant(it) => !matches!(it.statuses.get(&TRANSACTION), Some(Status::Prepared { .. })),
+        State::Participant(it) => {
+            !matches!(it.statuses.get(&TRANSACTION), Some(Status::Prepared { .. }))
+        }
         State::Coordinator(_) => true,
     })
 }

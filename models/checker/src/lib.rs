@@ -115,7 +115,9 @@ pub use properties::{
     OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
 };
 pub use reports::{presentation, report, shown, svg, tours, words};
-pub use search::actors::{CheckableActor, Liveness, PartialSynchrony, Phased, PhasedAction, Running};
+pub use search::actors::{
+    CheckableActor, Liveness, PartialSynchrony, Phased, PhasedAction, Running,
+};
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use search::explore::{explore_with, panic_message};
 pub use search::model_stepper::explore;
@@ -131,6 +133,8 @@ pub use {reports::facts, search::memory_limit::MemoryLimit, search::subsumption}
 pub mod entry {
     pub use crate::families::entry::{ActorMutant, Entry, Subject, find, no_flags, parsed_flags};
     pub use crate::families::family::Family;
+    #[doc(hidden)]
+    pub use crate::families::fixed::FixedInstance;
     pub use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 }
 

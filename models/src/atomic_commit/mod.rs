@@ -10,6 +10,7 @@ use quorate::atomic_commit::{Output, Request, name};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::shown::Fact;
 
+#[doc(hidden)]
 pub mod actor_model;
 pub mod application;
 pub mod cases;

@@ -1,4 +1,6 @@
 //! Paxos in Stateright's `ActorModel`.
+//!
+//! The package `quorate-actors` supersedes this module, which stays for released programs.
 
 use std::sync::Arc;
 

@@ -7,6 +7,7 @@ use crate::system::System;
 use crate::system::renumbering::same_steps;
 
 mod abstraction;
+#[doc(hidden)]
 pub mod actor_model;
 pub mod application;
 pub mod ballots;

@@ -71,6 +71,9 @@ pub(super) fn briefly(instances: &[&Value]) -> String {
 }
 
 fn main_bounds(parameters: &Value) -> String {
+    if let Some(bounds) = crate::actors::bounds(parameters) {
+        return bounds;
+    }
     let sizes = PROCESSES.into_iter().chain(MAIN).chain([COMMANDS]);
     // One transaction is the ordinary case.
     let sizes = sizes.filter(|it| it.0 != "transactions" || parameters[it.0] != 1);
@@ -96,6 +99,16 @@ fn main_bounds(parameters: &Value) -> String {
 
 /// The processes, the workload, the faults, the network, the disks and the timers of an instance.
 pub(super) fn of_instance(parameters: &Value) -> String {
+    if let Some(bounds) = crate::actors::bounds(parameters) {
+        let timers = parameters["held_back_until_stabilisation"].as_str();
+        let timers = timers.map_or(String::new(), |it| {
+            format!(", and {it} start at stabilisation")
+        });
+        return format!(
+            "{bounds}; any number of other restarts; network that loses, duplicates and reorders; \
+             atomic disks; partial synchrony{timers}; in Stateright's ActorModel"
+        );
+    }
     let counts = MAIN
         .into_iter()
         .chain([COMMANDS])

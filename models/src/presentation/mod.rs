@@ -29,8 +29,10 @@ static TITLES: LazyLock<String> = LazyLock::new(|| {
     lists.join("\n")
 });
 
-/// The text of the headlines of instances in Stateright's `ActorModel`.
-const IN_ACTORS: &str = "ActorModel";
+/// A property of a model of `cargo actors`.
+fn in_actors(property: &'static str) -> Headline {
+    Headline::holds_in(property, quorate_actors::catalogue::INSTANCE, "ActorModel")
+}
 
 /// The title of a property of any model.
 pub(crate) fn title(name: &str) -> &str {
@@ -74,8 +76,8 @@ pub(crate) fn two_phase_commit() -> Presentation {
                 "gone-for-good",
                 "blocks if the coordinator never recovers",
             ),
-            Headline::holds_in(atomic_commit::AGREEMENT, "actor-three", IN_ACTORS),
-            Headline::holds_in(IN_DOUBT_DECIDES, "actor-three", IN_ACTORS),
+            in_actors("agreement"),
+            in_actors("nobody stays in doubt"),
         ],
     );
     presentation.heading = Some("Two-phase commit");
@@ -121,12 +123,8 @@ pub(crate) fn paxos() -> Presentation {
                 "duel",
                 "proposers may duel forever under asynchrony",
             ),
-            Headline::holds_in(AGREEMENT, "actor-three", IN_ACTORS),
-            Headline::holds_in(
-                paxos::bounded_liveness::ALL_LEARN,
-                "actor-progress-three",
-                IN_ACTORS,
-            ),
+            in_actors("agreement"),
+            in_actors("a proposed value leads to a decision"),
         ],
     );
     presentation.heading = Some("Paxos");
@@ -153,12 +151,8 @@ pub(crate) fn raft() -> Presentation {
                 "split-votes",
                 "votes may split forever under asynchrony",
             ),
-            Headline::holds_in(STATE_MACHINE_SAFETY, "actor-three", IN_ACTORS),
-            Headline::holds_in(
-                raft::sole_candidate::ELECTED,
-                "actor-progress",
-                "ActorModel, 1 candidate",
-            ),
+            in_actors("State Machine Safety"),
+            in_actors("all running servers commit one leader's log"),
         ],
     );
     presentation.heading = Some("Raft");

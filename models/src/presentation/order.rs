@@ -43,11 +43,11 @@ const GROUPS: [(&str, &str); 7] = [
 #[rustfmt::skip]
 const FIRST: [(&str, &str, &str); 16] = [
     ("two-phase-commit", "participants transactions cooperative crashes network",
-        "default five buffered-disk gone-for-good actor-three"),
+        "default five buffered-disk gone-for-good actors"),
     ("paxos", "proposers acceptors ballots crashes network",
-        "default three-ballots-crash back-off-three duel actor-three"),
+        "default three-ballots-crash back-off-three duel actors"),
     ("raft", "servers terms commands crashes network",
-        "replication two-commands three-terms four-terms elected-recovering split-votes actor-three"),
+        "replication two-commands three-terms four-terms elected-recovering split-votes actors"),
     ("three-phase-commit", "participants transactions on-failure crashes partitions",
         "default three partition"),
     ("membership", "voters goals terms commands crashes",

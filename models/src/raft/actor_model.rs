@@ -1,4 +1,6 @@
 //! Raft in Stateright's `ActorModel`.
+//!
+//! The package `quorate-actors` supersedes this module, which stays for released programs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -10,6 +10,7 @@ use crate::system::System;
 use crate::system::renumbering::same_steps;
 
 mod abstraction;
+#[doc(hidden)]
 pub mod actor_model;
 pub mod application;
 mod batches;

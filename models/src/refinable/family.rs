@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 use clap::Args;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::instances::{Extended, Instance};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
@@ -69,6 +69,10 @@ impl<F: HasAbstraction> Family for Refined<F> {
             parameters: instance.parameters.into(),
         });
         others.chain(F::refined_instances()).collect()
+    }
+
+    fn fixed_instance() -> Option<FixedInstance> {
+        crate::actors::instance(F::NAME)
     }
 
     fn validate(parameters: &Self::Parameters) -> Result<(), String> {

@@ -48,9 +48,9 @@ fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
 }
 
 #[test]
-fn staterights_explorer_opens_on_the_actor_model_with_names_and_three_acceptors() {
+fn staterights_explorer_opens_the_instance_actor_three_if_a_parameter_is_given() {
     let [page, script, status, states] = explored(
-        "explore paxos --stateright",
+        "explore paxos --stateright --crashes 1",
         ["/", "/app.js", "/.status", "/.states/0/0"],
     );
     assert!(
@@ -76,6 +76,32 @@ fn staterights_explorer_opens_on_the_actor_model_with_names_and_three_acceptors(
     assert!(
         svg.contains(">acceptor 4</text>") && !svg.contains("Timeout("),
         "{svg}"
+    );
+}
+
+#[test]
+fn staterights_explorer_opens_the_model_of_cargo_actors_with_its_search_started() {
+    let [status] = explored("explore 2pc --stateright", ["/.status"]);
+    assert!(status.contains("two-phase-commit (actors)"), "{status}");
+    assert!(status.contains("nobody stays in doubt"), "{status}");
+    assert!(!status.contains("Not checked yet"), "{status}");
+}
+
+#[test]
+fn the_models_of_cargo_actors_are_instances_without_parameters() {
+    let output = models(&words("check 2pc --instance actors"));
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(code(&output), 0, "{text}");
+    assert!(text.contains("within 6 timeouts"), "{text}");
+    for line in [
+        "check raft --instance actors --servers 2",
+        "explore paxos --instance actors --mutant no-such",
+    ] {
+        assert_eq!(code(&models(&words(line))), 2);
+    }
+    assert_refused(
+        &words("check raft --instance actors --terms 1"),
+        &["cargo actors check raft"],
     );
 }
 

@@ -43,7 +43,9 @@ fn every_documented_command_that_no_test_runs_says_why() {
             continue;
         }
         for example in examples {
-            let is_run = example.arguments_of(&["cargo models"]).is_some()
+            let is_run = example
+                .arguments_of(&["cargo actors", "cargo models"])
+                .is_some()
                 || example.arguments_of(&QUORATE).is_some()
                 || example.is_fault();
             assert!(is_run || example.is_skipped(), "{page:?}: {example:?}");

@@ -41,8 +41,14 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     for model in models {
         let mutant = model.mutant().map_err(|error| error.0)?;
         if search.format == Format::Table {
-            paragraph(&format!("{}: {}", style(model.names()[2]).bold(), model.bounds()));
-            mutant.iter().for_each(|it| paragraph(&format!("  planted bug: {}", it.summary)));
+            paragraph(&format!(
+                "{}: {}",
+                style(model.names().heading).bold(),
+                model.bounds()
+            ));
+            mutant
+                .iter()
+                .for_each(|it| paragraph(&format!("  planted bug: {}", it.summary)));
         }
         let report = check(model, search)?;
         outcome = outcome.max(report.outcome());
@@ -53,32 +59,55 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     }
     if search.format == Format::Table {
         paragraph(ASSUMPTIONS);
-        paragraph(&match outcome {
-            Outcome::AsExpected => style("Passed: every search was exhaustive, and no verdict was unexpected.").green(),
-            Outcome::NotAsExpected => style("FAILED: a verdict was unexpected.").red(),
-            Outcome::NotExhausted => style("UNDECIDED: choose a smaller size, or raise --time or --memory.").yellow(),
-        }
-        .to_string());
+        paragraph(
+            &match outcome {
+                Outcome::AsExpected => {
+                    style("Passed: every search was exhaustive, and no verdict was unexpected.")
+                        .green()
+                }
+                Outcome::NotAsExpected => style("FAILED: a verdict was unexpected.").red(),
+                Outcome::NotExhausted => {
+                    style("UNDECIDED: choose a smaller size, or raise --time or --memory.").yellow()
+                }
+            }
+            .to_string(),
+        );
     }
     Ok(outcome)
 }
 
 fn check(model: &Model, search: &Search) -> Result<CheckReport, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
-    let watch = Watch::start(model.names()[1].to_owned());
+    let check = model.check().map_err(|error| error.0)?;
+    if let Some(mutant) = mutant.as_ref().filter(|_| search.engine != Engine::Quorate)
+        && (check.exhibit(None).claims().iter())
+            .any(|it| it.name == mutant.breaks && it.kind != "always")
+    {
+        return Err(format!(
+            "Stateright's engines cannot check '{}': omit --engine",
+            mutant.breaks
+        ));
+    }
+    let watch = Watch::start(model.names().command.to_owned());
     let progress = |progress: &Progress| watch.report(progress);
     let mut settings = Settings::default();
     settings.options.progress = Some(&progress);
     settings.options.time_max = search.time.map(|it| Duration::from_secs(it.get()));
-    settings.options.memory_max = usize::try_from(search.memory.get().saturating_mul(1 << 20)).unwrap_or(usize::MAX);
+    settings.options.memory_max =
+        usize::try_from(search.memory.get().saturating_mul(1 << 20)).unwrap_or(usize::MAX);
+    settings.fails_fast = true;
     // A mutant may violate other properties first.
-    settings.options.stop_at = mutant.as_ref().map(|it| it.breaks).filter(|_| search.engine == Engine::Quorate);
-    settings.fails_fast = mutant.is_none();
+    let target = mutant.map(|it| [it.breaks]);
+    settings.properties = target.as_ref().map(|it| &it[..]);
     if search.search == "full" {
         settings.search = quorate_checker::Search::Full;
     }
-    let named = (model.names()[0], INSTANCE.to_owned(), model.parameters());
-    let report = model.check().map_err(|error| error.0)?.check_with(named, search.engine, &settings);
+    let named = (
+        model.names().report,
+        INSTANCE.to_owned(),
+        model.parameters(),
+    );
+    let report = check.check_with(named, search.engine, &settings);
     watch.finish();
     Ok(report)
 }
@@ -99,18 +128,35 @@ fn detail(text: &str) {
 fn print_report(model: &Model, report: &CheckReport, is_alone: bool) {
     let has_failed = report.outcome() == Outcome::NotAsExpected;
     // The search stops at a violation, and the other verdicts would only distract from it.
-    let is_shown = |it: &&PropertyReport| !has_failed || report.outcome_of(it) == Outcome::NotAsExpected;
-    let is_plain = |it: &PropertyReport| it.holds != Some(false) && !it.vacuous && it.expected && it.reason.is_empty();
+    let is_shown =
+        |it: &&PropertyReport| !has_failed || report.outcome_of(it) == Outcome::NotAsExpected;
+    let is_plain = |it: &PropertyReport| {
+        it.holds != Some(false) && !it.vacuous && it.expected && it.reason.is_empty()
+    };
     for wanted in ["safety", "liveness", "witness"] {
-        let properties = report.properties.iter().filter(is_shown).filter(|it| kind(it) == wanted).collect_vec();
-        for alike in properties.chunk_by(|one, next| is_plain(one) && is_plain(next) && one.holds == next.holds) {
-            let names = alike.iter().map(|it| it.name).join(if wanted == "safety" { ", " } else { "; " });
+        let properties = report
+            .properties
+            .iter()
+            .filter(is_shown)
+            .filter(|it| kind(it) == wanted)
+            .collect_vec();
+        for alike in properties
+            .chunk_by(|one, next| is_plain(one) && is_plain(next) && one.holds == next.holds)
+        {
+            let names =
+                alike
+                    .iter()
+                    .map(|it| it.name)
+                    .join(if wanted == "safety" { ", " } else { "; " });
             print_verdict(model, report, alike[0], &names, is_alone);
         }
     }
     if let Some(panic) = &report.panic {
         paragraph(&format!("  The model panicked: {}", panic.message));
-        panic.lines().iter().for_each(|line| paragraph(&format!("  {line}")));
+        panic
+            .lines()
+            .iter()
+            .for_each(|line| paragraph(&format!("  {line}")));
     }
     if !report.unchecked.is_empty() {
         paragraph(&format!("  not checked {}", report.unchecked.join("; ")));
@@ -121,35 +167,62 @@ fn print_report(model: &Model, report: &CheckReport, is_alone: bool) {
     paragraph(&format!("  search      {}", search_line(report)));
 }
 
-fn print_verdict(model: &Model, report: &CheckReport, property: &PropertyReport, names: &str, is_alone: bool) {
+fn print_verdict(
+    model: &Model,
+    report: &CheckReport,
+    property: &PropertyReport,
+    names: &str,
+    is_alone: bool,
+) {
     let is_expected = report.outcome_of(property) == Outcome::AsExpected;
     let (mark, remark) = match property.holds {
         None => (style("?").yellow(), " (undecided)"),
         Some(true) if is_expected => (style("✓").green(), ""),
         Some(true) if property.vacuous => (style("?").red(), " (vacuous)"),
         Some(true) => (style("✓").red(), " (a violation was expected)"),
-        Some(false) if is_expected => (style("✗"), " (violated, as expected)"),
+        Some(false) if is_expected => (style("✗"), " (expected)"),
         Some(false) if kind(property) == "witness" => (style("✗").red(), " (unreachable)"),
         Some(false) => (style("✗").red(), " (violated)"),
     };
     let text = format!("{names}{remark}");
     // The continuation lines begin below the text.
-    let mut lines = text.split_inclusive([',', ';']).map(str::to_owned).coalesce(|line, next| match line.len() + next.len() {
-        ..=66 => Ok(line + &next),
-        _ => Err((line, next)),
-    });
-    paragraph(&format!("  {mark} {:<9} {}", kind(property), lines.next().unwrap_or_default()));
+    let mut lines = text
+        .split_inclusive([',', ';'])
+        .map(str::to_owned)
+        .coalesce(|line, next| match line.len() + next.len() {
+            ..=66 => Ok(line + &next),
+            _ => Err((line, next)),
+        });
+    paragraph(&format!(
+        "  {mark} {:<9} {}",
+        kind(property),
+        lines.next().unwrap_or_default()
+    ));
     lines.for_each(|line| detail(line.trim_start()));
     match &property.counterexample {
         None => property.reason.iter().for_each(|line| detail(line)),
         Some(_) if is_expected && !is_alone => {
-            print(&format!("{:14}{}", "", style(format!("{} check {}", super::name(), model.names()[1])).dim()));
+            print(&format!(
+                "{:14}{}",
+                "",
+                style(format!("{} check {}", super::name(), model.names().command)).dim()
+            ));
         }
         Some(run) => {
-            let lines = if is_expected { run.actions() } else { run.narrated() };
+            let lines = if is_expected {
+                run.actions()
+            } else {
+                run.narrated()
+            };
             // The final state already has the facts of an unexpected violation.
-            let facts = property.reason.iter().take(if is_expected { usize::MAX } else { 0 });
-            lines.iter().chain(facts).for_each(|line| paragraph(&format!("  {line}")));
+            let facts = property
+                .reason
+                .iter()
+                .take(if is_expected { usize::MAX } else { 0 });
+            lines
+                .iter()
+                .chain(facts)
+                .for_each(|line| paragraph(&format!("  {line}")));
         }
     }
 }

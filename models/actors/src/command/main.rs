@@ -64,12 +64,19 @@ fn name() -> &'static str {
 
 fn explore(model: &Model, address: &str) -> Result<Outcome, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
-    let exhibit = model.check().map_err(|error| error.0)?.exhibit(mutant.as_ref());
+    let exhibit = model
+        .check()
+        .map_err(|error| error.0)?
+        .exhibit(mutant.as_ref());
     let site = Site::claim(address).map_err(|error| error.to_string())?;
-    eprintln!("{}: {}; Ctrl-C stops the Explorer", model.names()[2], model.bounds());
+    eprintln!(
+        "{}: {}; Ctrl-C stops the Explorer",
+        model.names().heading,
+        model.bounds()
+    );
     site.announce().map_err(|error| error.to_string())?;
     let about = About {
-        model: model.names()[0],
+        model: model.names().report,
         instance: model.bounds(),
         summary: INSTANCE,
         mutant,
@@ -81,21 +88,39 @@ fn list_mutants() {
     let mut table = Table::new(["model", "mutant", "bug"]);
     for model in Model::all() {
         for it in model.mutants() {
-            table.row([model.names()[1], it.mutant, &format!("{}\nviolates: {}", it.summary, it.breaks)]);
+            table.row([
+                model.names().command,
+                it.mutant,
+                &format!("{}\nviolates: {}", it.summary, it.breaks),
+            ]);
         }
     }
-    print(&format!("{table}\n\nTo see one: {} check MODEL --mutant NAME", name()));
+    print(&format!(
+        "{table}\n\nTo see one: {} check MODEL --mutant NAME",
+        name()
+    ));
 }
 
 fn main() -> ExitCode {
-    let matches = Arguments::command().name(name()).bin_name(name()).get_matches();
+    let matches = Arguments::command()
+        .name(name())
+        .bin_name(name())
+        .get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let outcome = match arguments.command {
         None => check::run(&Model::all(), &arguments.search),
-        Some(Command::Check { model: None, search }) => check::run(&Model::all(), &search),
-        Some(Command::Check { model: Some(model), search }) => check::run(&[model], &search),
+        Some(Command::Check {
+            model: None,
+            search,
+        }) => check::run(&Model::all(), &search),
+        Some(Command::Check {
+            model: Some(model),
+            search,
+        }) => check::run(&[model], &search),
         Some(Command::Explore { model, address }) => explore(&model, &address),
-        Some(Command::Spawn { model, place }) => spawn::run(&model, &place).map(|()| Outcome::AsExpected),
+        Some(Command::Spawn { model, place }) => {
+            spawn::run(&model, &place).map(|()| Outcome::AsExpected)
+        }
         Some(Command::Mutants) => {
             list_mutants();
             Ok(Outcome::AsExpected)

@@ -32,15 +32,22 @@ impl Place {
         let ports: Vec<u16> = match self.port {
             0 => {
                 let sockets: io::Result<Vec<_>> = (0..count).map(|_| loopback_socket()).collect();
-                let ports = sockets.and_then(|all| all.iter().map(|it| Ok(it.local_addr()?.port())).collect());
+                let ports = sockets
+                    .and_then(|all| all.iter().map(|it| Ok(it.local_addr()?.port())).collect());
                 ports.map_err(|error| format!("there is no free port: {error}"))?
             }
             first => (first..=u16::MAX).take(count).collect(),
         };
         if ports.len() < count {
-            return Err(format!("--port {} leaves no room for {count} processes", self.port));
+            return Err(format!(
+                "--port {} leaves no room for {count} processes",
+                self.port
+            ));
         }
-        Ok(ports.into_iter().map(|port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port)).collect())
+        Ok(ports
+            .into_iter()
+            .map(|port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port))
+            .collect())
     }
 
     /// Stateright keeps the records in the current directory.
@@ -48,7 +55,10 @@ impl Place {
         let (directory, created) = match &self.directory {
             Some(given) => (given.clone(), std::fs::create_dir_all(given)),
             None => {
-                let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
+                let now = SystemTime::UNIX_EPOCH
+                    .elapsed()
+                    .unwrap_or_default()
+                    .as_nanos();
                 let new = std::env::temp_dir().join(format!("quorate-actors-{now:x}"));
                 (new.clone(), std::fs::create_dir(new))
             }
@@ -69,21 +79,30 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
         return Err("--directory needs the same ports at each start: omit --port 0".to_owned());
     }
     let directory = place.enter()?;
-    let cluster = model.cluster(|count| place.addresses(count)).inspect_err(|_| {
-        if place.directory.is_none() {
-            // It is still empty.
-            let _ = std::fs::remove_dir(&directory);
-        }
-    })?;
+    let cluster = model
+        .cluster(|count| place.addresses(count))
+        .inspect_err(|_| {
+            if place.directory.is_none() {
+                // It is still empty.
+                let _ = std::fs::remove_dir(&directory);
+            }
+        })?;
     for (name, address) in &cluster.processes {
         print(&format!("{address} {name}"));
     }
-    eprintln!("The records are in {}. Ctrl-C stops the processes.", directory.display());
+    eprintln!(
+        "The records are in {}. Ctrl-C stops the processes.",
+        directory.display()
+    );
     let (processes, requests) = (cluster.processes.clone(), cluster.requests.clone());
     if place.no_client {
         for (receiver, request) in &requests {
             let address = processes[*receiver].1;
-            print(&format!("echo '{request}' | nc -u -w 1 {} {}", address.ip(), address.port()));
+            print(&format!(
+                "echo '{request}' | nc -u -w 1 {} {}",
+                address.ip(),
+                address.port()
+            ));
         }
     } else {
         std::thread::spawn(move || {
@@ -95,19 +114,32 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
 }
 
 /// Repeats each request until its receiver has responded, and prints all responses.
-fn client(processes: &[(String, SocketAddrV4)], mut requests: Vec<(usize, String)>) -> io::Result<std::convert::Infallible> {
+fn client(
+    processes: &[(String, SocketAddrV4)],
+    mut requests: Vec<(usize, String)>,
+) -> io::Result<std::convert::Infallible> {
     let (socket, mut response) = (loopback_socket()?, vec![0; usize::from(u16::MAX)]);
     socket.set_read_timeout(Some(PAUSE))?;
     loop {
         match socket.recv_from(&mut response) {
             Ok((length, from)) => {
-                let sender = processes.iter().find_position(|it| SocketAddr::from(it.1) == from);
+                let sender = processes
+                    .iter()
+                    .find_position(|it| SocketAddr::from(it.1) == from);
                 if let Some((index, (name, _))) = sender {
-                    print(&format!("{name} → client: {}", String::from_utf8_lossy(&response[..length])));
+                    print(&format!(
+                        "{name} → client: {}",
+                        String::from_utf8_lossy(&response[..length])
+                    ));
                     requests.retain(|(receiver, _)| *receiver != index);
                 }
             }
-            Err(error) if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut) => {
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut
+                ) =>
+            {
                 for (receiver, request) in &requests {
                     let (name, address) = &processes[*receiver];
                     print(&format!("client → {name}: {request}"));

@@ -57,10 +57,10 @@ pub use layout::{Table, paragraph, print};
 pub use line::{AddedCommand, CommandLine, Format};
 pub(crate) use output::failure;
 pub use output::tables;
-#[doc(hidden)]
-pub use {output::search_line, progress::Watch};
 use plan::Plan;
 use session::Session;
+#[doc(hidden)]
+pub use {output::search_line, progress::Watch};
 
 const WRONG_USAGE: u8 = 2;
 
@@ -167,7 +167,13 @@ fn explore(
     let wants_stateright = arguments::wants_stateright(matches);
     let is_named = matches!(flags.try_get_one::<String>("instance"), Ok(Some(_)));
     if let (Subject::Instance(_), true, false) = (subject, wants_stateright, is_named) {
-        subject = Subject::Instance(entry.presentation().actor_instance.unwrap_or(DEFAULT));
+        let fixed = entry
+            .fixed_instance()
+            .filter(|_| !arguments::has_parameters(entry, flags));
+        let name = fixed
+            .map(|it| it.listed.instance)
+            .or(entry.presentation().actor_instance);
+        subject = Subject::Instance(name.unwrap_or(DEFAULT));
     }
     let address: &String = matches.get_one("address").expect("it has a default");
     let opened = entry.open(subject, flags)?;

@@ -6,6 +6,7 @@ use clap::{ArgMatches, Command};
 use serde_json::Value;
 
 use super::check::AnyModel;
+use super::fixed::FixedInstance;
 use super::instances::DEFAULT;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
@@ -49,6 +50,12 @@ pub trait Entry: Sync {
 
     /// The named instances: the written ones, and then the generated ones.
     fn instances(&self) -> Vec<InstanceSummary>;
+
+    /// See [`Family::fixed_instance`](crate::entry::Family::fixed_instance).
+    #[doc(hidden)]
+    fn fixed_instance(&self) -> Option<FixedInstance> {
+        None
+    }
 
     /// The mutants.
     fn mutants(&self) -> Vec<MutantSummary>;

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::check::AnyModel;
 use super::entry::{ActorMutant, Entry, Subject, parsed_flags};
 use super::features::{Declaration, Generated};
+use super::fixed::FixedInstance;
 use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::{About, Opened};
@@ -29,6 +30,13 @@ pub trait Family: Sync {
 
     /// The named instances. If a user gives parameters and no name, they are put in place of those of `default`, or of the first.
     fn instances() -> Vec<Instance<Self::Parameters>>;
+
+    /// An instance that has a model of its own, which no parameter changes. `explore --stateright`
+    /// opens it by default.
+    #[doc(hidden)]
+    fn fixed_instance() -> Option<FixedInstance> {
+        None
+    }
 
     /// Refuses parameters that make no sense.
     ///
@@ -263,6 +271,7 @@ impl<F: Family> Entry for F {
     fn instances(&self) -> Vec<InstanceSummary> {
         let written = F::instances();
         let mut instances: Vec<_> = written.iter().map(|it| it.summary(F::NAME)).collect();
+        instances.extend(F::fixed_instance().map(|it| it.listed));
         let default = instance(F::NAME, DEFAULT, written);
         // Building a parser costs much more than using it, so all instances share one.
         let mut parser = self.flags(Command::new(F::NAME).no_binary_name(true));
@@ -274,6 +283,10 @@ impl<F: Family> Entry for F {
             Ok(json(&parameters))
         }));
         instances
+    }
+
+    fn fixed_instance(&self) -> Option<FixedInstance> {
+        F::fixed_instance()
     }
 
     fn mutants(&self) -> Vec<MutantSummary> {
@@ -326,6 +339,9 @@ impl<F: Family> Entry for F {
         engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<CheckReport, UsageError> {
+        if let Some(fixed) = FixedInstance::chosen(self, instance, flags)? {
+            return Ok(fixed.check(engine, settings));
+        }
         let mut chosen = choose(self, instance, flags)?;
         let mut settings = settings.clone();
         let is_automatic = settings.search == Search::Automatic;
@@ -388,6 +404,9 @@ impl<F: Family> Entry for F {
 
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
         let (name, mutant) = instance_and_mutant::<F>(subject)?;
+        if let Some(fixed) = FixedInstance::chosen(self, name, flags)? {
+            return fixed.open(mutant.is_some());
+        }
         let Chosen {
             instance,
             parameters,

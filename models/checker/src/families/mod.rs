@@ -5,6 +5,7 @@ pub mod check;
 pub(crate) mod entry;
 pub(crate) mod family;
 pub mod features;
+pub(crate) mod fixed;
 pub mod instances;
 pub mod request;
 pub(crate) mod sections;

@@ -8,7 +8,7 @@ pub(crate) mod validate;
 pub use checkable::Checkable;
 pub(crate) use property::class_of;
 pub use property::{
-    Claimed, ClassOf, Condition, Fairness, OnCase, OnState, OnStep, Parts, Property, SAME_STEPS,
-    DETERMINISTIC, SYMMETRIC, Strength,
+    Claimed, ClassOf, Condition, DETERMINISTIC, Fairness, OnCase, OnState, OnStep, Parts, Property,
+    SAME_STEPS, SYMMETRIC, Strength,
 };
 pub use results::{Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict};

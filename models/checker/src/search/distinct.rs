@@ -50,7 +50,9 @@ impl<T: Clone + PartialEq> Distinct<T> {
                 }
                 // A value with a NaN differs from itself, and would be new each time.
                 Entry::Occupied(known) if known.get() == value || value.ne(value) => break false,
-                Entry::Occupied(_) => (key, rank) = (fingerprint(&(key, "next"), self.bits), rank + 1),
+                Entry::Occupied(_) => {
+                    (key, rank) = (fingerprint(&(key, "next"), self.bits), rank + 1)
+                }
             }
         };
         Identity {

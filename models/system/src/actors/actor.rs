@@ -19,8 +19,11 @@ pub type Permits<P> =
     Arc<dyn Fn(ProcessId, &<P as Protocol>::State, &<P as Protocol>::Timer) -> bool + Send + Sync>;
 
 /// A process of a protocol, as an actor. An `ActorModel` has one for each id, in order.
+///
+/// The adapter of the package `quorate-actors` supersedes it.
 #[derive(Clone)]
 #[derive_where(Debug; P)]
+#[doc(hidden)]
 pub struct ProcessActor<P: Protocol> {
     /// The protocol.
     pub protocol: P,

@@ -37,7 +37,12 @@ where
         name: &'static str,
         holds: impl Fn(&[Arc<A::State>], &H) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.typed(name, Condition::always(move |_: &ActorModel<A, C, H>, it| holds(&it.actor_states, &it.history)))
+        self.typed(
+            name,
+            Condition::always(move |_: &ActorModel<A, C, H>, it| {
+                holds(&it.actor_states, &it.history)
+            }),
+        )
     }
 
     /// Adds the property that some run reaches such states and such a history.
@@ -47,7 +52,12 @@ where
         name: &'static str,
         holds: impl Fn(&[Arc<A::State>], &H) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.typed(name, Condition::sometimes(move |_: &ActorModel<A, C, H>, it| holds(&it.actor_states, &it.history)))
+        self.typed(
+            name,
+            Condition::sometimes(move |_: &ActorModel<A, C, H>, it| {
+                holds(&it.actor_states, &it.history)
+            }),
+        )
     }
 
     /// Adds a property of an actor's state before and after each step that changes it.
@@ -134,10 +144,17 @@ where
             prefix: PartialSynchrony::prefix,
             deliveries_end: PartialSynchrony::deliveries_end(),
             held_back: |model| model.held_back.as_ref().map(|it| it.0),
-            kinds: old.properties.iter().map(|it| (it.name, it.condition.kind())).collect(),
+            kinds: old
+                .properties
+                .iter()
+                .map(|it| (it.name, it.condition.kind()))
+                .collect(),
         });
         check.scopes = old.scopes;
-        ModelCheck { name: self.name, check }
+        ModelCheck {
+            name: self.name,
+            check,
+        }
     }
 }
 
@@ -182,7 +199,10 @@ where
     /// Names the messages that an actor in some state ignores from then on, so that subsumption can
     /// forget them. The search verifies this, and falls back to the full search if it is wrong. To
     /// ignore a message, a handler must neither call `to_mut` nor send anything.
-    pub fn spent(mut self, is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static) -> Self {
+    pub fn spent(
+        mut self,
+        is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
+    ) -> Self {
         self.model_mut().is_spent = Some(Arc::new(is_spent));
         self
     }
@@ -201,7 +221,10 @@ where
 
     /// The runs before stabilisation with the properties of states, for Stateright's own checkers.
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
-        let model = self.check.model.prefix(self.check.reads_network(&self.check.properties));
+        let model = self
+            .check
+            .model
+            .prefix(self.check.reads_network(&self.check.properties));
         AsStateright::to_search(model, &self.check.properties)
     }
 }

@@ -15,7 +15,9 @@ fn has_step<M: Checkable>(
     let mut actions = Vec::new();
     model.actions(state, &mut actions);
     let actions = actions.into_iter().filter(counts);
-    actions.filter_map(|action| model.next_state(state, action)).any(differs)
+    actions
+        .filter_map(|action| model.next_state(state, action))
+        .any(differs)
 }
 
 /// Any step to another state counts, also to one outside the boundary.
@@ -28,7 +30,12 @@ pub fn of_actors<A: CheckableActor, C: Send + Sync + 'static, H: History + 'stat
     model: &ActorModel<A, C, H>,
     state: &<ActorModel<A, C, H> as Model>::State,
 ) -> bool {
-    let counts = |action: &_| !matches!(action, ActorModelAction::Drop(_) | ActorModelAction::Crash(_));
+    let counts = |action: &_| {
+        !matches!(
+            action,
+            ActorModelAction::Drop(_) | ActorModelAction::Crash(_)
+        )
+    };
     has_step(model, state, counts, |mut next: ActorModelState<A, H>| {
         if let (Network::UnorderedDuplicating(_, last), Network::UnorderedDuplicating(_, before)) =
             (&mut next.network, &state.network)

@@ -16,7 +16,8 @@ pub const RETRIES: &str = "If retries fill the network, call `ModelCheck::partia
 pub const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
                                 `quorate_checker::actors` needs far less memory. So does --trust-hash, \
                                 but it may merge different states.";
-pub const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
+pub const NEEDS_DEPTH: &str =
+    "No run within the depth bound decides it: raise or remove the bound.";
 
 const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
@@ -34,7 +35,8 @@ impl<M: Checkable> Imported<M> {
             true => "none".to_owned(),
             false => { assumed }.join("; "),
         };
-        let advice = |remedy| format!("If the real system cannot run like this, assume more with {remedy}.");
+        let advice =
+            |remedy| format!("If the real system cannot run like this, assume more with {remedy}.");
         let mut note = vec![format!("Fairness assumed: {assumed}.")];
         note.push(advice(match (&self.actors, self.default_strength) {
             _ if self.phases.is_some() => return Vec::new(),
@@ -46,7 +48,10 @@ impl<M: Checkable> Imported<M> {
             (None, _) => "`ModelCheck::fairness`",
         }));
         if actors::is_actor_model::<M>() {
-            note.push("If crashes and losses eventually end, call `ModelCheck::partial_synchrony`.".to_owned());
+            note.push(
+                "If crashes and losses eventually end, call `ModelCheck::partial_synchrony`."
+                    .to_owned(),
+            );
         }
         note
     }
@@ -66,15 +71,23 @@ impl<M: Checkable> Imported<M> {
                 (property.kind, property.vacuous) = ("reduction", false);
             }
             if property.name == DETERMINISTIC {
-                let last = property.counterexample.as_ref().and_then(|run| run.steps.last());
+                let last = property
+                    .counterexample
+                    .as_ref()
+                    .and_then(|run| run.steps.last());
                 property.reason.push(match last {
-                    Some(step) => format!("This step has different results in equal states: {}.", step.action),
+                    Some(step) => format!(
+                        "This step has different results in equal states: {}.",
+                        step.action
+                    ),
                     None => "The initial state differs from one call to the next.".to_owned(),
                 });
                 property.reason.push(NEEDS_ORDER.to_owned());
             }
             if property.holds.is_none() {
-                property.reason.extend(why_undecided.iter().map(ToString::to_string));
+                property
+                    .reason
+                    .extend(why_undecided.iter().map(ToString::to_string));
             }
             let run = property.counterexample.as_ref();
             if property.expected && run.is_some_and(|run| run.cycle.is_some()) {
@@ -91,21 +104,31 @@ impl<M: Checkable> Imported<M> {
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
                 property.reason = std::iter::once(why.clone()).chain(run).collect();
                 if property.address.is_none() {
-                    property.reason.push("--search full does not have this condition.".to_owned());
+                    property
+                        .reason
+                        .push("--search full does not have this condition.".to_owned());
                 }
             }
             if let Some(settled) = facts.settled.iter().find(|it| it.name == property.name) {
                 let timeouts = settled.timeouts.map(|most| counted(most.into(), "timeout"));
-                let time = timeouts.map_or("eventually".to_owned(), |most| format!("within {most}"));
+                let time =
+                    timeouts.map_or("eventually".to_owned(), |most| format!("within {most}"));
                 property.reason.push(match settled.down_max {
                     0 => format!("{time} after stabilisation"),
-                    down => format!("{time} after stabilisation, also with {} down", counted(down, "actor")),
+                    down => format!(
+                        "{time} after stabilisation, also with {} down",
+                        counted(down, "actor")
+                    ),
                 });
             }
         }
         report.note_subsumption(facts.tuples, false);
         if self.scopes.is_declared {
-            let subsumed = report.properties.last().expect("a verdict was added").clone();
+            let subsumed = report
+                .properties
+                .last()
+                .expect("a verdict was added")
+                .clone();
             report.properties.push(PropertyReport {
                 name: DECLARED,
                 reason: Vec::new(),

@@ -132,7 +132,8 @@ impl<M: Checkable> Imported<M> {
 
     /// Whether a property of states or steps may read the network.
     pub fn reads_network(&self, properties: &[Property<M>]) -> bool {
-        let is_opaque = |it: &Property<M>| !it.condition.is_liveness() && !self.scopes.ignores_network(it.name);
+        let is_opaque =
+            |it: &Property<M>| !it.condition.is_liveness() && !self.scopes.ignores_network(it.name);
         properties.iter().any(is_opaque)
     }
 
@@ -144,9 +145,9 @@ impl<M: Checkable> Imported<M> {
         };
         let reduced = match settings.search {
             Search::Full => return None,
-            _ if self.representative.is_some() || self.choices.flags.depth.is_some() => {
-                Err(Declined("it has neither symmetry nor a depth bound".to_owned()))
-            }
+            _ if self.representative.is_some() || self.choices.flags.depth.is_some() => Err(
+                Declined("it has neither symmetry nor a depth bound".to_owned()),
+            ),
             _ => reduce(&self.model, parts, &self.scopes, settings),
         };
         let is_wanted = self.scopes.is_declared || !self.scopes.typed.is_empty();
@@ -164,12 +165,14 @@ impl<M: Checkable> Imported<M> {
         representative: Option<Representative<M::State>>,
         settings: &Settings<'_>,
     ) -> (Exploration<M>, Ending) {
-        let (mut found, facts) = match (self.reduced(parts, settings), self.explore, representative) {
+        let (mut found, facts) = match (self.reduced(parts, settings), self.explore, representative)
+        {
             (Some(reduced), ..) => (reduced.exploration, Some(reduced.facts)),
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        (found.verdicts).retain(|it| it.property.name != DELIVERIES_END || it.answer == Answer::Fails);
+        (found.verdicts)
+            .retain(|it| it.property.name != DELIVERIES_END || it.answer == Answer::Fails);
         let mut open = found.verdicts.iter().filter(|it| it.witness.is_none());
         let stopped = match found.end {
             End::Found if open.all(|it| it.property.name == SYMMETRIC) => {
@@ -215,7 +218,8 @@ impl<M: Checkable> Imported<M> {
     }
 
     fn actor_view(&self) -> Option<ActorView<M>> {
-        let plain = actors::is_actor_model::<M>().then_some(ActorView::new as fn(&M, &[String]) -> _);
+        let plain =
+            actors::is_actor_model::<M>().then_some(ActorView::new as fn(&M, &[String]) -> _);
         let view = self.phases.as_ref().map(|phases| phases.view).or(plain)?;
         Some(view(&self.model, &self.actor_names))
     }

@@ -198,9 +198,14 @@ impl<M: Checkable> ModelCheck<M> {
     ///
     /// If another property has that name.
     #[track_caller]
-    pub fn deadlock_free(self, is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+    pub fn deadlock_free(
+        self,
+        is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
         let progresses = self.check.progresses;
-        let condition = Condition::always(move |model, state| is_final(model, state) || progresses(model, state));
+        let condition = Condition::always(move |model, state| {
+            is_final(model, state) || progresses(model, state)
+        });
         // It reads the network, whatever is declared about the other properties.
         let mut check = self.property(Property::holds("no deadlock", condition));
         check.check.scopes.reads_network.push("no deadlock");

@@ -18,10 +18,15 @@ pub fn is_symmetric<M: Checkable>(
     properties: Vec<Property<M>>,
     representative: Representative<M::State>,
 ) -> Property<M> {
-    let symmetry = Symmetry { properties, representative };
+    let symmetry = Symmetry {
+        properties,
+        representative,
+    };
     // No step need lead to an initial state.
     let condition = Condition::every_step(move |model, from, _, to| {
-        [from, to].into_iter().all(|state| symmetry.agrees(model, state))
+        [from, to]
+            .into_iter()
+            .all(|state| symmetry.agrees(model, state))
     });
     Property::holds(SYMMETRIC, condition)
 }
@@ -32,7 +37,8 @@ impl<M: Checkable> Symmetry<M> {
         let facts = |state| {
             let mut actions = Vec::new();
             model.actions(state, &mut actions);
-            let shown = (self.properties.iter()).positions(|it| it.condition.is_shown_by(model, state));
+            let shown =
+                (self.properties.iter()).positions(|it| it.condition.is_shown_by(model, state));
             (actions.len(), shown.collect_vec())
         };
         states.iter().map(facts).sorted().collect()
@@ -56,7 +62,9 @@ impl<M: Checkable> Symmetry<M> {
             let [own, others] = sides.map(|side| {
                 let successors = side.iter().flat_map(|state| model.next_states(state));
                 let successors = successors.filter(|next| model.within_boundary(next));
-                successors.map(|next| ((self.representative)(&next), next)).collect_vec()
+                successors
+                    .map(|next| ((self.representative)(&next), next))
+                    .collect_vec()
             });
             sides = unmatched(own, others);
         }

@@ -93,7 +93,9 @@ impl Verdicts<'_> {
         let is_bounded = (search.stopped.as_ref()).is_some_and(|why| {
             why.starts_with("at the model's boundary") || why.starts_with(AT_DEPTH)
         });
-        let target = search.claim.and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref());
+        let target = search
+            .claim
+            .and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref());
         json!({
             "is_running": search.running,
             // The counterexample of a mutant, which the page opens.

@@ -85,11 +85,7 @@ impl Builder<'_> {
             Action::Stabilise(..) => return self.stabilise(number, next),
             Action::Deliver(sent) => (sent.to, Some(Mark::Delivery), sent.message.to_string()),
             Action::Drop(lost) => {
-                let text = format!(
-                    "{} ⇢ {}",
-                    lost.message,
-                    actor_name(self.names, lost.to)
-                );
+                let text = format!("{} ⇢ {}", lost.message, actor_name(self.names, lost.to));
                 (self.lane_of(lost), None, text)
             }
             Action::Timeout(id, timer) => (*id, Some(Mark::Timeout), timer.to_string()),
@@ -143,13 +139,21 @@ impl Builder<'_> {
     fn stabilise(&mut self, number: usize, next: &State) {
         self.begin_beat(number).turning_point = Some(TurningPoint::Stabilisation);
         let is_lost = |sending: &mut Sending| !next.in_flight.contains(&sending.envelope);
-        for lost in self.in_flight.extract_if(.., is_lost).filter(|it| !it.was_delivered) {
+        for lost in self
+            .in_flight
+            .extract_if(.., is_lost)
+            .filter(|it| !it.was_delivered)
+        {
             let (message, to) = (lost.envelope.message.to_string(), lost.envelope.to);
             let kind = match to < self.sequence.lanes.len() {
                 true => LineKind::Lost,
                 false => LineKind::InFlight,
             };
-            self.sequence.beats[lost.beat].not_received(kind, &message, &actor_name(self.names, to));
+            self.sequence.beats[lost.beat].not_received(
+                kind,
+                &message,
+                &actor_name(self.names, to),
+            );
         }
     }
 

@@ -58,17 +58,27 @@ impl<M: Checkable> ActorView<M> {
     }
 }
 
-impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> ActorView<PartialSynchrony<A, C, H>> {
+impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
+    ActorView<PartialSynchrony<A, C, H>>
+{
     pub fn phased(model: &PartialSynchrony<A, C, H>, given: &[String]) -> Self {
         Self {
             narrator: ActorView::new(model.actor_model(), given).narrator,
             reader: Reader {
-                state: |state| State::read(&state.actors),
+                state: |state| {
+                    let mut read = State::read(&state.actors);
+                    read.history.take_if(|_| !state.has_history);
+                    read
+                },
                 action: |action| match action {
                     PhasedAction::Actors(action) => Action::read(action),
-                    PhasedAction::Stabilise { down, loses_messages } => {
-                        Action::Stabilise(down.iter().copied().map_into().collect(), *loses_messages)
-                    }
+                    PhasedAction::Stabilise {
+                        down,
+                        loses_messages,
+                    } => Action::Stabilise(
+                        down.iter().copied().map_into().collect(),
+                        *loses_messages,
+                    ),
                 },
             },
         }
@@ -113,7 +123,10 @@ impl Narrator {
             Action::Stabilise(down, loses_messages) => {
                 let lost = loses_messages.then(|| "all messages in flight are lost".to_owned());
                 let down = down.iter().map(|id| format!("{} stays down", name(id)));
-                std::iter::once("the system stabilises".to_owned()).chain(lost).chain(down).join("; ")
+                std::iter::once("the system stabilises".to_owned())
+                    .chain(lost)
+                    .chain(down)
+                    .join("; ")
             }
         }
     }
@@ -266,7 +279,9 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             kind: match action {
                 Action::Deliver(_) => ActionKind::Delivery,
                 Action::Timeout(..) => ActionKind::Timer,
-                Action::Drop(_) | Action::Crash(_) | Action::Recover(_) | Action::Stabilise(..) => ActionKind::Fault,
+                Action::Drop(_) | Action::Crash(_) | Action::Recover(_) | Action::Stabilise(..) => {
+                    ActionKind::Fault
+                }
                 Action::Choose(..) => ActionKind::Other,
             },
         }
@@ -277,7 +292,8 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             return Vec::new();
         };
         let [before, next] = [state, &next].map(self.reader.state);
-        self.narrator.effects(&before, &(self.reader.action)(action), &next)
+        self.narrator
+            .effects(&before, &(self.reader.action)(action), &next)
     }
 
     fn scene(&self, _: &M, state: &M::State) -> Option<Scene> {
@@ -295,7 +311,8 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
     }
 
     fn diagram(&self, _: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
-        let run = Some(ReadRun::of(run, &self.reader)).filter(|it| !it.initial.actors.is_empty())?;
+        let run =
+            Some(ReadRun::of(run, &self.reader)).filter(|it| !it.initial.actors.is_empty())?;
         Some(sequence(&self.narrator.names, &run).draw(width, colours))
     }
 }

@@ -52,9 +52,15 @@ impl<A: Actor, H: History> Typed<A, H> {
 
     /// The actors and the history of a state, with an ordered network that holds at most one envelope.
     /// [`of`](Self::of) must not be called on the same value.
-    pub fn holding(&mut self, parts: &Mirrors<'_, A, H>, ids: &[Id], envelope: Option<Id>) -> &ActorModelState<A, H> {
+    pub fn holding(
+        &mut self,
+        parts: &Mirrors<'_, A, H>,
+        ids: &[Id],
+        envelope: Option<Id>,
+    ) -> &ActorModelState<A, H> {
         self.of(parts, &ids[..parts.in_flight]);
-        self.state.network = Network::new_ordered(envelope.map(|id| parts.envelopes.get(id).clone()));
+        self.state.network =
+            Network::new_ordered(envelope.map(|id| parts.envelopes.get(id).clone()));
         &self.state
     }
 

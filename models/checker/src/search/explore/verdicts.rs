@@ -7,7 +7,8 @@ use stateright::Model;
 use super::{Caught, Explored, Place, Search, Searched, Witness};
 use crate::properties::validate::validate;
 use crate::properties::{
-    Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Panic, Property, Run, Verdict, class_of,
+    Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Panic, Property, Run, Verdict,
+    class_of,
 };
 use crate::search::fingerprint::Fingerprint;
 use crate::search::graph::KnownClasses;
@@ -137,8 +138,14 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     }
 
     /// Nothing is reported that does not replay.
-    fn validated(&self, property: &Property<M>, witness: Option<Run<M>>) -> Result<Option<Run<M>>, Diverged<M>> {
-        let Some(Err(error)) = (witness.as_ref()).map(|run| validate(self.model, property, self.fairness, run)) else {
+    fn validated(
+        &self,
+        property: &Property<M>,
+        witness: Option<Run<M>>,
+    ) -> Result<Option<Run<M>>, Diverged<M>> {
+        let Some(Err(error)) =
+            (witness.as_ref()).map(|run| validate(self.model, property, self.fairness, run))
+        else {
             return Ok(witness);
         };
         let message = format!(
@@ -147,7 +154,10 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
              maps hash no length), or two fingerprints collided (use --fingerprint 128), or a reduction merges states that differ",
             property.name
         );
-        Err(Diverged { run: witness, message })
+        Err(Diverged {
+            run: witness,
+            message,
+        })
     }
 
     /// Leaves all properties undecided, and adds a verdict whose run ends with a step that has
@@ -165,7 +175,9 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 let known = searched(state);
                 let mut tries = (0..TRIES).flat_map(|_| self.steps_from(state));
                 let step = tries.find(|(_, next)| {
-                    next != state && self.model.within_boundary(next) && !known.contains(&(self.fingerprint)(next))
+                    next != state
+                        && self.model.within_boundary(next)
+                        && !known.contains(&(self.fingerprint)(next))
                 });
                 Some((steps, step?))
             });
@@ -175,7 +187,10 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             run.cycle = None;
             run
         });
-        let undecided = self.properties.iter().map(|it| Verdict::new(it.clone(), None, false));
+        let undecided = self
+            .properties
+            .iter()
+            .map(|it| Verdict::new(it.clone(), None, false));
         let property = Property::holds(DETERMINISTIC, Condition::always(|_, _| false));
         let violated = Verdict {
             answer: Answer::Fails,
@@ -251,7 +266,12 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     }
 
     /// Extends a run by a step to the state with this number.
-    fn follow(&self, mut run: Run<M>, to: Number, is_wanted: impl Fn(&M::Action) -> bool) -> Replayed<M> {
+    fn follow(
+        &self,
+        mut run: Run<M>,
+        to: Number,
+        is_wanted: impl Fn(&M::Action) -> bool,
+    ) -> Replayed<M> {
         let leads = |(action, next): &(M::Action, M::State)| {
             self.search.visited.number((self.fingerprint)(next)) == Some(to) && is_wanted(action)
         };

@@ -55,7 +55,9 @@ impl Cascades {
     /// A message that may cause itself forever while the processes stay near these states.
     pub fn endless(&mut self, states: &[u32]) -> Option<usize> {
         let components = states.iter().map(|state| self.component[*state as usize]);
-        let components = components.filter(|it| !self.causes[*it].is_empty()).collect_vec();
+        let components = components
+            .filter(|it| !self.causes[*it].is_empty())
+            .collect_vec();
         if self.passed.contains(&components) {
             return None;
         }

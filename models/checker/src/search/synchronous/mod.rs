@@ -98,12 +98,22 @@ impl SynchronousSearch {
     /// # Errors
     ///
     /// With the run at which the search was abandoned. It cannot be resumed.
-    pub fn visit(&mut self, start: Node, system: &mut impl Synchronous) -> Result<(), (Stop, Trace)> {
+    pub fn visit(
+        &mut self,
+        start: Node,
+        system: &mut impl Synchronous,
+    ) -> Result<(), (Stop, Trace)> {
         let found = &mut self.found;
         let visited = self.tarjan.visit(start, &mut Judge { system, found });
         visited.map_err(|stop| {
             let states = self.tarjan.way();
-            (stop, Trace { states, cycle: None })
+            (
+                stop,
+                Trace {
+                    states,
+                    cycle: None,
+                },
+            )
         })
     }
 }
@@ -173,7 +183,9 @@ impl<S: Synchronous> Judge<'_, S> {
         let is_pending = self.is_pending(state, property);
         if is_pending || !self.is_leads_to(property) {
             let through = component.edges(member).iter().filter_map(|edge| {
-                let later = self.timeouts(edge.to, property).or(is_pending.then_some(0))?;
+                let later = self
+                    .timeouts(edge.to, property)
+                    .or(is_pending.then_some(0))?;
                 Some(later.saturating_add(edge.is_timeout.into()))
             });
             self.set_timeouts(state, property, through.max());
@@ -201,22 +213,34 @@ impl<S: Synchronous> Judge<'_, S> {
     }
 
     /// A cycle violates *eventually always* if the goal is false in any of its states.
-    fn judge_eventually_always(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
+    fn judge_eventually_always(
+        &mut self,
+        component: &Component<'_>,
+        property: usize,
+    ) -> Option<Trace> {
         let members = || 0..component.size();
         if let Some(member) = members().find(|it| self.is_pending(component.node(*it), property)) {
-            return Some(lasso(component, member, &inner_edges(component, |_, _| true)));
+            return Some(lasso(
+                component,
+                member,
+                &inner_edges(component, |_, _| true),
+            ));
         }
         // A run may go round any number of times before it leaves the goal.
         let mut edges = members().flat_map(|member| component.edges(member));
         if edges.any(|edge| self.timeouts(edge.to, property).is_some()) {
-            members().for_each(|it| self.set_timeouts(component.node(it), property, Some(u16::MAX)));
+            members()
+                .for_each(|it| self.set_timeouts(component.node(it), property, Some(u16::MAX)));
         }
         None
     }
 }
 
 /// For each member, the members to which a wanted edge leads.
-fn inner_edges(component: &Component<'_>, is_wanted: impl Fn(Node, &Edge) -> bool) -> Vec<Vec<usize>> {
+fn inner_edges(
+    component: &Component<'_>,
+    is_wanted: impl Fn(Node, &Edge) -> bool,
+) -> Vec<Vec<usize>> {
     let targets = |member| {
         let edges = component.edges(member).iter();
         let edges = edges.filter(|edge| is_wanted(component.node(member), edge));
@@ -229,7 +253,11 @@ fn inner_edges(component: &Component<'_>, is_wanted: impl Fn(Node, &Edge) -> boo
 fn lasso(component: &Component<'_>, member: usize, edges: &[Vec<usize>]) -> Trace {
     let mut stem = vec![0];
     if member != 0 {
-        stem.extend(shortest_way(&inner_edges(component, |_, _| true), 0, member));
+        stem.extend(shortest_way(
+            &inner_edges(component, |_, _| true),
+            0,
+            member,
+        ));
     }
     let mut states = component.way();
     let cycle = Some(states.len() + stem.len() - 1);

@@ -110,7 +110,8 @@ impl Search<'_> {
         self.insert(initial);
         loop {
             let progress = &mut self.result.progress;
-            (progress.unique, progress.frontier) = (self.result.kept.states(), self.queue.waiting());
+            (progress.unique, progress.frontier) =
+                (self.result.kept.states(), self.queue.waiting());
             monitor.report(progress);
             if self.has_found_enough() {
                 return Ok(End::Found);

@@ -57,8 +57,17 @@ impl<A: Actor> Liveness<A> {
 
     /// Also checks the runs in which up to `count` of these actors stay down forever. By default,
     /// all actors recover.
-    pub fn tolerating(mut self, count: usize, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self {
-        let actors = actors.into_iter().map(Into::into).sorted().dedup().collect_vec();
+    pub fn tolerating(
+        mut self,
+        count: usize,
+        actors: impl IntoIterator<Item = impl Into<Id>>,
+    ) -> Self {
+        let actors = actors
+            .into_iter()
+            .map(Into::into)
+            .sorted()
+            .dedup()
+            .collect_vec();
         let sets = (1..=count).flat_map(|size| actors.iter().copied().combinations(size));
         self.down.extend(sets);
         self

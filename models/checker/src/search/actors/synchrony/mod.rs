@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use derive_where::derive_where;
 use itertools::Itertools;
-use stateright::Model;
 use stateright::actor::{
     Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, LossyNetwork, Network,
 };
+use stateright::{Model, Path};
 
 use super::parts::{Action, CheckableActor, History};
 
@@ -52,6 +52,8 @@ pub struct Phased<S, T> {
     /// The state of the `ActorModel`.
     pub actors: S,
     is_stable: bool,
+    /// Whether steps still extend the history.
+    pub(crate) has_history: bool,
     /// The timers that have fired in this round.
     fired: BTreeSet<(Id, T)>,
     /// For each obligation: whether it was triggered, and its goal has not followed.
@@ -84,7 +86,12 @@ pub enum PhasedAction<T> {
 pub(super) type State<A, H> = Phased<ActorModelState<A, H>, <A as Actor>::Timer>;
 
 fn crashed<A: Actor, H>(actors: &ActorModelState<A, H>) -> Vec<Id> {
-    actors.crashed.iter().positions(|it| *it).map_into().collect()
+    actors
+        .crashed
+        .iter()
+        .positions(|it| *it)
+        .map_into()
+        .collect()
 }
 
 fn running<A: Actor, H>(state: &State<A, H>) -> Vec<(Id, &A::State)> {
@@ -153,6 +160,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Phased {
             actors,
             is_stable: false,
+            has_history: true,
             fired: BTreeSet::new(),
             pending: Vec::new(),
         }
@@ -160,7 +168,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 
     fn stabilisations(&self, state: &State<A, H>, actions: &mut Vec<PhasedAction<Action<A>>>) {
         let down = crashed(&state.actors);
-        let is_tolerated = down.is_empty() || self.liveness.iter().any(|it| it.down.contains(&down));
+        let is_tolerated =
+            down.is_empty() || self.liveness.iter().any(|it| it.down.contains(&down));
         let may_lose = self.is_lossy() && state.actors.network.len() > 0;
         for loses_messages in [false, true] {
             if self.stabilises && is_tolerated && (may_lose || !loses_messages) {
@@ -197,7 +206,10 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         } else {
             self.model.actions(&state.actors, &mut actions);
             actions.retain(|action| {
-                matches!(action, ActorModelAction::Deliver { .. } | ActorModelAction::SelectRandom { .. })
+                matches!(
+                    action,
+                    ActorModelAction::Deliver { .. } | ActorModelAction::SelectRandom { .. }
+                )
             });
         }
         actions
@@ -225,7 +237,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             }
             _ => None,
         })?;
-        if !self.extends_history {
+        if !state.has_history {
             next.history.clone_from(&state.actors.history);
         }
         Some(next)
@@ -235,11 +247,16 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     fn without_undeliverable(&self, mut actors: ActorModelState<A, H>) -> ActorModelState<A, H> {
         loop {
             let is_absent = |id: Id| actors.crashed.get(usize::from(id)) != Some(&false);
-            let found = actors.network.iter_deliverable().find(|it| is_absent(it.dst));
+            let found = actors
+                .network
+                .iter_deliverable()
+                .find(|it| is_absent(it.dst));
             let Some(envelope) = found.map(|it| it.to_cloned_msg()) else {
                 return actors;
             };
-            let next = self.model.next_state(&actors, ActorModelAction::Drop(envelope));
+            let next = self
+                .model
+                .next_state(&actors, ActorModelAction::Drop(envelope));
             actors = next.expect("a drop is always a step");
         }
     }
@@ -250,7 +267,11 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
     type Action = PhasedAction<Action<A>>;
 
     fn init_states(&self) -> Vec<Self::State> {
-        let within = self.model.init_states().into_iter().filter(|it| self.is_within(it));
+        let within = self
+            .model
+            .init_states()
+            .into_iter()
+            .filter(|it| self.is_within(it));
         let phased = within.map(|actors| {
             let mut state = Self::unstable(actors);
             state.pending = self.pending(None, &state);
@@ -261,7 +282,11 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
         if state.is_stable {
-            return actions.extend(self.stable_actions(state).into_iter().map(PhasedAction::Actors));
+            return actions.extend(
+                self.stable_actions(state)
+                    .into_iter()
+                    .map(PhasedAction::Actors),
+            );
         }
         let mut own = Vec::new();
         self.model.actions(&state.actors, &mut own);
@@ -307,11 +332,26 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                 false => actors,
             },
             is_stable,
+            has_history: !is_stable || self.extends_history,
             fired,
             pending: Vec::new(),
         };
         next.pending = self.pending(Some(state), &next);
         Some(next)
+    }
+
+    fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
+        let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
+        let own = actions.into_iter().flatten().map(|action| match action {
+            PhasedAction::Actors(action) => Some(action),
+            PhasedAction::Stabilise { .. } => None,
+        });
+        let (initial, own) = (
+            states.into_iter().next()?.actors,
+            own.collect::<Option<Vec<_>>>()?,
+        );
+        self.model
+            .as_svg(Path::from_actions(&*self.model, initial, &own)?)
     }
 
     fn format_action(&self, action: &Self::Action) -> String {

@@ -34,13 +34,21 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             (was_pending || it.trigger.as_ref().is_some_and(|it| it(self, state)))
                 && !(it.goal)(self, state)
         };
-        self.obligations.iter().enumerate().map(is_pending).collect()
+        self.obligations
+            .iter()
+            .enumerate()
+            .map(is_pending)
+            .collect()
     }
 }
 
 impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
     /// The condition that these obligations are met in the runs to which the property `applies`.
-    fn obliged(&mut self, added: Vec<Obligation<A, C, H>>, applies: OnState<Self>) -> Condition<Self> {
+    fn obliged(
+        &mut self,
+        added: Vec<Obligation<A, C, H>>,
+        applies: OnState<Self>,
+    ) -> Condition<Self> {
         let (first, cases) = (self.obligations.len(), added.len());
         self.obligations.extend(added);
         Condition::leads_to(
@@ -53,13 +61,22 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
     /// Adds a liveness property to the model, and returns it as a property of the model.
     #[track_caller]
     pub(crate) fn add(&mut self, liveness: Liveness<A>) -> Property<Self> {
-        let Liveness { name, trigger, goal, down, expected } = liveness.clone();
+        let Liveness {
+            name,
+            trigger,
+            goal,
+            down,
+            expected,
+        } = liveness.clone();
         let (actors, crashes_max) = (self.model.actors.len(), self.model.max_crashes);
         if let Some(id) = down.iter().flatten().find(|id| usize::from(**id) >= actors) {
             panic!("{name:?} tolerates {id:?}, but the model has only {actors} actors");
         }
         let most = down.iter().map(Vec::len).max().unwrap_or(0);
-        assert!(most <= crashes_max, "{name:?} needs max_crashes({most}), but the model has {crashes_max}");
+        assert!(
+            most <= crashes_max,
+            "{name:?} needs max_crashes({most}), but the model has {crashes_max}"
+        );
         self.liveness.push(liveness);
         self.stabilises = true;
         let applies: OnState<Self> =
@@ -102,21 +119,29 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
             Condition::Sometimes(holds) => Condition::sometimes(move |model: &Self, state| {
                 !state.is_stable && holds(&model.model, &state.actors)
             }),
-            Condition::EveryStep(holds) => Condition::every_step(move |model: &Self, from, action, to| {
-                let action = unstable_action(from, action);
-                action.is_none_or(|it| holds(&model.model, &from.actors, it, &to.actors))
-            }),
-            Condition::SomeStep(holds) => Condition::some_step(move |model: &Self, from, action, to| {
-                let action = unstable_action(from, action);
-                action.is_some_and(|it| holds(&model.model, &from.actors, it, &to.actors))
-            }),
+            Condition::EveryStep(holds) => {
+                Condition::every_step(move |model: &Self, from, action, to| {
+                    let action = unstable_action(from, action);
+                    action.is_none_or(|it| holds(&model.model, &from.actors, it, &to.actors))
+                })
+            }
+            Condition::SomeStep(holds) => {
+                Condition::some_step(move |model: &Self, from, action, to| {
+                    let action = unstable_action(from, action);
+                    action.is_some_and(|it| holds(&model.model, &from.actors, it, &to.actors))
+                })
+            }
             Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(if_it_applies(goal)),
             Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(if_it_applies(goal)),
             Condition::Eventually(goal) => {
                 let (trigger, goal) = (None, on_state(goal));
                 self.obliged(vec![Obligation { trigger, goal }], applies)
             }
-            Condition::LeadsTo { cases, trigger, goal } => {
+            Condition::LeadsTo {
+                cases,
+                trigger,
+                goal,
+            } => {
                 let of_case = |case| {
                     let [trigger, goal] = [&trigger, &goal].map(Arc::clone).map(|holds| {
                         on_state(Arc::new(move |model, state| holds(model, state, case)))
@@ -136,7 +161,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
     }
 
     pub(crate) fn deliveries_end() -> Property<Self> {
-        let is_over = |_: &Self, state: &State<A, H>| !state.is_stable || is_quiescent(&state.actors);
+        let is_over =
+            |_: &Self, state: &State<A, H>| !state.is_stable || is_quiescent(&state.actors);
         Property::holds(DELIVERIES_END, Condition::infinitely_often(is_over))
     }
 
@@ -155,16 +181,25 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
             ),
             Fairness::weak(
                 "timeouts after stabilisation, in rounds and only while no message is in flight",
-                |_, action: &Action<A>| matches!(action, ActorModelAction::Timeout(..)).then_some(0),
+                |_, action: &Action<A>| {
+                    matches!(action, ActorModelAction::Timeout(..)).then_some(0)
+                },
             ),
-            Fairness::weak("each pending random choice", move |_, action: &Action<A>| match action {
-                ActorModelAction::SelectRandom { actor, key, .. } => {
-                    Some(class(fingerprint(&(actor, key), Bits64)))
-                }
-                _ => None,
-            }),
+            Fairness::weak(
+                "each pending random choice",
+                move |_, action: &Action<A>| match action {
+                    ActorModelAction::SelectRandom { actor, key, .. } => {
+                        Some(class(fingerprint(&(actor, key), Bits64)))
+                    }
+                    _ => None,
+                },
+            ),
         ];
-        let lifted = |Fairness { name, strength, class }| Fairness {
+        let lifted = |Fairness {
+                          name,
+                          strength,
+                          class,
+                      }| Fairness {
             name,
             strength,
             class: Arc::new(move |model: &Self, action| match action {
@@ -176,7 +211,10 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
     }
 }
 
-fn unstable_action<'a, S, T, U>(from: &super::Phased<S, T>, action: &'a PhasedAction<U>) -> Option<&'a U> {
+fn unstable_action<'a, S, T, U>(
+    from: &super::Phased<S, T>,
+    action: &'a PhasedAction<U>,
+) -> Option<&'a U> {
     match action {
         PhasedAction::Actors(action) if !from.is_stable => Some(action),
         _ => None,

@@ -28,7 +28,9 @@ pub fn insert(set: &mut Vec<u32>, slot: Slot) -> bool {
 
 #[inline]
 pub fn remove_all(set: &mut Vec<u32>, removed: &[u32]) {
-    set.iter_mut().zip(removed).for_each(|(own, other)| *own &= !other);
+    set.iter_mut()
+        .zip(removed)
+        .for_each(|(own, other)| *own &= !other);
     while set.pop_if(|last| *last == 0).is_some() {}
 }
 
@@ -43,7 +45,9 @@ pub fn slots(index: usize, mut word: u32) -> impl Iterator<Item = Slot> {
 }
 
 pub fn members(set: &[u32]) -> impl Iterator<Item = Slot> {
-    set.iter().enumerate().flat_map(|(index, word)| slots(index, *word))
+    set.iter()
+        .enumerate()
+        .flat_map(|(index, word)| slots(index, *word))
 }
 
 #[inline]

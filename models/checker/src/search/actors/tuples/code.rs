@@ -120,7 +120,11 @@ impl<'a, A: CheckableActor, C, H: History> TypedCode<'a, A, C, H> {
         &mut self,
         tuple: &[Id],
         (actor, input): (usize, Input),
-        visit: &mut dyn FnMut(&actor::ActorModelState<A, H>, &Action<A>, &actor::ActorModelState<A, H>),
+        visit: &mut dyn FnMut(
+            &actor::ActorModelState<A, H>,
+            &Action<A>,
+            &actor::ActorModelState<A, H>,
+        ),
     ) -> Option<actor::ActorModelState<A, H>> {
         let envelope = match input {
             Input::Deliver(envelope) => Some(envelope),
@@ -140,10 +144,15 @@ impl<'a, A: CheckableActor, C, H: History> TypedCode<'a, A, C, H> {
     fn running(&self, locals: &[Id]) -> Vec<(actor::Id, &A::State)> {
         let up = locals.iter().filter(|id| **id != NONE);
         let up = up.map(|id| self.parts.locals.get(*id));
-        up.map(|local| (local.actor.into(), &*local.state)).collect()
+        up.map(|local| (local.actor.into(), &*local.state))
+            .collect()
     }
 
-    fn witnessed(&self, open: Mask, shows: impl Fn(&Condition<PartialSynchrony<A, C, H>>) -> bool) -> Mask {
+    fn witnessed(
+        &self,
+        open: Mask,
+        shows: impl Fn(&Condition<PartialSynchrony<A, C, H>>) -> bool,
+    ) -> Mask {
         let witnessed = each(open).filter(|index| shows(&self.properties[*index].condition));
         witnessed.map(|index| 1 << index).sum()
     }
@@ -168,10 +177,15 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
     }
 
     fn inputs(&mut self, local: Id) -> Vec<Input> {
-        let Mirrors { locals, actions, .. } = &mut self.parts;
+        let Mirrors {
+            locals, actions, ..
+        } = &mut self.parts;
         let own = locals.get(local).actions().into_iter().skip(1);
         let ids = own.map(|action| actions.intern(action)).collect_vec();
-        let ids = ids.into_iter().sorted_by_key(|id| actions.hash(*id)).dedup();
+        let ids = ids
+            .into_iter()
+            .sorted_by_key(|id| actions.hash(*id))
+            .dedup();
         let input = |id| match actions.get(id) {
             ActorModelAction::Timeout(..) => Input::Timeout(id),
             _ => Input::Choose(id),
@@ -185,11 +199,15 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
     }
 
     fn is_within_bound(&self, local: Id) -> bool {
-        self.model.is_within_bound(&self.parts.locals.get(local).state)
+        self.model
+            .is_within_bound(&self.parts.locals.get(local).state)
     }
 
     fn is_spent(&self, local: Id, envelope: Id) -> bool {
-        let (local, envelope) = (self.parts.locals.get(local), self.parts.envelopes.get(envelope));
+        let (local, envelope) = (
+            self.parts.locals.get(local),
+            self.parts.envelopes.get(envelope),
+        );
         (self.model.is_spent.as_ref()).is_some_and(|is_spent| is_spent(&local.state, &envelope.msg))
     }
 
@@ -207,12 +225,21 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
         record(&model.cfg, history, Envelope { src, dst, msg }).is_some_and(|next| next != *history)
     }
 
-    fn judge(&mut self, (tuple, envelopes): (&[Id], &[Id]), down: &[usize], open: Mask) -> Option<Mask> {
+    fn judge(
+        &mut self,
+        (tuple, envelopes): (&[Id], &[Id]),
+        down: &[usize],
+        open: Mask,
+    ) -> Option<Mask> {
         let mut ids = tuple.to_vec();
-        envelopes.iter().for_each(|id| self.parts.send(&mut ids, *id));
+        envelopes
+            .iter()
+            .for_each(|id| self.parts.send(&mut ids, *id));
         let (model, mut actors) = (self.model, self.judged.of(&self.parts, &ids).clone());
         for &actor in down {
-            let crashed = model.model.next_state(&actors, ActorModelAction::Crash(actor.into()));
+            let crashed = model
+                .model
+                .next_state(&actors, ActorModelAction::Crash(actor.into()));
             actors = crashed.expect("a crash is always a step");
         }
         Model::within_boundary(&*model.model, &actors).then(|| {
@@ -228,7 +255,8 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
             steps.push((from, PhasedAction::Actors(action.clone()), to));
         });
         self.witnessed(open, |condition| {
-            (steps.iter()).any(|(from, action, to)| condition.is_shown_by_step(self.model, from, action, to))
+            (steps.iter())
+                .any(|(from, action, to)| condition.is_shown_by_step(self.model, from, action, to))
         })
     }
 
@@ -254,7 +282,9 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
     }
 
     fn describe(&self, actor: usize, input: Input) -> String {
-        self.model.model.format_action(&self.actions(actor, input)[0])
+        self.model
+            .model
+            .format_action(&self.actions(actor, input)[0])
     }
 }
 

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `code` | calls the model, and gives ids to its values |
 //! | `prefix`, on `moves` and `bits` | finds every tuple before stabilisation |
-//! | `starts`, on `stable` | searches the runs after stabilisation from each tuple |
+//! | `starts`, on `stable` and `lists` | searches the runs after stabilisation from each tuple |
 //! | `search` | runs both, on one thread |
 //! | `replay` | turns their findings into runs of the model |
 
@@ -24,6 +24,7 @@ use crate::search::synchronous::Mask;
 
 mod bits;
 mod code;
+mod lists;
 mod moves;
 mod prefix;
 mod replay;
@@ -95,18 +96,27 @@ pub struct Settled {
 fn method<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     scopes: &Scopes,
-    Property { name, condition, .. }: &Property<PartialSynchrony<A, C, H>>,
+    Property {
+        name, condition, ..
+    }: &Property<PartialSynchrony<A, C, H>>,
 ) -> Result<Method, Declined> {
     let is_typed = scopes.typed.contains(name);
-    match (model.liveness.iter().position(|it| it.name == *name), condition) {
+    match (
+        model.liveness.iter().position(|it| it.name == *name),
+        condition,
+    ) {
         (Some(own), _) => Ok(Method::Liveness(own)),
         _ if *name == DELIVERIES_END => Ok(Method::Cascades),
-        (_, Condition::Always(_) | Condition::Sometimes(_)) if scopes.ignores_network(name) => Ok(Method::States),
+        (_, Condition::Always(_) | Condition::Sometimes(_)) if scopes.ignores_network(name) => {
+            Ok(Method::States)
+        }
         (_, Condition::EveryStep(_)) if is_typed => Ok(Method::Steps),
         (_, Condition::Always(_) | Condition::Sometimes(_)) => Err(Declined(format!(
             "'{name}' may read the network: see `ModelCheck::always` and `ModelCheck::ignore_network`"
         ))),
-        _ => Err(Declined(format!("'{name}' needs every state with its messages"))),
+        _ => Err(Declined(format!(
+            "'{name}' needs every state with its messages"
+        ))),
     }
 }
 
@@ -116,17 +126,32 @@ fn plan<A: CheckableActor, C, H: History>(
     settings: &Settings<'_>,
 ) -> Result<Plan, Declined> {
     if properties.len().max(model.liveness.len()) > Mask::BITS as usize {
-        return Err(Declined(format!("it takes at most {} properties", Mask::BITS)));
+        return Err(Declined(format!(
+            "it takes at most {} properties",
+            Mask::BITS
+        )));
     }
-    let methods: Vec<Method> = properties.iter().map(|it| method(model, scopes, it)).try_collect()?;
-    let mask = |indexes: &mut dyn Iterator<Item = usize>| indexes.map(|index| 1 << index).sum::<Mask>();
+    let methods: Vec<Method> = properties
+        .iter()
+        .map(|it| method(model, scopes, it))
+        .try_collect()?;
+    let mask =
+        |indexes: &mut dyn Iterator<Item = usize>| indexes.map(|index| 1 << index).sum::<Mask>();
     let of = |wanted| mask(&mut methods.iter().positions(|method| *method == wanted));
-    let selected = || (model.liveness.iter().enumerate()).filter(|it| methods.contains(&Method::Liveness(it.0)));
+    let selected = || {
+        (model.liveness.iter().enumerate()).filter(|it| methods.contains(&Method::Liveness(it.0)))
+    };
     let none = Vec::new();
-    let sets = std::iter::once(&none).chain(selected().flat_map(|(_, it)| &it.down)).unique();
+    let sets = std::iter::once(&none)
+        .chain(selected().flat_map(|(_, it)| &it.down))
+        .unique();
     let downs = sets.map(|set| Down {
         actors: set.iter().copied().map_into().collect(),
-        properties: mask(&mut selected().filter(|(_, it)| it.down.contains(set)).map(|it| it.0)),
+        properties: mask(
+            &mut selected()
+                .filter(|(_, it)| it.down.contains(set))
+                .map(|it| it.0),
+        ),
     });
     let ends_search = properties.iter().map(|it| {
         let is_unexpected = it.expected != it.condition.witness_is_example();
@@ -179,12 +204,21 @@ fn reduce<A: CheckableActor, C, H: History>(
             Finding::Witness(script) => {
                 let run = run_of(script).map(|run| first_witness(model, property, run));
                 match run.map(|run| (validate(model, property, fairness, &run), run)) {
-                    Some((Ok(()), run)) => verdict = Verdict::new(property.clone(), Some(run), true),
+                    Some((Ok(()), run)) => {
+                        verdict = Verdict::new(property.clone(), Some(run), true)
+                    }
                     _ if !model.is_lossy() && property.condition.is_liveness() => {
                         facts.refused.push((property.name, NEEDS_LOSS.to_owned()));
                     }
-                    Some((_, run)) if run.cycle.is_some() => facts.refused.push((property.name, UNFAIR.to_owned())),
-                    _ => return Err(Declined(format!("the run for '{}' cannot be replayed", property.name))),
+                    Some((_, run)) if run.cycle.is_some() => {
+                        facts.refused.push((property.name, UNFAIR.to_owned()))
+                    }
+                    _ => {
+                        return Err(Declined(format!(
+                            "the run for '{}' cannot be replayed",
+                            property.name
+                        )));
+                    }
                 }
             }
         }
@@ -205,7 +239,11 @@ fn reduce<A: CheckableActor, C, H: History>(
 }
 
 /// Ends a run with the first step that violates a property of steps, because a restart is two steps.
-fn first_witness<M: stateright::Model>(model: &M, property: &Property<M>, mut run: Run<M>) -> Run<M> {
+fn first_witness<M: stateright::Model>(
+    model: &M,
+    property: &Property<M>,
+    mut run: Run<M>,
+) -> Run<M> {
     let shows = |(from, action, to)| property.condition.is_shown_by_step(model, from, action, to);
     let first = crate::properties::validate::steps(&run).position(shows);
     run.steps.truncate(first.map_or(usize::MAX, |at| at + 1));
@@ -224,7 +262,12 @@ pub fn explore_tuples<A: CheckableActor, C, H: History>(
     settings: &Settings<'_>,
 ) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
     let reduced = catch_unwind(AssertUnwindSafe(|| reduce(parts, scopes, settings)));
-    reduced.unwrap_or_else(|panic| Err(Declined(format!("the model panicked: {}", panic_message(&*panic)))))
+    reduced.unwrap_or_else(|panic| {
+        Err(Declined(format!(
+            "the model panicked: {}",
+            panic_message(&*panic)
+        )))
+    })
 }
 
 /// [`explore_tuples`] for a model that never stabilises.
@@ -237,24 +280,32 @@ pub fn explore_actor_tuples<A: CheckableActor, C: 'static, H: History + 'static>
     let mut phased = PartialSynchrony::new(Arc::clone(model));
     let lifted = properties.iter().map(|it| phased.lift(it)).collect_vec();
     let phased = Arc::new(phased);
-    let Reduced { exploration: found, facts } = explore_tuples(&phased, (&phased, &lifted, &[]), scopes, settings)?;
+    let Reduced {
+        exploration: found,
+        facts,
+    } = explore_tuples(&phased, (&phased, &lifted, &[]), scopes, settings)?;
     // The `ActorModel` also remembers the last delivery, so it takes the steps again.
     let own_run = |run: Run<PartialSynchrony<A, C, H>>| {
         let mut own = Run::of(run.initial.actors);
         for (action, _) in run.steps {
             if let PhasedAction::Actors(action) = action {
                 let next = stateright::Model::next_state(&**model, own.last(), action.clone());
-                own.steps.push((action, next.expect("the run has been replayed")));
+                own.steps
+                    .push((action, next.expect("the run has been replayed")));
             }
         }
         own
     };
-    let verdicts = found.verdicts.into_iter().zip(properties).map(|(verdict, property)| Verdict {
-        property: property.clone(),
-        answer: verdict.answer,
-        is_vacuous: verdict.is_vacuous,
-        witness: verdict.witness.map(own_run),
-    });
+    let verdicts = found
+        .verdicts
+        .into_iter()
+        .zip(properties)
+        .map(|(verdict, property)| Verdict {
+            property: property.clone(),
+            answer: verdict.answer,
+            is_vacuous: verdict.is_vacuous,
+            witness: verdict.witness.map(own_run),
+        });
     let exploration = Exploration {
         progress: found.progress,
         end: found.end,

@@ -77,7 +77,9 @@ fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
 impl Moves {
     pub fn new(tuple: &[Id], restarts: bool, keeps_all: bool) -> Self {
         let mut rows = Vec::new();
-        locals(tuple).iter().for_each(|local| at::<Row>(&mut rows, *local).is_reached = true);
+        locals(tuple)
+            .iter()
+            .for_each(|local| at::<Row>(&mut rows, *local).is_reached = true);
         Self {
             all: Vec::new(),
             rows,
@@ -100,7 +102,9 @@ impl Moves {
             *self.slots.entry(envelope).or_insert_with(|| {
                 let slot = self.messages.len() as Slot;
                 self.messages.push((envelope, receiver));
-                if let Some(inbox) = self.inboxes.get_mut(receiver) { bits::insert(inbox, slot); }
+                if let Some(inbox) = self.inboxes.get_mut(receiver) {
+                    bits::insert(inbox, slot);
+                }
                 slot
             })
         })
@@ -108,7 +112,9 @@ impl Moves {
 
     /// A measure that mostly grows along a run.
     pub fn progress(&self, tuple: &[Id]) -> u32 {
-        let depths = locals(tuple).iter().map(|local| self.rows[*local as usize].depth);
+        let depths = locals(tuple)
+            .iter()
+            .map(|local| self.rows[*local as usize].depth);
         depths.sum::<u32>() + self.history_depths[&tuple[HISTORY]]
     }
 
@@ -122,7 +128,8 @@ impl Moves {
         for (index, word) in network.iter().enumerate() {
             let inbox = bits::word(&self.inboxes[actor], index);
             let unknown = word & inbox & !bits::word(&self.rows[local].known, index);
-            bits::slots(index, unknown).for_each(|slot| self.learn_delivery(code, tuple, actor, slot));
+            bits::slots(index, unknown)
+                .for_each(|slot| self.learn_delivery(code, tuple, actor, slot));
         }
     }
 
@@ -132,7 +139,9 @@ impl Moves {
         let mut inputs = code.inputs(local);
         inputs.retain(|input| !code.is_held_back(*input));
         inputs.extend(self.restarts.then_some(Input::Restart));
-        let own = inputs.into_iter().filter_map(|input| self.add(code, tuple, actor, input));
+        let own = inputs
+            .into_iter()
+            .filter_map(|input| self.add(code, tuple, actor, input));
         self.rows[local as usize].own = Some(own.collect());
     }
 
@@ -154,14 +163,24 @@ impl Moves {
         }
     }
 
-    fn add(&mut self, code: &mut dyn Code, tuple: &[Id], actor: usize, input: Input) -> Option<MoveId> {
+    fn add(
+        &mut self,
+        code: &mut dyn Code,
+        tuple: &[Id],
+        actor: usize,
+        input: Input,
+    ) -> Option<MoveId> {
         let (from, outcome) = (tuple[LOCALS + actor], code.step(tuple, actor, input)?);
         let depth = self.rows[from as usize].depth + 1;
         let row = at(&mut self.rows, outcome.local);
         if !std::mem::replace(&mut row.is_reached, true) {
             row.depth = depth;
         }
-        let sent = outcome.sent.iter().filter_map(|envelope| self.slot(code, *envelope)).collect();
+        let sent = outcome
+            .sent
+            .iter()
+            .filter_map(|envelope| self.slot(code, *envelope))
+            .collect();
         self.all.push(Move {
             actor,
             input,
@@ -185,7 +204,10 @@ impl Moves {
             *known.get_or_insert_with(|| code.is_recorded(history, envelope, is_received))
         };
         let may_change = matches!(step.input, Input::Deliver(it) if is_recorded(it, true))
-            || step.envelopes.iter().any(|envelope| is_recorded(*envelope, false));
+            || step
+                .envelopes
+                .iter()
+                .any(|envelope| is_recorded(*envelope, false));
         if !may_change {
             return history;
         }
@@ -203,13 +225,21 @@ impl Moves {
     pub fn check_spent(&mut self, code: &mut dyn Code, initial: &[Id]) -> Result<(), Declined> {
         let wrong = |code: &dyn Code, (envelope, actor): (Id, usize), what: &str| {
             let delivery = code.describe(actor, Input::Deliver(envelope));
-            Err(Declined(format!("{delivery} is declared spent, but {what}")))
+            Err(Declined(format!(
+                "{delivery} is declared spent, but {what}"
+            )))
         };
         // Each round may add messages to the rows of successors, but no moves unless it fails.
         let mut is_complete = false;
         while !std::mem::replace(&mut is_complete, true) {
             for id in 0..self.all.len() {
-                let Move { actor, from, to, is_within_bound, .. } = self.all[id];
+                let Move {
+                    actor,
+                    from,
+                    to,
+                    is_within_bound,
+                    ..
+                } = self.all[id];
                 let mut missing = self.rows[from as usize].spent.clone();
                 bits::remove_all(&mut missing, &self.rows[to as usize].spent);
                 for slot in bits::members(&missing).filter(|_| is_within_bound) {
@@ -217,7 +247,11 @@ impl Moves {
                     tuple[LOCALS + actor] = to;
                     if !code.is_spent(to, self.messages[slot as usize].0) {
                         let step = code.describe(actor, self.all[id].input);
-                        return wrong(code, self.messages[slot as usize], &format!("not after {step}"));
+                        return wrong(
+                            code,
+                            self.messages[slot as usize],
+                            &format!("not after {step}"),
+                        );
                     }
                     self.learn_delivery(code, &tuple, actor, slot);
                     is_complete = false;
@@ -225,8 +259,13 @@ impl Moves {
             }
         }
         for row in &self.rows {
-            if let Some(slot) = bits::members(&row.spent).find(|it| bits::contains(&row.taken, *it)) {
-                return wrong(code, self.messages[slot as usize], "its receiver reacts to it");
+            if let Some(slot) = bits::members(&row.spent).find(|it| bits::contains(&row.taken, *it))
+            {
+                return wrong(
+                    code,
+                    self.messages[slot as usize],
+                    "its receiver reacts to it",
+                );
             }
         }
         Ok(())
@@ -245,14 +284,24 @@ impl Moves {
         let is_choice = |input: &Input| matches!(input, Input::Choose(_));
         let mut choices: HashMap<Id, Vec<Input>> = HashMap::default();
         let mut reactions = Vec::new();
-        for step in self.all.iter().filter(|it| matches!(it.input, Input::Deliver(_) | Input::Choose(_))) {
+        for step in self
+            .all
+            .iter()
+            .filter(|it| matches!(it.input, Input::Deliver(_) | Input::Choose(_)))
+        {
             let [before, mut after] = [step.from, step.to].map(|local| {
-                let listed = || code.inputs(local).into_iter().filter(is_choice).collect_vec();
+                let listed = || {
+                    code.inputs(local)
+                        .into_iter()
+                        .filter(is_choice)
+                        .collect_vec()
+                };
                 choices.entry(local).or_insert_with(listed).clone()
             });
             after.retain(|choice| is_choice(&step.input) || !before.contains(choice));
             let messages = step.sent.iter().map(|slot| self.messages[*slot as usize]);
-            let messages = messages.map(|(envelope, receiver)| (receiver, Input::Deliver(envelope)));
+            let messages =
+                messages.map(|(envelope, receiver)| (receiver, Input::Deliver(envelope)));
             let sent = messages.chain(after.into_iter().map(|choice| (step.actor, choice)));
             reactions.push(Reaction {
                 states: [step.from as usize, step.to as usize],

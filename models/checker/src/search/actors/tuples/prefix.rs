@@ -92,13 +92,22 @@ impl Prefix {
         }
     }
 
-    pub fn begin(&mut self, code: &mut dyn Code, observer: &mut dyn Observer) -> Result<(), Declined> {
+    pub fn begin(
+        &mut self,
+        code: &mut dyn Code,
+        observer: &mut dyn Observer,
+    ) -> Result<(), Declined> {
         let (tuple, mut network) = self.initial.clone();
         self.reach(code, observer, (&tuple, &mut network), NO_PARENT, None)
     }
 
     /// Finds the successors of a maximal state.
-    pub fn expand(&mut self, code: &mut dyn Code, observer: &mut dyn Observer, number: Number) -> Result<(), Declined> {
+    pub fn expand(
+        &mut self,
+        code: &mut dyn Code,
+        observer: &mut dyn Observer,
+        number: Number,
+    ) -> Result<(), Declined> {
         let (tuple, network) = self.kept.state(number);
         let (tuple, network) = (Tuple::from_slice(tuple), network.to_vec());
         if self.outline.is_declared {
@@ -109,7 +118,8 @@ impl Prefix {
             let row = &self.moves.rows[local as usize];
             enabled.clear();
             for (index, (word, taken)) in network.iter().zip(&row.taken).enumerate() {
-                enabled.extend(bits::slots(index, word & taken).map(|it| row.deliveries[it as usize]));
+                enabled
+                    .extend(bits::slots(index, word & taken).map(|it| row.deliveries[it as usize]));
             }
             enabled.extend(row.own.iter().flatten());
             for &id in &enabled {
@@ -120,7 +130,7 @@ impl Prefix {
                 }
                 next[LOCALS + actor] = step.to;
                 next[HISTORY] = self.moves.history(code, &tuple, id);
-                if next == tuple {
+                if (next[LOCALS + actor], next[HISTORY]) == (local, tuple[HISTORY]) {
                     continue;
                 }
                 next_network.clone_from(&network);
@@ -139,7 +149,10 @@ impl Prefix {
     }
 
     fn note_disabled(&mut self, id: MoveId) {
-        if matches!(self.moves.all[id as usize].input, Input::Deliver(_) | Input::Choose(_)) {
+        if matches!(
+            self.moves.all[id as usize].input,
+            Input::Deliver(_) | Input::Choose(_)
+        ) {
             self.disabled.get_or_insert(id);
         }
     }
@@ -163,7 +176,10 @@ impl Prefix {
         self.generated += 1;
         self.forget_spent(tuple, network);
         let key = key(tuple);
-        if self.kept.subsumes(key, (bits::summary(network), network), &mut BitSets) {
+        if self
+            .kept
+            .subsumes(key, (bits::summary(network), network), &mut BitSets)
+        {
             return Ok(());
         }
         let is_new = !self.kept.has(key);
@@ -175,7 +191,10 @@ impl Prefix {
             return Ok(());
         };
         self.close(code, tuple, network, &mut |_| ());
-        let (progress, messages) = (self.moves.progress(tuple), network.iter().map(|it| it.count_ones()).sum());
+        let (progress, messages) = (
+            self.moves.progress(tuple),
+            network.iter().map(|it| it.count_ones()).sum(),
+        );
         let candidate = Candidate {
             parent,
             tuple: tuple.into(),
@@ -204,8 +223,14 @@ impl Prefix {
 
     /// Takes every step that only adds messages, and shows each to `taken`. Afterwards, the rows of
     /// the tuple are complete for the network.
-    pub fn close(&mut self, code: &mut dyn Code, tuple: &[Id], network: &mut Vec<u32>, taken: &mut dyn FnMut(MoveId)) {
-        let (mut tried, mut answers) = (Vec::new(), SmallVec::<[MoveId; 32]>::new());
+    pub fn close(
+        &mut self,
+        code: &mut dyn Code,
+        tuple: &[Id],
+        network: &mut Vec<u32>,
+        taken: &mut dyn FnMut(MoveId),
+    ) {
+        let (mut tried, mut answers) = (Tuple::new(), SmallVec::<[MoveId; 32]>::new());
         for is_first in std::iter::once(true).chain(std::iter::repeat(false)) {
             for (actor, &local) in locals(tuple).iter().enumerate() {
                 self.moves.learn(code, tuple, actor, network);
@@ -215,12 +240,18 @@ impl Prefix {
                     answers.extend(untried.map(|slot| row.deliveries[slot as usize]));
                 }
                 let own = row.own.iter().flatten().filter(|_| is_first);
-                answers.extend(own.copied().filter(|id| self.moves.all[*id as usize].to == local));
+                answers.extend(
+                    own.copied()
+                        .filter(|id| self.moves.all[*id as usize].to == local),
+                );
             }
-            tried.clone_from(network);
+            tried = Tuple::from_slice(network);
             let mut has_grown = false;
             for id in answers.drain(..) {
-                let is_known = self.moves.all[id as usize].sent.iter().all(|it| bits::contains(network, *it));
+                let is_known = self.moves.all[id as usize]
+                    .sent
+                    .iter()
+                    .all(|it| bits::contains(network, *it));
                 if !is_known && self.moves.history(code, tuple, id) == tuple[HISTORY] {
                     has_grown |= self.send(network, id);
                     taken(id);
@@ -239,7 +270,13 @@ impl Prefix {
     }
 
     /// The properties of which a new tuple is a witness; `None` outside the boundary.
-    fn judge(&mut self, code: &mut dyn Code, tuple: &[Id], network: &[u32], key: Key) -> Result<Option<Mask>, Declined> {
+    fn judge(
+        &mut self,
+        code: &mut dyn Code,
+        tuple: &[Id],
+        network: &[u32],
+        key: Key,
+    ) -> Result<Option<Mask>, Declined> {
         if self.outside.contains(&key) {
             return Ok(None);
         }
@@ -247,7 +284,9 @@ impl Prefix {
         if shown.is_none() {
             // To ignore a boundary only adds states, so one that excludes nothing needs no declaration.
             if !self.outline.is_declared {
-                return Err(Declined::new("`within_boundary` may read the network: see `ModelCheck::ignore_network`"));
+                return Err(Declined::new(
+                    "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
+                ));
             }
             self.check_declaration(code, tuple, network)?;
             self.outside.insert(key);
@@ -268,18 +307,29 @@ impl Prefix {
     }
 
     /// Compares opaque code on an empty network with that on a full one, and with actors down.
-    fn check_declaration(&self, code: &mut dyn Code, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
+    fn check_declaration(
+        &self,
+        code: &mut dyn Code,
+        tuple: &[Id],
+        network: &[u32],
+    ) -> Result<(), Declined> {
         let open = self.outline.of_states & !self.witnessed;
-        let envelopes = bits::members(network).map(|it| self.moves.messages[it as usize].0).collect_vec();
+        let envelopes = bits::members(network)
+            .map(|it| self.moves.messages[it as usize].0)
+            .collect_vec();
         let alone = code.judge((tuple, &[]), &[], open);
         if code.judge((tuple, &envelopes), &[], open) != alone {
-            return Err(Declined::new("a property or the boundary reads the network, despite `ignore_network`"));
+            return Err(Declined::new(
+                "a property or the boundary reads the network, despite `ignore_network`",
+            ));
         }
         let mut downs = (1..=self.outline.crashes_max.min(locals(tuple).len()))
             .flat_map(|size| (0..locals(tuple).len()).combinations(size));
         match downs.all(|down| code.judge((tuple, &[]), &down, open) == alone) {
             true => Ok(()),
-            false => Err(Declined::new("a property or the boundary depends on which actors are down")),
+            false => Err(Declined::new(
+                "a property or the boundary depends on which actors are down",
+            )),
         }
     }
 }

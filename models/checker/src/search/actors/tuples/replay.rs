@@ -30,7 +30,8 @@ pub struct Script {
 impl Prefix {
     /// The steps to a state, including those that only add messages.
     fn way_to(&mut self, code: &mut dyn Code, number: Number) -> (Vec<Event>, Tuple) {
-        let parent = |number: &Number| Some(self.kept.parent(*number)).filter(|it| *it != NO_PARENT);
+        let parent =
+            |number: &Number| Some(self.kept.parent(*number)).filter(|it| *it != NO_PARENT);
         let numbers: Vec<Number> = std::iter::successors(Some(number), parent).collect();
         let ((mut tuple, mut network), mut way) = (self.initial.clone(), Vec::new());
         for number in numbers.into_iter().rev() {
@@ -48,7 +49,12 @@ impl Prefix {
         (step.actor, step.input)
     }
 
-    fn take(&mut self, code: &mut dyn Code, (tuple, network): (&mut Tuple, &mut Vec<u32>), id: MoveId) {
+    fn take(
+        &mut self,
+        code: &mut dyn Code,
+        (tuple, network): (&mut Tuple, &mut Vec<u32>),
+        id: MoveId,
+    ) {
         tuple[HISTORY] = self.moves.history(code, tuple, id);
         let step = &self.moves.all[id as usize];
         tuple[LOCALS + step.actor] = step.to;
@@ -56,7 +62,11 @@ impl Prefix {
     }
 
     /// Takes those of the events that are enabled, and returns them with the last state.
-    fn play(&mut self, code: &mut dyn Code, events: &[Event]) -> Option<(Vec<Event>, Tuple, Vec<u32>)> {
+    fn play(
+        &mut self,
+        code: &mut dyn Code,
+        events: &[Event],
+    ) -> Option<(Vec<Event>, Tuple, Vec<u32>)> {
         let ((mut tuple, mut network), mut taken) = (self.initial.clone(), Vec::new());
         for &event in events {
             if let Some(id) = self.enabled(code, (&tuple, &network), event) {
@@ -68,11 +78,18 @@ impl Prefix {
         Some((taken, tuple, network))
     }
 
-    fn enabled(&mut self, code: &mut dyn Code, (tuple, network): (&[Id], &[u32]), event: Event) -> Option<MoveId> {
+    fn enabled(
+        &mut self,
+        code: &mut dyn Code,
+        (tuple, network): (&[Id], &[u32]),
+        event: Event,
+    ) -> Option<MoveId> {
         self.moves.learn(code, tuple, event.0, network);
         let row = &self.moves.rows[locals(tuple)[event.0] as usize];
         let slots = bits::members(network).filter(|slot| bits::contains(&row.taken, *slot));
-        let mut moves = slots.map(|it| row.deliveries[it as usize]).chain(row.own.iter().flatten().copied());
+        let mut moves = slots
+            .map(|it| row.deliveries[it as usize])
+            .chain(row.own.iter().flatten().copied());
         moves.find(|id| self.event(*id) == event && self.moves.all[*id as usize].is_within_bound)
     }
 
@@ -93,7 +110,8 @@ impl Prefix {
                 let fewer: Vec<Event> = fewer.map(|(_, event)| *event).collect();
                 if let Some((taken, tuple, network)) = self.play(code, &fewer)
                     && is_wanted(code, &tuple, &target)
-                    && last.is_none_or(|last| self.enabled(code, (&tuple, &network), last).is_some())
+                    && last
+                        .is_none_or(|last| self.enabled(code, (&tuple, &network), last).is_some())
                 {
                     events = taken;
                 }
@@ -114,7 +132,9 @@ fn take<A: CheckableActor, C, H: History>(
 ) -> Option<()> {
     let mut offered = Vec::new();
     model.actions(run.last(), &mut offered);
-    let next = offered.contains(&action).then(|| model.next_state(run.last(), action.clone()))??;
+    let next = offered
+        .contains(&action)
+        .then(|| model.next_state(run.last(), action.clone()))??;
     run.steps.push((action, next));
     Some(())
 }
@@ -127,17 +147,31 @@ fn stabilise<A: CheckableActor, C, H: History>(
     down: &[usize],
 ) -> Option<()> {
     for actor in down {
-        take(model, run, PhasedAction::Actors(ActorModelAction::Crash((*actor).into())))?;
+        take(
+            model,
+            run,
+            PhasedAction::Actors(ActorModelAction::Crash((*actor).into())),
+        )?;
     }
     let stabilise = PhasedAction::Stabilise {
         down: down.iter().map(|actor| (*actor).into()).collect(),
         loses_messages: model.is_lossy() && run.last().actors.network.len() > 0,
     };
     take(model, run, stabilise)?;
-    let mut left: Vec<_> = run.last().actors.network.iter_deliverable().map(|it| it.to_cloned_msg()).collect();
+    let mut left: Vec<_> = run
+        .last()
+        .actors
+        .network
+        .iter_deliverable()
+        .map(|it| it.to_cloned_msg())
+        .collect();
     left.sort();
     left.into_iter().try_for_each(|Envelope { src, dst, msg }| {
-        take(model, run, PhasedAction::Actors(ActorModelAction::Deliver { src, dst, msg }))
+        take(
+            model,
+            run,
+            PhasedAction::Actors(ActorModelAction::Deliver { src, dst, msg }),
+        )
     })
 }
 
@@ -148,7 +182,9 @@ pub fn run_of<A: CheckableActor, C, H: History>(
     script: &Script,
 ) -> Option<Run<Phased<A, C, H>>> {
     let follow = |run: &mut Run<_>, events: &[Event]| {
-        let mut actions = events.iter().flat_map(|(actor, input)| code.actions(*actor, *input));
+        let mut actions = events
+            .iter()
+            .flat_map(|(actor, input)| code.actions(*actor, *input));
         actions.try_for_each(|action| take(model, run, PhasedAction::Actors(action)))
     };
     let mut run = Run::of(model.init_states().pop()?);

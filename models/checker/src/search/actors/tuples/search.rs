@@ -69,17 +69,31 @@ fn progress(prefix: &Prefix) -> Progress {
     }
 }
 
-pub fn search(code: &mut dyn Code, plan: Plan, settings: &Settings<'_>) -> Result<Searched, Declined> {
+pub fn search(
+    code: &mut dyn Code,
+    plan: Plan,
+    settings: &Settings<'_>,
+) -> Result<Searched, Declined> {
     let (limits, mut reports) = (Monitor::start(settings), Monitor::start(settings));
     let mut prefix = Prefix::new(code, plan.outline);
-    let mut starts = Starts::new(&limits, &prefix.initial.0, plan.downs, plan.liveness.0, plan.liveness.1);
+    let mut starts = Starts::new(
+        &limits,
+        &prefix.initial.0,
+        plan.downs,
+        plan.liveness.0,
+        plan.liveness.1,
+    );
     prefix.begin(code, &mut starts)?;
     let end = loop {
         reports.report(&mut progress(&prefix));
         let found = (plan.properties.iter().enumerate())
             .map(|(index, it)| (it, has_witness(&prefix, &starts, index, it.0)));
-        let is_decided = found.clone().all(|(it, found)| found || it.0 == Method::Cascades);
-        if found.clone().any(|(it, found)| found && it.1) || settings.stops_when_decided && is_decided {
+        let is_decided = found
+            .clone()
+            .all(|(it, found)| found || it.0 == Method::Cascades);
+        if found.clone().any(|(it, found)| found && it.1)
+            || settings.stops_when_decided && is_decided
+        {
             break End::Found;
         }
         let batch = prefix.queue.batch(&prefix.kept);
@@ -143,16 +157,30 @@ fn of_liveness(
     let found = &starts.search.found;
     let (violation, timeouts, is_dropped) = match method {
         Method::Liveness(own) => {
-            let (finding, is_dropped) = (&found.properties[own], starts.stable.dropped >> own & 1 == 1);
-            (starts.origins[own].zip(finding.violation.clone()), finding.timeouts, is_dropped)
+            let (finding, is_dropped) = (
+                &found.properties[own],
+                starts.stable.dropped >> own & 1 == 1,
+            );
+            (
+                starts.origins[own].zip(finding.violation.clone()),
+                finding.timeouts,
+                is_dropped,
+            )
         }
-        _ => (starts.cascade_origin.zip(found.cascade.clone()), None, false),
+        _ => (
+            starts.cascade_origin.zip(found.cascade.clone()),
+            None,
+            false,
+        ),
     };
     match (violation, starts.stopped.clone(), refusal) {
-        (Some((origin, trace)), ..) => Finding::Witness(starts.script(code, prefix, origin, &trace)),
-        (_, Some((Stop::Grows, trace, origin)), _) => {
-            Finding::Refused(GROWS.to_owned(), Some(starts.script(code, prefix, origin, &trace)))
+        (Some((origin, trace)), ..) => {
+            Finding::Witness(starts.script(code, prefix, origin, &trace))
         }
+        (_, Some((Stop::Grows, trace, origin)), _) => Finding::Refused(
+            GROWS.to_owned(),
+            Some(starts.script(code, prefix, origin, &trace)),
+        ),
         (.., Some(why)) => Finding::Refused(why.clone(), None),
         _ if is_dropped => Finding::Refused(DROPS_OBLIGATION.to_owned(), None),
         _ => Finding::Absent(timeouts),

@@ -1,15 +1,13 @@
 //! The actors after stabilisation, on ids. It has the steps of
 //! [`PartialSynchrony`](crate::PartialSynchrony), without the history.
 
-use std::hash::BuildHasher;
 use std::rc::Rc;
 
 use foldhash::HashMap;
-use foldhash::fast::FixedState;
-use hashbrown::HashTable;
 use smallvec::SmallVec;
 
 use super::code::{Code, Goals, Input};
+use super::lists::Lists;
 use crate::search::actors::network::{LOCALS, NONE};
 use crate::search::actors::table::Id;
 use crate::search::monitor::Monitor;
@@ -21,38 +19,6 @@ const IN_FLIGHT_MAX: usize = 256;
 const CHECK_EVERY: Node = 1 << 12;
 
 type Words = SmallVec<[Id; 24]>;
-
-/// Distinct lists of ids, numbered from 0.
-#[derive(Default)]
-struct Lists {
-    words: Vec<Id>,
-    ends: Vec<usize>,
-    numbers: HashTable<u32>,
-}
-
-impl Lists {
-    fn slice<'a>(words: &'a [Id], ends: &[usize], number: u32) -> &'a [Id] {
-        let start = number.checked_sub(1).map_or(0, |before| ends[before as usize]);
-        &words[start..ends[number as usize]]
-    }
-
-    fn get(&self, number: u32) -> &[Id] {
-        Self::slice(&self.words, &self.ends, number)
-    }
-
-    fn intern(&mut self, list: &[Id]) -> u32 {
-        let hash = |list: &[Id]| FixedState::default().hash_one(list);
-        let get = |number: &u32| Self::slice(&self.words, &self.ends, *number);
-        let entry = (self.numbers).entry(hash(list), |it| get(it) == list, |it| hash(get(it)));
-        let next = u32::try_from(self.ends.len()).expect("the memory limit comes first");
-        let number = *entry.or_insert(next).get();
-        if number == next {
-            self.words.extend_from_slice(list);
-            self.ends.push(self.words.len());
-        }
-        number
-    }
-}
 
 /// A set of actors that stay down.
 pub struct Down {
@@ -106,12 +72,19 @@ impl Stable {
     fn intern_configuration(&mut self, code: &mut dyn Code, words: &[Id]) -> u32 {
         let number = self.configurations.intern(words);
         if number as usize == self.goals.len() {
-            let (mut goals, properties) = (code.goals(&words[1..]), self.downs[words[0] as usize].properties);
+            let (mut goals, properties) = (
+                code.goals(&words[1..]),
+                self.downs[words[0] as usize].properties,
+            );
             (goals.pending, goals.idle) = (goals.pending & properties, goals.idle & properties);
             self.goals.push(goals);
-            let has_choices = words[1..].iter().filter(|local| **local != NONE).any(|local| {
-                (self.inputs(code, *local).iter()).any(|input| matches!(input, Input::Choose(_)))
-            });
+            let has_choices = words[1..]
+                .iter()
+                .filter(|local| **local != NONE)
+                .any(|local| {
+                    (self.inputs(code, *local).iter())
+                        .any(|input| matches!(input, Input::Choose(_)))
+                });
             self.has_choices.push(has_choices);
         }
         number
@@ -120,7 +93,10 @@ impl Stable {
     pub fn configuration(&mut self, code: &mut dyn Code, down: usize, locals: &[Id]) -> u32 {
         let mut words = Words::from_slice(&[down as Id]);
         words.extend_from_slice(locals);
-        self.downs[down].actors.iter().for_each(|actor| words[1 + actor] = NONE);
+        self.downs[down]
+            .actors
+            .iter()
+            .for_each(|actor| words[1 + actor] = NONE);
         self.intern_configuration(code, &words)
     }
 
@@ -135,7 +111,13 @@ impl Stable {
         self.states.intern(&[configuration, fired])
     }
 
-    fn step(&mut self, code: &mut dyn Code, local: Id, actor: usize, input: Input) -> Option<Stepped> {
+    fn step(
+        &mut self,
+        code: &mut dyn Code,
+        local: Id,
+        actor: usize,
+        input: Input,
+    ) -> Option<Stepped> {
         let compute = || {
             let mut tuple = self.initial.clone();
             tuple[LOCALS + actor] = local;
@@ -143,22 +125,38 @@ impl Stable {
             let sent = outcome.sent.into_iter().map(|it| (it, code.receiver(it)));
             Some(Rc::new((outcome.local, sent.collect())))
         };
-        self.steps.entry((local, input)).or_insert_with(compute).clone()
+        self.steps
+            .entry((local, input))
+            .or_insert_with(compute)
+            .clone()
     }
 
     /// The inputs that are enabled in a state, each with its actor.
-    fn enabled(&mut self, code: &mut dyn Code, state: &[Id], locals: &[Id]) -> SmallVec<[(usize, Input); 16]> {
+    fn enabled(
+        &mut self,
+        code: &mut dyn Code,
+        state: &[Id],
+        locals: &[Id],
+    ) -> SmallVec<[(usize, Input); 16]> {
         let is_quiescent = state.len() == 2 && !self.has_choices[state[0] as usize];
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);
-        let mut enabled: SmallVec<_> = envelopes.map(|it| (code.receiver(it), Input::Deliver(it))).collect();
+        let mut enabled: SmallVec<_> = envelopes
+            .map(|it| (code.receiver(it), Input::Deliver(it)))
+            .collect();
         if !is_quiescent && !self.has_choices[state[0] as usize] {
             return enabled;
         }
-        for (actor, &local) in locals.iter().enumerate().filter(|(_, local)| **local != NONE) {
+        for (actor, &local) in locals
+            .iter()
+            .enumerate()
+            .filter(|(_, local)| **local != NONE)
+        {
             for &input in self.inputs(code, local).iter() {
                 let is_enabled = match input {
                     Input::Timeout(id) => {
-                        is_quiescent && code.is_due(locals, id) && self.step(code, local, actor, input).is_some()
+                        is_quiescent
+                            && code.is_due(locals, id)
+                            && self.step(code, local, actor, input).is_some()
                     }
                     _ => true,
                 };
@@ -174,13 +172,20 @@ impl Stable {
     }
 
     /// Shows each step from a state, with its target.
-    pub fn successors(&mut self, code: &mut dyn Code, state: Node, mut visit: impl FnMut((usize, Input), Node)) {
+    pub fn successors(
+        &mut self,
+        code: &mut dyn Code,
+        state: Node,
+        mut visit: impl FnMut((usize, Input), Node),
+    ) {
         let state = Words::from_slice(self.states.get(state));
         let mut words = Words::from_slice(self.configurations.get(state[0]));
         for (actor, input) in self.enabled(code, &state, &words[1..]) {
             let (mut next, local) = (Words::from_slice(&state), words[1 + actor]);
             match input {
-                Input::Deliver(envelope) => _ = next.remove(2 + state[2..].partition_point(|it| *it < envelope)),
+                Input::Deliver(envelope) => {
+                    _ = next.remove(2 + state[2..].partition_point(|it| *it < envelope))
+                }
                 Input::Timeout(id) => {
                     let mut fired = Words::from_slice(self.rounds.get(state[1]));
                     match fired.binary_search(&id) {
@@ -192,7 +197,8 @@ impl Stable {
                 Input::Choose(_) | Input::Restart => {}
             }
             if let Some((stepped, sent)) = self.step(code, local, actor, input).as_deref() {
-                let is_up = |receiver: usize| words[1..].get(receiver).is_some_and(|it| *it != NONE);
+                let is_up =
+                    |receiver: usize| words[1..].get(receiver).is_some_and(|it| *it != NONE);
                 next.extend(sent.iter().filter(|it| is_up(it.1)).map(|it| it.0));
                 next[2..].sort_unstable();
                 if *stepped != local {
@@ -219,7 +225,9 @@ impl Synchronous for Stepping<'_, '_> {
         if self.stable.states.get(state).len() > IN_FLIGHT_MAX {
             return Err(Stop::Grows);
         }
-        if state.is_multiple_of(CHECK_EVERY) && self.monitor.limit(0, 0).is_some() {
+        if self.stable.states.is_full()
+            || state.is_multiple_of(CHECK_EVERY) && self.monitor.limit(0, 0).is_some()
+        {
             return Err(Stop::Limit);
         }
         self.stable.successors(self.code, state, |(_, input), to| {

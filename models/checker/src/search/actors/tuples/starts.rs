@@ -32,7 +32,13 @@ pub struct Starts<'a, 'b> {
 }
 
 impl<'a, 'b> Starts<'a, 'b> {
-    pub fn new(monitor: &'a Monitor<'b>, initial: &[Id], downs: Vec<Down>, count: usize, leads_to: Mask) -> Self {
+    pub fn new(
+        monitor: &'a Monitor<'b>,
+        initial: &[Id],
+        downs: Vec<Down>,
+        count: usize,
+        leads_to: Mask,
+    ) -> Self {
         Self {
             monitor,
             open: downs[0].properties,
@@ -50,27 +56,42 @@ impl<'a, 'b> Starts<'a, 'b> {
     pub fn failed_condition(&self, code: &mut dyn Code, prefix: &Prefix) -> Option<String> {
         if let Some((actor, input)) = prefix.disabled.map(|id| prefix.event(id)) {
             let step = code.describe(actor, input);
-            return Some(format!("A bound disables {step}. Bounds may disable only timeouts and restarts."));
+            return Some(format!(
+                "A bound disables {step}. Bounds may disable only timeouts and restarts."
+            ));
         }
         let (reactions, inputs) = prefix.moves.reactions(code);
         let mut cascades = Cascades::new(prefix.moves.rows.len(), &reactions);
         let mut tuples = self.tuples.chunks(locals(&prefix.initial.0).len().max(1));
         let (actor, input) = inputs[tuples.find_map(|tuple| cascades.endless(tuple))?];
         let step = code.describe(actor, input);
-        Some(format!("Deliveries may never end, because {step} can cause itself."))
+        Some(format!(
+            "Deliveries may never end, because {step} can cause itself."
+        ))
     }
 
-    pub fn script(&mut self, code: &mut dyn Code, prefix: &mut Prefix, (number, down): Origin, trace: &Trace) -> Script {
+    pub fn script(
+        &mut self,
+        code: &mut dyn Code,
+        prefix: &mut Prefix,
+        (number, down): Origin,
+        trace: &Trace,
+    ) -> Script {
         let down = self.stable.downs[down].actors.clone();
         let has_same_start = |_: &mut dyn Code, tuple: &[Id], target: &[Id]| {
             let mut pairs = locals(tuple).iter().zip(locals(target)).enumerate();
             pairs.all(|(actor, (own, other))| own == other || down.contains(&actor))
         };
         let prefix = prefix.shortened(code, (number, None), &has_same_start);
-        let steps = trace.states.windows(2).take(trace.cycle.map_or(SHOWN_STEPS, |_| usize::MAX));
+        let steps = trace
+            .states
+            .windows(2)
+            .take(trace.cycle.map_or(SHOWN_STEPS, |_| usize::MAX));
         let events = steps.map(|step| {
             let mut found = None;
-            self.stable.successors(code, step[0], |event, to| found = found.or((to == step[1]).then_some(event)));
+            self.stable.successors(code, step[0], |event, to| {
+                found = found.or((to == step[1]).then_some(event))
+            });
             found.expect("the search has taken this step")
         });
         Script {
@@ -84,7 +105,8 @@ impl<'a, 'b> Starts<'a, 'b> {
 impl Observer for Starts<'_, '_> {
     fn step(&mut self, code: &mut dyn Code, from: &[Id], to: &[Id]) {
         if self.leads_to & self.open != 0 {
-            let [from, to] = [from, to].map(|tuple| self.stable.configuration(code, 0, locals(tuple)));
+            let [from, to] =
+                [from, to].map(|tuple| self.stable.configuration(code, 0, locals(tuple)));
             self.stable.note_step(from, to);
         }
     }
@@ -97,11 +119,19 @@ impl Observer for Starts<'_, '_> {
             if down == 0 {
                 self.tuples.extend_from_slice(locals(tuple));
             }
-            let [all, up] = [0, down].map(|down| self.stable.configuration(code, down, locals(tuple)));
+            let [all, up] =
+                [0, down].map(|down| self.stable.configuration(code, down, locals(tuple)));
             self.stable.note_step(all, up);
             let start = self.stable.start(up);
             let (stable, monitor, origin) = (&mut self.stable, self.monitor, (number, down));
-            let visited = self.search.visit(start, &mut Stepping { stable, code, monitor });
+            let visited = self.search.visit(
+                start,
+                &mut Stepping {
+                    stable,
+                    code,
+                    monitor,
+                },
+            );
             self.stopped = visited.err().map(|(stop, trace)| (stop, trace, origin));
             let found = &self.search.found;
             for (index, finding) in found.properties.iter().enumerate() {
@@ -110,7 +140,9 @@ impl Observer for Starts<'_, '_> {
                     self.open &= !(1 << index);
                 }
             }
-            self.cascade_origin = self.cascade_origin.or(found.cascade.as_ref().map(|_| origin));
+            self.cascade_origin = self
+                .cascade_origin
+                .or(found.cascade.as_ref().map(|_| origin));
         }
     }
 }

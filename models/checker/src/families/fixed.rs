@@ -1,0 +1,78 @@
+//! An instance that has a model of its own, which no parameter of its family changes.
+
+use std::fmt::{self, Debug};
+
+use clap::ArgMatches;
+
+use super::assumptions::FlagList;
+use super::check::AnyModel;
+use super::entry::Entry;
+use crate::reports::listed::{InstanceSummary, UsageError};
+use crate::reports::opened::{About, Opened};
+use crate::reports::report::{CheckReport, Engine};
+use crate::search::Settings;
+
+/// This type is public for `quorate-models`, and may change in any release.
+pub struct FixedInstance {
+    /// Its name, its summary and the parameters that reports show.
+    pub listed: InstanceSummary,
+    /// Builds its model.
+    pub model: Box<dyn Fn() -> Box<dyn AnyModel>>,
+    /// The command that has its other sizes and its mutants.
+    pub command: String,
+}
+
+impl FixedInstance {
+    /// The fixed instance of an entry, if it has this name.
+    pub(super) fn chosen(
+        entry: &dyn Entry,
+        name: &str,
+        flags: &ArgMatches,
+    ) -> Result<Option<Self>, UsageError> {
+        match entry
+            .fixed_instance()
+            .filter(|it| it.listed.instance == name)
+        {
+            Some(fixed) if !FlagList::given(entry, flags).0.is_empty() => {
+                Err(fixed.refusal("parameters"))
+            }
+            fixed => Ok(fixed),
+        }
+    }
+
+    fn refusal(&self, what: &str) -> UsageError {
+        let (name, command) = (self.listed.instance, &self.command);
+        UsageError(format!(
+            "the instance '{name}' has its own {what}: see `{command} --help`"
+        ))
+    }
+
+    pub(super) fn check(self, engine: Engine, settings: &Settings<'_>) -> CheckReport {
+        let named = (
+            self.listed.model,
+            self.listed.instance.to_owned(),
+            self.listed.parameters,
+        );
+        (self.model)().check_with(named, engine, settings)
+    }
+
+    pub(super) fn open(self, is_mutant: bool) -> Result<Opened, UsageError> {
+        if is_mutant {
+            return Err(self.refusal("mutants"));
+        }
+        let about = About {
+            model: self.listed.model,
+            instance: self.listed.instance.to_owned(),
+            summary: self.listed.summary,
+            mutant: None,
+        };
+        let exhibit = (self.model)().exhibit(None);
+        Ok(Opened { about, exhibit })
+    }
+}
+
+impl Debug for FixedInstance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("FixedInstance").field(&self.listed).finish()
+    }
+}

@@ -1,0 +1,110 @@
+//! The commands of `cargo actors`.
+
+use std::io::{BufRead, BufReader, Lines};
+use std::path::Path;
+use std::process::{Child, ChildStdout, Stdio};
+
+use serde_json::Value;
+
+mod check;
+#[allow(dead_code, reason = "other suites use the rest")]
+#[path = "../commands/examples.rs"]
+mod examples;
+mod explore;
+mod spawn;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-actors");
+const SCRATCH: &str = env!("CARGO_TARGET_TMPDIR");
+
+fn command(arguments: &str) -> std::process::Command {
+    let mut command = examples::in_directory(PROGRAM, arguments, Path::new(SCRATCH));
+    command.env("TMPDIR", SCRATCH).env("COLUMNS", "80");
+    command
+}
+
+/// The exit status, and the standard output followed by the standard error.
+fn run(arguments: &str) -> (i32, String) {
+    let output = command(arguments).output().unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    (output.status.code().expect("it exits"), text)
+}
+
+/// The exit status and the report of a check.
+fn report(arguments: &str) -> (i32, Value) {
+    let (status, text) = run(&format!("check {arguments} --format json"));
+    let report = serde_json::from_str(text.lines().next().unwrap_or_default());
+    (status, report.unwrap_or_else(|_| panic!("{text}")))
+}
+
+/// A server that is killed when it is dropped.
+struct Running(Child, Lines<BufReader<ChildStdout>>);
+
+impl Running {
+    fn start(arguments: &str) -> Self {
+        let mut command = command(arguments);
+        let mut child = command
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn()
+            .unwrap();
+        let lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        Self(child, lines)
+    }
+
+    fn line(&mut self) -> String {
+        self.1.next().expect("it keeps running").unwrap()
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // It may have exited.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+#[test]
+fn the_documented_commands_work() {
+    let mut count = 0;
+    for example in examples::pages().iter().flat_map(|(_, examples)| examples) {
+        let Some(arguments) = example.arguments_of(&["cargo actors"]) else {
+            continue;
+        };
+        count += 1;
+        match (example.is_server(), arguments.contains("spawn")) {
+            (false, _) => example.assert_works(PROGRAM, arguments, Path::new(SCRATCH)),
+            (true, is_spawn) => {
+                let anywhere = if is_spawn {
+                    "--port 0"
+                } else {
+                    "--address 127.0.0.1:0"
+                };
+                let line = Running::start(&format!("{arguments} {anywhere}")).line();
+                assert!(line.contains("127.0.0.1:"), "{example:?}");
+            }
+        }
+    }
+    assert!(count > 5, "only {count} commands were found");
+}
+
+#[test]
+fn bad_arguments_are_refused_with_their_cause() {
+    for (arguments, cause) in [
+        ("check zab", "'zab'"),
+        ("check paxos --acceptors 0", "--acceptors"),
+        ("check raft --participants 2", "--participants"),
+        ("check raft --mutant no-storage", "votes-twice"),
+        ("explore raft --mutant nothing", "unknown mutant"),
+        ("explore raft --address nowhere", "nowhere"),
+        ("spawn raft --port 65535", "no room for 3 processes"),
+        ("spawn raft --port 0 --directory here", "the same ports"),
+        (
+            "check paxos --mutant promises-once --engine stateright-bfs",
+            "omit --engine",
+        ),
+    ] {
+        let (status, text) = run(arguments);
+        assert!(status == 2 && text.contains(cause), "{arguments}: {text}");
+    }
+}
