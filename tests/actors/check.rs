@@ -118,9 +118,9 @@ fn the_full_search_gives_the_same_verdicts() {
             .collect::<Vec<_>>()
     };
     for arguments in [
-        "2pc --participants 1",
-        "2pc --participants 1 --mutant presumes-nothing",
-        "2pc --participants 1 --mutant never-resends",
+        "2pc --participants 1 --restarts 0",
+        "2pc --participants 1 --restarts 0 --mutant presumes-nothing",
+        "2pc --participants 1 --restarts 0 --mutant never-resends",
         "paxos --proposers 1 --acceptors 1",
         "paxos --proposers 1 --acceptors 1 --mutant promises-once",
         "raft --servers 2 --terms 1 --commands 0",

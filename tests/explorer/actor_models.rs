@@ -1,11 +1,25 @@
 //! The three protocols as actor models, in Stateright's page.
 
+use quorate_actors::catalogue::Model;
+use quorate_actors::mutants::{self, Code};
+use quorate_actors::{paxos, two_phase_commit};
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::{About, Opened, Site};
 use quorate_models::catalogue::model;
 
 use super::browser::Result;
 use super::{Page, Test, TwoPhaseCommit};
 
 pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
+    (
+        "cargo_actors_opens_the_initial_state_and_lists_both_kinds_of_verdict",
+        |page| Box::pin(opens_with_verdicts(page)),
+    ),
+    (
+        "cargo_actors_opens_the_run_of_a_planted_liveness_bug",
+        |page| Box::pin(opens_a_mutant(page)),
+    ),
     (
         "staterights_page_opens_the_blocking_of_two_phase_commit_at_its_cycle",
         |page| Box::pin(blocks(page)),
@@ -31,6 +45,44 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
         |page| Box::pin(opens_in_words(page)),
     ),
 ];
+
+/// Opens the page that `cargo actors explore` serves.
+async fn explore(page: &Page, model: impl AnyModel, mutant: Option<MutantSummary>) -> Result {
+    let site = Site::claim("127.0.0.1:0")?;
+    let (url, exhibit) = (site.url(), model.exhibit(None));
+    let about = About {
+        mutant,
+        ..About::default()
+    };
+    std::thread::spawn(move || site.serve_stateright(Opened { about, exhibit }));
+    Ok(page.browser.client.goto(&url).await?)
+}
+
+async fn opens_with_verdicts(page: &Page) -> Result {
+    let model = two_phase_commit::check(two_phase_commit::Size::default(), Code::default());
+    explore(page, model, None).await?;
+    page.wait_for_path(2).await?;
+    page.browser.see("Safety holds").await?;
+    page.browser.see("Liveness holds").await?;
+    let run = open_run(page, "Liveness violated (expected)")
+        .await?
+        .concat();
+    assert!(run.contains("coordinator stays down"), "{run}");
+    Ok(())
+}
+
+async fn opens_a_mutant(page: &Page) -> Result {
+    let [_, listed, _] = Model::all();
+    let (mutant, summary) = (mutants::paxos().pop().unwrap(), listed.mutants().pop());
+    explore(
+        page,
+        paxos::check(paxos::Size::default(), mutant.code),
+        summary,
+    )
+    .await?;
+    page.browser.see("⟳ back at the start of the cycle").await?;
+    page.browser.see("the steps below repeat forever").await
+}
 
 async fn complete(page: &Page, query: &str) -> Result {
     page.open(query).await?;

@@ -36,9 +36,10 @@ impl Model for Chains {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("safe", |model: &Self, state: &(bool, u8)| {
-            state.1 < model.0
-        })]
+        vec![Property::always(
+            "safe",
+            |model: &Self, state: &(bool, u8)| state.1 < model.0,
+        )]
     }
 }
 
@@ -215,4 +216,33 @@ fn many_states_with_one_hash_get_a_note_that_names_trust_hash() {
             .unique,
         2
     );
+}
+
+/// It answers each number with the next one, and has no state.
+struct Successor;
+
+impl Actor for Successor {
+    type Msg = u32;
+    type Timer = ();
+    type State = ();
+    type Storage = ();
+    type Random = ();
+
+    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) {
+        out.send(id, 0);
+    }
+
+    fn on_msg(&self, id: Id, _: &mut Cow<()>, _: Id, number: u32, out: &mut Out<Self>) {
+        out.send(id, number + 1);
+    }
+}
+
+#[test]
+fn endless_new_messages_in_one_tuple_get_the_full_search() {
+    let model = ActorModel::new((), ()).actor(Successor);
+    let model = model.within_boundary(|_, state| state.network.len() <= 3);
+    let report = actors(model)
+        .always("anything", |_, _| true)
+        .assert_properties();
+    assert_eq!(report.tuples(), None);
 }

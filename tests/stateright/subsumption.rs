@@ -52,13 +52,20 @@ fn graph<S>(
     Some((states, edges))
 }
 
+/// Stateright's `iter_all` miscounts the copies in a network without duplication.
+fn in_flight(state: &State) -> Vec<Envelope<u8>> {
+    match &state.network {
+        Network::UnorderedNonDuplicating(bag) => bag
+            .iter()
+            .flat_map(|(it, copies)| vec![*it; *copies])
+            .collect(),
+        network => network.iter_all().map(|it| it.to_cloned_msg()).collect(),
+    }
+}
+
 /// Stateright's hash sets have neither an order nor a faithful hash.
 fn key(state: &State) -> String {
-    let mut messages: Vec<_> = state
-        .network
-        .iter_all()
-        .map(|it| it.to_cloned_msg())
-        .collect();
+    let mut messages = in_flight(state);
     messages.sort();
     let timers: Vec<BTreeSet<_>> = state
         .timers_set
@@ -101,11 +108,7 @@ fn is_quiescent(state: &State) -> bool {
 }
 
 fn on_a_bag(state: &State, keeps: impl Fn(usize) -> bool) -> State {
-    let mut all: Vec<_> = state
-        .network
-        .iter_all()
-        .map(|it| it.to_cloned_msg())
-        .collect();
+    let mut all = in_flight(state);
     all.retain(|it| state.crashed.get(usize::from(it.dst)) == Some(&false));
     all.sort();
     let kept = all.into_iter().enumerate().filter(|(at, _)| keeps(*at));
@@ -225,8 +228,18 @@ fn check(seed: u64, search: Search) -> (CheckReport, Seen) {
 
 #[test]
 fn random_models_have_the_tuples_and_the_verdicts_of_a_naive_search() {
+    compare_with_naive_search(0..SEEDS);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn many_random_models_have_the_tuples_and_the_verdicts_of_a_naive_search() {
+    compare_with_naive_search(SEEDS..2000);
+}
+
+fn compare_with_naive_search(seeds: std::ops::Range<u64>) {
     let mut cases: BTreeMap<_, usize> = BTreeMap::new();
-    for seed in 0..std::env::var("SEEDS").map_or(SEEDS, |it| it.parse().unwrap()) {
+    for seed in seeds {
         let Some(states) = prefix(seed) else { continue };
         let (report, seen) = check(seed, Search::Subsumption);
         assert!(report.tuples().is_some() && report.exhausted, "seed {seed}");

@@ -8,6 +8,7 @@ use quorate_checker::report::{CheckReport, Engine, Outcome};
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Search, Settings, actors};
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{LossyNetwork, Network};
+use stateright::{Checker, Model};
 
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
@@ -262,7 +263,11 @@ fn a_goal_that_is_left_again_and_again_violates_eventually_always_but_not_leads_
         .partial_synchrony()
         .liveness(recurs)
         .check();
-    assert_verdict(&report, Some(true), &["within 1 timeout "]);
+    assert_verdict(
+        &report,
+        Some(true),
+        &["within 1 timeout after stabilisation or a later trigger"],
+    );
 }
 
 #[test]
@@ -414,4 +419,98 @@ fn a_property_that_tolerates_more_than_the_model_allows_is_refused() {
     };
     assert_contains(&tolerating(retries(), 1), &["needs max_crashes(1)"]);
     assert_contains(&tolerating(job(), 1), &["only 1 actors"]);
+}
+
+#[test]
+fn an_obligation_that_an_old_message_drops_while_an_actor_stays_down_is_refused() {
+    let waits = script(&[
+        (0, Start, &[Set(0)]),
+        (0, Timer(0), &[Become(2)]),
+        (0, Message(0), &[Become(1)]),
+    ]);
+    let model = lossy([waits, script(&[(0, Start, &[Send(0, 0)])])]).max_crashes(1);
+    let liveness = Liveness::leads_to(
+        GOAL,
+        |it| it.len() == 1 && *it[0].1 == 0,
+        |it| *it[0].1 == 2,
+    );
+    let check = actors(model)
+        .partial_synchrony()
+        .liveness(liveness.tolerating(1, [1]));
+    assert_verdict(&in_full(&check), Some(false), &[]);
+    assert_verdict(&check.check(), None, &["makes the trigger false"]);
+}
+
+#[test]
+fn two_endless_exchanges_at_once_never_pass() {
+    let ping = script(&[
+        (0, Start, &[Set(0)]),
+        (0, Timer(0), &[Become(1), Send(1, 0), Send(1, 1)]),
+        (1, Message(0), &[Send(1, 0)]),
+        (1, Message(1), &[Send(1, 1)]),
+    ]);
+    let pong = script(&[
+        (0, Message(0), &[Send(0, 0)]),
+        (0, Message(1), &[Send(0, 1)]),
+    ]);
+    let check = reaches(lossy([ping, pong]), 1).hold_back("all", |_| true);
+    assert_eq!(in_full(&check).outcome(), Outcome::NotAsExpected);
+    assert_eq!(check.check().outcome(), Outcome::NotExhausted);
+}
+
+#[test]
+fn a_violation_that_needs_a_drop_to_stay_within_the_boundary_is_found() {
+    let sends = script(&[
+        (0, Start, &[Send(1, 0), Set(0)]),
+        (0, Timer(0), &[Become(1), Send(1, 1)]),
+    ]);
+    let model = lossy([sends]).within_boundary(|_, state| state.network.len() <= 1);
+    let check = actors(model)
+        .always(GOAL, |states, _| *states[0] != 1)
+        .partial_synchrony();
+    assert!(
+        check
+            .for_stateright()
+            .checker()
+            .spawn_bfs()
+            .join()
+            .discovery(GOAL)
+            .is_some()
+    );
+    assert_verdict(&check.check(), Some(false), &[]);
+}
+
+#[test]
+fn a_boundary_on_the_network_that_keeps_a_model_finite_gets_the_full_search() {
+    let counts = script(&[
+        (0, Start, &[Set(0)]),
+        (0, Timer(0), &[Increment, Send(0, 0), Set(0)]),
+        (ANY, Timer(0), &[Increment, Send(0, 1), Set(0)]),
+    ]);
+    let model = lossy([counts])
+        .lossy_network(LossyNetwork::No)
+        .within_boundary(|_, state| state.network.len() <= 1);
+    let report = actors(model).always(GOAL, |_, _| true).assert_properties();
+    assert_eq!((report.tuples(), report.states.unique), (None, 2));
+}
+
+#[test]
+fn a_spent_message_that_keeps_changing_its_receiver_gets_the_full_search() {
+    let counts = script(&[(0, Start, &[Send(0, 0)]), (ANY, Message(0), &[Increment])]);
+    let check = actors(lossy([counts])).always(GOAL, |states, _| *states[0] < 3);
+    assert_verdict(
+        &check.partial_synchrony().spent(|_, _| true).check(),
+        Some(false),
+        &[],
+    );
+}
+
+#[test]
+fn a_property_that_is_added_after_partial_synchrony_is_refused() {
+    let late = || {
+        actors(job())
+            .partial_synchrony()
+            .leads_to(GOAL, |_, _| true, |_, _| true)
+    };
+    assert_contains(&panic_of(late), &["before the call of `partial_synchrony`"]);
 }

@@ -1,74 +1,105 @@
 //! The models of `cargo actors` at small sizes, compared with Stateright's own checker.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::collections::HashSet;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Mutex;
 
+use quorate::protocol::Protocol;
+use quorate_actors::adapter::Node;
 use quorate_actors::mutants::{self, Code};
-use quorate_actors::{paxos, raft, two_phase_commit};
-use stateright::{Checker, Expectation, Model, Path};
+use quorate_actors::{Check, paxos, raft, two_phase_commit};
+use quorate_checker::{AsStateright, CheckableActor, PartialSynchrony};
+use stateright::{Checker, Expectation, Model};
 
 use crate::property;
 
+/// Notes the tuple of each state that Stateright's checker generates.
+struct Noting<A: CheckableActor, H: History>(Phases<A, H>, Mutex<HashSet<String>>);
+
+type Phases<A, H> = AsStateright<PartialSynchrony<A, (), H>>;
+
+trait History: Clone + Debug + Hash + PartialEq + Send + Sync + 'static {}
+
+impl<H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static> History for H {}
+
+impl<A: CheckableActor, H: History> Model for Noting<A, H> {
+    type State = <Phases<A, H> as Model>::State;
+    type Action = <Phases<A, H> as Model>::Action;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        self.0.init_states()
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        let it = &state.actors;
+        if !it.crashed.contains(&true) {
+            let tuple = format!("{:?}", (&it.actor_states, &it.actor_storages, &it.history));
+            self.1.lock().unwrap().insert(tuple);
+        }
+        self.0.actions(state, actions);
+    }
+
+    fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
+        self.0.next_state(state, action)
+    }
+
+    fn properties(&self) -> Vec<stateright::Property<Self>> {
+        vec![stateright::Property::always("go on", |_, _| true)]
+    }
+}
+
 /// Both searches must reach the same number of tuples, and give the same verdicts on states.
 /// Returns the properties that are violated.
-macro_rules! compared {
-    ($check:expr) => {{
-        let (check, tuples) = ($check, Arc::new(Mutex::new(BTreeSet::new())));
-        let noted = Arc::clone(&tuples);
-        let theirs = check.for_stateright().checker().visitor(
-            move |path: Path<
-                quorate_checker::Phased<stateright::actor::ActorModelState<_, _>, _>,
-                _,
-            >| {
-                let it = &path.last_state().actors;
-                if !it.crashed.contains(&true) {
-                    let tuple =
-                        format!("{:?}", (&it.actor_states, &it.actor_storages, &it.history));
-                    noted.lock().unwrap().insert(tuple);
-                }
-            },
-        );
-        let (theirs, ours) = (theirs.spawn_bfs().join(), check.stop_early(false).check());
-        assert_eq!(ours.tuples(), Some(tuples.lock().unwrap().len()));
-        let mut violated = Vec::new();
-        // The last one only keeps Stateright's search going.
-        for it in theirs.model().properties().iter().rev().skip(1) {
-            let holds =
-                theirs.discovery(it.name).is_some() == (it.expectation == Expectation::Sometimes);
-            assert_eq!(property(&ours, it.name).holds, Some(holds), "{}", it.name);
-            violated.extend((!holds).then_some(it.name));
-        }
-        violated
-    }};
+fn compared<P: Protocol + Clone, H: History>(check: Check<P, H>) -> Vec<&'static str>
+where
+    Node<P>: CheckableActor,
+{
+    let noting = Noting(check.for_stateright(), Mutex::default())
+        .checker()
+        .spawn_dfs()
+        .join();
+    let theirs = check.for_stateright().checker().spawn_dfs().join();
+    let ours = check.stop_early(false).check();
+    assert_eq!(ours.tuples(), Some(noting.model().1.lock().unwrap().len()));
+    let mut violated = Vec::new();
+    // The last one only keeps Stateright's search going.
+    for it in theirs.model().properties().iter().rev().skip(1) {
+        let holds =
+            theirs.discovery(it.name).is_some() == (it.expectation == Expectation::Sometimes);
+        assert_eq!(property(&ours, it.name).holds, Some(holds), "{}", it.name);
+        violated.extend((!holds).then_some(it.name));
+    }
+    violated
 }
 
 #[test]
 fn two_phase_commit_has_the_tuples_and_the_verdicts_of_staterights_search() {
     let mut size = two_phase_commit::Size::default();
     size.participants = 2;
-    assert!(compared!(two_phase_commit::check(size, Code::default())).is_empty());
+    assert!(compared(two_phase_commit::check(size, Code::default())).is_empty());
     size.participants = 1;
     let mutant = mutants::two_phase_commit().remove(0);
-    assert!(compared!(two_phase_commit::check(size, mutant.code)).contains(&mutant.breaks));
+    assert!(compared(two_phase_commit::check(size, mutant.code)).contains(&mutant.breaks));
 }
 
 #[test]
 fn paxos_has_the_tuples_and_the_verdicts_of_staterights_search() {
     let mut size = paxos::Size::default();
     size.acceptors = 1;
-    assert!(compared!(paxos::check(size, Code::default())).is_empty());
+    assert!(compared(paxos::check(size, Code::default())).is_empty());
     let mutant = mutants::paxos().remove(0);
-    assert!(compared!(paxos::check(size, mutant.code)).contains(&mutant.breaks));
+    assert!(compared(paxos::check(size, mutant.code)).contains(&mutant.breaks));
 }
 
 #[test]
 fn raft_has_the_tuples_and_the_verdicts_of_staterights_search() {
     let mut size = raft::Size::default();
     (size.servers, size.terms) = (2, 1);
-    assert!(compared!(raft::check(size, Code::default())).is_empty());
+    assert!(compared(raft::check(size, Code::default())).is_empty());
     size.commands = 0;
     let mutant = mutants::raft().remove(0);
-    assert!(compared!(raft::check(size, mutant.code)).contains(&mutant.breaks));
+    assert!(compared(raft::check(size, mutant.code)).contains(&mutant.breaks));
 }
 
 #[test]
@@ -80,7 +111,7 @@ fn larger_sizes_have_the_tuples_and_the_verdicts_of_staterights_search() {
         raft::Size::default(),
     );
     (commit.participants, paxos.acceptors, raft.servers) = (3, 2, 2);
-    assert!(compared!(two_phase_commit::check(commit, Code::default())).is_empty());
-    assert!(compared!(paxos::check(paxos, Code::default())).is_empty());
-    assert!(compared!(raft::check(raft, Code::default())).is_empty());
+    assert!(compared(two_phase_commit::check(commit, Code::default())).is_empty());
+    assert!(compared(paxos::check(paxos, Code::default())).is_empty());
+    assert!(compared(raft::check(raft, Code::default())).is_empty());
 }

@@ -87,12 +87,12 @@ impl Default for Code<Raft, dyn raft::Rules> {
     }
 }
 
-/// The published rules, with one replaced.
+/// The published rules, with these replaced.
 macro_rules! with_rule {
-    ($rules:path, $rule:item) => {{
+    ($rules:path, $($rule:item),+ $(,)?) => {{
         struct Changed;
         impl $rules for Changed {
-            $rule
+            $($rule)+
         }
         Code::with_rules(&Changed as &dyn $rules)
     }};
@@ -262,12 +262,15 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             raft::Rules,
             fn replaces_from(&self, _: Index, _: Option<Index>) -> Option<Index> {
                 None
+            },
+            fn matches(&self, here: Option<Term>, _: Term) -> bool {
+                here.is_some()
             }
         )
         .named(
-            "keeps-conflicts",
+            "compares-no-terms",
             "Log Matching",
-            "a follower keeps the entries that conflict with the leader's",
+            "a follower compares only the indexes of entries, not their terms",
         ),
         with_rule!(
             raft::Rules,

@@ -3,8 +3,8 @@
 //! The client gives each proposer its own value: A, B, and so on. One learner counts the votes.
 //!
 //! **Until the system stabilises**, the network loses, duplicates and reorders messages, any process
-//! may restart any number of times, and timers fire at any moment. Safety covers all these runs, up
-//! to a bound on ballots.
+//! may restart any number of times, and the proposers' timers fire at any moment. Safety covers all
+//! these runs, up to a bound on ballots. The learner's timer waits, unless `--early-timers` is given.
 //!
 //! **From then on**, nothing fails, ballots have no bound, and a timer fires only while no message is
 //! in flight. Timers take turns, which is what ends a duel of proposers. Liveness covers every run
@@ -128,19 +128,21 @@ fn agreement(_: &[Arc<State<char>>], chosen: &Chosen) -> bool {
     chosen.len() <= 1
 }
 
-/// Only a value that has been proposed is chosen.
+/// Only a value that has been proposed is chosen: its own proposer has received it.
 fn validity(states: &[Arc<State<char>>], chosen: &Chosen) -> bool {
-    (chosen.iter()).all(|value| states.iter().any(|state| proposal(state) == Some(*value)))
+    let proposals = states.iter().map(|state| proposal(state)).zip('A'..);
+    let proposed: Chosen = proposals
+        .filter_map(|(own, sent)| own.filter(|it| *it == sent))
+        .collect();
+    chosen.is_subset(&proposed)
 }
 
 /// A proposer asks the acceptors to accept a value that is not its own (P2c).
 fn adopts_a_value(states: &[Arc<State<char>>], _: &Chosen) -> bool {
-    states
-        .iter()
-        .any(|state| match proposer(state).map(|it| &it.progress) {
-            Some(Progress::Accepting { value }) => proposal(state) != Some(*value),
-            _ => false,
-        })
+    states.iter().any(|state| {
+        let progress = proposer(state).map(|it| &it.progress);
+        matches!(progress, Some(Progress::Accepting { value }) if proposal(state) != Some(*value))
+    })
 }
 
 // Liveness (§2.4)
@@ -150,13 +152,12 @@ fn is_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
     running.iter().any(|(_, state)| proposal(state).is_some())
 }
 
-/// The learner knows the chosen value, and so does every proposer that has a value.
+/// The learner has learned a value, and every proposer that has a proposal knows the same value.
 fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
-    running.iter().all(|(_, state)| match state {
-        State::Learner(learner) => matches!(learner, Learner::Learned(_)),
-        State::Proposer(it) => {
-            it.campaign.is_none() || matches!(it.progress, Progress::Decided { .. })
-        }
-        State::Acceptor(_) => true,
-    })
+    // The learner has the last id.
+    let Some((_, State::Learner(Learner::Learned(value)))) = running.last() else {
+        return false;
+    };
+    let mut proposers = running.iter().filter_map(|(_, state)| proposer(state));
+    proposers.all(|it| it.campaign.is_none() || it.progress == Progress::Decided { value: *value })
 }

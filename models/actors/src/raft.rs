@@ -4,7 +4,7 @@
 //!
 //! **Until the system stabilises**, the network loses, duplicates and reorders messages, any server
 //! may restart any number of times, and election timers fire at any moment. Safety covers all these
-//! runs, up to a bound on terms.
+//! runs, up to a bound on terms. Heartbeats wait, unless `--early-timers` is given.
 //!
 //! **From then on**, nothing fails, terms have no bound, and a timer fires only while no message is in
 //! flight. Timers take turns, which is what ends split votes. Liveness covers every run that
@@ -209,36 +209,29 @@ fn leader_completeness(servers: &[Arc<Server>], history: &History) -> bool {
     })
 }
 
-/// No two servers ever apply different entries at one index. By Log Matching, terms identify them.
-fn state_machine_safety(_: &[Arc<Server>], history: &History) -> bool {
-    history
-        .committed
-        .keys()
-        .map(|(index, _)| index)
-        .all_unique()
+/// No two servers ever commit different entries at one index, or apply different commands.
+fn state_machine_safety(servers: &[Arc<Server>], history: &History) -> bool {
+    let applied = || servers.iter().map(|it| &it.applied.machine.0);
+    let mut indexes = history.committed.keys().map(|(index, _)| index);
+    indexes.all_unique()
+        && iproduct!(applied(), applied()).all(|(a, b)| a.starts_with(b) || b.starts_with(a))
 }
 
 // Liveness
 
 /// After stabilisation, a leader's heartbeats arrive before its followers' election timeouts (§5.6).
 fn is_due(running: &Running<'_, Node<Raft>>, id: Id, timer: &Timer) -> bool {
-    let term = running
-        .iter()
-        .find(|(own, _)| *own == id)
-        .map(|(_, it)| it.term);
-    *timer == Timer::Heartbeat
-        || !running
-            .iter()
-            .any(|(_, it)| leads(it) && Some(it.term) >= term)
+    let own = running.iter().find(|it| it.0 == id).map(|it| it.1.term);
+    let leaders = running.iter().filter(|(_, it)| leads(it));
+    *timer == Timer::Heartbeat || leaders.map(|(_, it)| it.term).max() < own
 }
 
-/// There is a leader, and every running server is in its term and has committed its whole log.
+/// There is a leader. Every running server is in its term, has its log, and has committed all of it.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
-    running
-        .iter()
-        .filter(|(_, it)| leads(it))
-        .any(|(_, leader)| {
-            (running.iter())
-                .all(|(_, it)| it.term == leader.term && it.commit == leader.log.last().index)
-        })
+    let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
+        return false;
+    };
+    running.iter().all(|(_, it)| {
+        (it.term, it.commit) == (leader.term, leader.log.last().index) && it.log == leader.log
+    })
 }

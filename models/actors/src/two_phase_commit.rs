@@ -172,7 +172,7 @@ fn all_voted_yes(states: &[Arc<State>], history: &History) -> bool {
 
 // Liveness
 
-/// AC5: every participant that has voted Yes knows the decision.
+/// AC5: no participant is prepared and waits for the decision.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Participant(it) => {

@@ -138,7 +138,7 @@ pub mod entry {
     pub use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 }
 
-/// Compiles and runs the example of the README.
+/// Compiles and runs the example of the manual.
 #[cfg(doctest)]
-#[doc = include_str!("../../../README.md")]
-struct Readme;
+#[doc = include_str!("../../../docs/own-models.md")]
+struct Manual;

@@ -11,6 +11,9 @@ use quorate_checker::cli::{Format, Watch, json, paragraph, print, search_line};
 use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport};
 use quorate_checker::{Progress, Settings};
 
+/// The column at which the names of properties begin.
+const INDENT: usize = 14;
+
 const ASSUMPTIONS: &str = "Until the system stabilises, messages are lost, duplicated and reordered, \
     processes restart, and timers fire at any moment. Then faults and bounds end, and timers fire in \
     turn while no message is in flight.";
@@ -121,8 +124,17 @@ fn kind(property: &PropertyReport) -> &'static str {
     }
 }
 
+/// Breaks a text after commas and semicolons, so that it fits behind the indentation.
+fn lines(text: &str) -> impl Iterator<Item = String> {
+    let parts = text.split_inclusive([',', ';']).map(str::to_owned);
+    parts.coalesce(|line, next| match INDENT + line.len() + next.len() {
+        ..=80 => Ok(line + &next),
+        _ => Err((line, next.trim_start().to_owned())),
+    })
+}
+
 fn detail(text: &str) {
-    paragraph(&format!("{:14}{text}", ""));
+    lines(text).for_each(|line| paragraph(&format!("{:INDENT$}{line}", "")));
 }
 
 fn print_report(model: &Model, report: &CheckReport, is_alone: bool) {
@@ -185,25 +197,18 @@ fn print_verdict(
         Some(false) => (style("✗").red(), " (violated)"),
     };
     let text = format!("{names}{remark}");
-    // The continuation lines begin below the text.
-    let mut lines = text
-        .split_inclusive([',', ';'])
-        .map(str::to_owned)
-        .coalesce(|line, next| match line.len() + next.len() {
-            ..=66 => Ok(line + &next),
-            _ => Err((line, next)),
-        });
+    let mut lines = lines(&text);
     paragraph(&format!(
         "  {mark} {:<9} {}",
         kind(property),
         lines.next().unwrap_or_default()
     ));
-    lines.for_each(|line| detail(line.trim_start()));
+    lines.for_each(|line| detail(&line));
     match &property.counterexample {
         None => property.reason.iter().for_each(|line| detail(line)),
         Some(_) if is_expected && !is_alone => {
             print(&format!(
-                "{:14}{}",
+                "{:INDENT$}{}",
                 "",
                 style(format!("{} check {}", super::name(), model.names().command)).dim()
             ));

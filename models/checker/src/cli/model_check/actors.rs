@@ -90,8 +90,8 @@ where
         self.property(Property::holds(name, condition))
     }
 
-    /// Checks liveness only in the runs that *stabilise*. Add the properties of states and steps
-    /// before this call. They cover the runs up to stabilisation.
+    /// Checks liveness only in the runs that *stabilise*. Add all properties apart from
+    /// [`Liveness`] before this call. Those of states and steps cover the runs up to stabilisation.
     ///
     /// | | before stabilisation | after it |
     /// | --- | --- | --- |
@@ -141,7 +141,7 @@ where
         check.reduce = Some(explore_tuples);
         check.phases = Some(Phases {
             view: ActorView::phased,
-            prefix: PartialSynchrony::prefix,
+            narrowed: PartialSynchrony::narrowed,
             deliveries_end: PartialSynchrony::deliveries_end(),
             held_back: |model| model.held_back.as_ref().map(|it| it.0),
             kinds: old
@@ -216,15 +216,14 @@ where
     #[track_caller]
     pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
         let property = self.model_mut().add(liveness);
-        self.property(property)
+        self.check.scopes.typed.push(property.name);
+        self.with_property(property)
     }
 
     /// The runs before stabilisation with the properties of states, for Stateright's own checkers.
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
-        let model = self
-            .check
-            .model
-            .prefix(self.check.reads_network(&self.check.properties));
+        let model = self.check.narrowed(&self.check.properties, false);
+        let model = model.expect("the model has phases");
         AsStateright::to_search(model, &self.check.properties)
     }
 }

@@ -111,14 +111,16 @@ impl<M: Checkable> Imported<M> {
             }
             if let Some(settled) = facts.settled.iter().find(|it| it.name == property.name) {
                 let timeouts = settled.timeouts.map(|most| counted(most.into(), "timeout"));
-                let time =
-                    timeouts.map_or("eventually".to_owned(), |most| format!("within {most}"));
+                let time = match (timeouts, settled.has_trigger) {
+                    (None, _) => "after any number of timeouts".to_owned(),
+                    (Some(most), false) => format!("within {most} after stabilisation"),
+                    (Some(most), true) => {
+                        format!("within {most} after stabilisation or a later trigger")
+                    }
+                };
                 property.reason.push(match settled.down_max {
-                    0 => format!("{time} after stabilisation"),
-                    down => format!(
-                        "{time} after stabilisation, also with {} down",
-                        counted(down, "actor")
-                    ),
+                    0 => time,
+                    down => format!("{time}, also with {} down", counted(down, "actor")),
                 });
             }
         }

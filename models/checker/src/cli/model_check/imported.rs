@@ -53,8 +53,7 @@ pub struct Imported<M: Model> {
 #[derive_where(Clone)]
 pub struct Phases<M: Model> {
     pub view: fn(&M, &[String]) -> ActorView<M>,
-    /// The model without stabilisation, and optionally without drops.
-    pub prefix: fn(&M, bool) -> M,
+    pub narrowed: fn(&M, bool, bool) -> M,
     pub deliveries_end: Property<M>,
     pub held_back: fn(&M) -> Option<&'static str>,
     /// The kinds that properties had before they were restricted to the runs that stabilise.
@@ -130,13 +129,6 @@ impl<M: Checkable> Imported<M> {
         None
     }
 
-    /// Whether a property of states or steps may read the network.
-    pub fn reads_network(&self, properties: &[Property<M>]) -> bool {
-        let is_opaque =
-            |it: &Property<M>| !it.condition.is_liveness() && !self.scopes.ignores_network(it.name);
-        properties.iter().any(is_opaque)
-    }
-
     /// The search from tuples, if the model and the settings allow it.
     fn reduced(&self, parts: Parts<'_, M>, settings: &Settings<'_>) -> Option<Reduced<M>> {
         let Some(reduce) = self.reduce else {
@@ -171,8 +163,12 @@ impl<M: Checkable> Imported<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        (found.verdicts)
-            .retain(|it| it.property.name != DELIVERIES_END || it.answer == Answer::Fails);
+        let is_refused = |name| (facts.iter().flat_map(|it| &it.refused)).any(|it| it.0 == name);
+        found.verdicts.retain(|it| {
+            it.property.name != DELIVERIES_END
+                || it.answer == Answer::Fails
+                || is_refused(DELIVERIES_END)
+        });
         let mut open = found.verdicts.iter().filter(|it| it.witness.is_none());
         let stopped = match found.end {
             End::Found if open.all(|it| it.property.name == SYMMETRIC) => {
@@ -232,14 +228,17 @@ impl<M: Checkable> Imported<M> {
         properties
     }
 
-    /// The model for a search of these properties. Safety needs no runs after stabilisation.
-    fn model_for(&self, properties: &[Property<M>], decides_liveness: bool) -> Arc<M> {
-        match &self.phases {
-            Some(phases) if !decides_liveness => {
-                Arc::new((phases.prefix)(&self.model, self.reads_network(properties)))
-            }
-            _ => Arc::clone(&self.model),
-        }
+    /// The model for a search of these properties. It has no runs that they cannot tell from others.
+    pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
+        let is_typed =
+            |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
+        let is_ignored = |it: &Property<M>| !decides_liveness && it.condition.is_liveness();
+        let hides_network = properties.iter().all(|it| is_typed(it) || is_ignored(it));
+        Some((self.phases.as_ref()?.narrowed)(
+            &self.model,
+            decides_liveness,
+            hides_network,
+        ))
     }
 }
 
@@ -257,14 +256,16 @@ impl<M: Checkable> Runner for Imported<M> {
         let properties = self.with_deliveries_end(properties);
         let fairness = self.assumptions(&properties);
         let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
-        let model = self.model_for(&properties, is_own_search && has_liveness);
+        let narrowed = self.narrowed(&properties, is_own_search && has_liveness);
+        let model = narrowed.map_or_else(|| Arc::clone(&self.model), Arc::new);
         let describe = |model: &M, run: &Run<M>| match self.actor_view() {
             Some(view) => view.describe(run),
             None => RunReport::of(model, run),
         };
         let parts = (&*model, &properties[..], &fairness[..]);
         let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
-        let mut whole = run(request, parts, describe, |_| {
+        // The addresses of runs number the actions of the whole model.
+        let mut whole = run(request, (&*self.model, parts.1, parts.2), describe, |_| {
             let (found, walks);
             match is_own_search {
                 true => {
@@ -329,7 +330,10 @@ impl<M: Checkable> Runner for Imported<M> {
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
                 found.exhausted = false;
-                found.stopped = Some(format!("at a violation of “{}”", added.property.name));
+                found.stopped = Some(format!(
+                    "because it cannot confirm that {}",
+                    added.property.name
+                ));
             }
             found
         };

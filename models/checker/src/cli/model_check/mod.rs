@@ -157,9 +157,19 @@ impl<M: Checkable> ModelCheck<M> {
     ///
     /// # Panics
     ///
-    /// If another property has the same name.
+    /// If another property has the same name, or after [`partial_synchrony`](Self::partial_synchrony).
     #[track_caller]
-    pub fn property(mut self, property: Property<M>) -> Self {
+    pub fn property(self, property: Property<M>) -> Self {
+        let name = property.name;
+        assert!(
+            self.check.phases.is_none(),
+            "add {name:?} before the call of `partial_synchrony`"
+        );
+        self.with_property(property)
+    }
+
+    #[track_caller]
+    fn with_property(mut self, property: Property<M>) -> Self {
         let is_new = self
             .check
             .properties

@@ -43,7 +43,9 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether a liveness property may read the history. If none does, it ends at stabilisation.
     extends_history: bool,
     stabilises: bool,
-    drops: bool,
+    /// Whether a message is dropped only if that can matter: to stay within the boundary, or because
+    /// it would arrive after stabilisation.
+    omits_drops: bool,
 }
 
 /// A state of [`PartialSynchrony`].
@@ -117,7 +119,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             obligations: Vec::new(),
             extends_history: false,
             stabilises: false,
-            drops: true,
+            omits_drops: false,
         }
     }
 
@@ -126,16 +128,23 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         &self.model
     }
 
-    /// The runs before stabilisation. If no property reads the network, a lost message is the same
-    /// as one that is never delivered, so `drops` may be false.
-    pub(crate) fn prefix(&self, drops: bool) -> Self {
+    /// The same model with fewer runs, for a search that may have no liveness property, or no
+    /// property that reads the network.
+    pub(crate) fn narrowed(&self, has_liveness: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
-            obligations: Vec::new(),
-            stabilises: false,
-            drops: drops || is_ordered,
+            stabilises: self.stabilises && has_liveness,
+            omits_drops: hides_network && !is_ordered,
             ..self.clone()
         }
+    }
+
+    /// Whether the model's own boundary, which may read the network, excludes one of these steps.
+    fn meets_boundary(&self, actors: &ActorModelState<A, H>, actions: &[Action<A>]) -> bool {
+        let mut steps = actions
+            .iter()
+            .filter_map(|it| self.model.next_state(actors, it.clone()));
+        steps.any(|next| !Model::within_boundary(&*self.model, &next))
     }
 
     pub(super) fn is_lossy(&self) -> bool {
@@ -290,14 +299,17 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         }
         let mut own = Vec::new();
         self.model.actions(&state.actors, &mut own);
-        own.retain(|action| match action {
-            ActorModelAction::Timeout(_, timer) => !self.is_held_back(timer),
-            ActorModelAction::Drop(_) => self.drops,
-            _ => true,
-        });
+        own.retain(
+            |it| !matches!(it, ActorModelAction::Timeout(_, timer) if self.is_held_back(timer)),
+        );
         // The Explorers list the actions in this order, and drops are the least interesting.
-        let (drops, others): (Vec<_>, Vec<_>) =
+        let (mut drops, others): (Vec<_>, Vec<_>) =
             (own.into_iter()).partition(|action| matches!(action, ActorModelAction::Drop(_)));
+        if self.omits_drops && !drops.is_empty() && !self.meets_boundary(&state.actors, &others) {
+            let may_arrive =
+                |it: &Envelope<_>| self.stabilises && usize::from(it.dst) < self.model.actors.len();
+            drops.retain(|action| matches!(action, ActorModelAction::Drop(it) if may_arrive(it)));
+        }
         actions.extend(others.into_iter().map(PhasedAction::Actors));
         self.stabilisations(state, actions);
         actions.extend(drops.into_iter().map(PhasedAction::Actors));

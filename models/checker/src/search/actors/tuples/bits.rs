@@ -44,6 +44,11 @@ pub fn slots(index: usize, mut word: u32) -> impl Iterator<Item = Slot> {
     })
 }
 
+#[inline]
+pub fn count(set: &[u32]) -> u32 {
+    set.iter().map(|word| word.count_ones()).sum()
+}
+
 pub fn members(set: &[u32]) -> impl Iterator<Item = Slot> {
     set.iter()
         .enumerate()

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 use stateright::Model;
-use stateright::actor::{self, ActorModelAction, Envelope, Network};
+use stateright::actor::{self, ActorModelAction, ActorModelState, Envelope, Network};
 
 use super::Declined;
 use crate::properties::{Condition, Property};
@@ -66,6 +66,9 @@ pub trait Code {
     fn describe(&self, actor: usize, input: Input) -> String;
 }
 
+/// Receives a step with the states before and after it.
+type Visit<'a, A, H> = dyn FnMut(&ActorModelState<A, H>, &Action<A>, &ActorModelState<A, H>) + 'a;
+
 pub struct TypedCode<'a, A: CheckableActor, C, H: History> {
     model: &'a PartialSynchrony<A, C, H>,
     properties: &'a [Property<PartialSynchrony<A, C, H>>],
@@ -120,12 +123,8 @@ impl<'a, A: CheckableActor, C, H: History> TypedCode<'a, A, C, H> {
         &mut self,
         tuple: &[Id],
         (actor, input): (usize, Input),
-        visit: &mut dyn FnMut(
-            &actor::ActorModelState<A, H>,
-            &Action<A>,
-            &actor::ActorModelState<A, H>,
-        ),
-    ) -> Option<actor::ActorModelState<A, H>> {
+        visit: &mut Visit<'_, A, H>,
+    ) -> Option<ActorModelState<A, H>> {
         let envelope = match input {
             Input::Deliver(envelope) => Some(envelope),
             _ => None,

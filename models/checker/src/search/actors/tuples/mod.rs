@@ -37,9 +37,9 @@ use prefix::Outline;
 use search::{Finding, Method, Plan};
 use stable::Down;
 
-const NEEDS_LOSS: &str = "A run violates it if the messages in flight at stabilisation are lost, but \
-                          this network is not lossy.";
-const UNFAIR: &str = "A cycle avoids the goal, but it does not keep the fairness assumptions.";
+const NEEDS_LOSS: &str = "A run from an empty network violates it, but could not be confirmed, \
+                          because this network is not lossy.";
+const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery forever.";
 
 /// Why a model needs the full search.
 #[derive(Debug)]
@@ -87,6 +87,7 @@ pub struct Facts {
 #[derive(Clone, Debug)]
 pub struct Settled {
     pub name: &'static str,
+    pub has_trigger: bool,
     /// The most timeouts while the goal is due, if that number has a limit.
     pub timeouts: Option<u16>,
     /// The most actors that stay down.
@@ -192,6 +193,7 @@ fn reduce<A: CheckableActor, C, H: History>(
                     verdict.is_vacuous = timeouts.is_none();
                     facts.settled.extend(timeouts.map(|most| Settled {
                         name: property.name,
+                        has_trigger: liveness.trigger.is_some(),
                         timeouts: (most < u16::MAX).then_some(most),
                         down_max: liveness.down.iter().map(Vec::len).max().unwrap_or(0),
                     }));

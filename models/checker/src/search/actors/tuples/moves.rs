@@ -229,43 +229,41 @@ impl Moves {
                 "{delivery} is declared spent, but {what}"
             )))
         };
-        // Each round may add messages to the rows of successors, but no moves unless it fails.
+        // Each round may add messages to the rows of successors.
         let mut is_complete = false;
         while !std::mem::replace(&mut is_complete, true) {
+            for row in &self.rows {
+                if let Some(slot) =
+                    bits::members(&row.spent).find(|it| bits::contains(&row.taken, *it))
+                {
+                    return wrong(
+                        code,
+                        self.messages[slot as usize],
+                        "its receiver reacts to it",
+                    );
+                }
+            }
             for id in 0..self.all.len() {
-                let Move {
-                    actor,
-                    from,
-                    to,
-                    is_within_bound,
-                    ..
-                } = self.all[id];
-                let mut missing = self.rows[from as usize].spent.clone();
+                let step = &self.all[id];
+                let (actor, input, to) = (step.actor, step.input, step.to);
+                let mut missing = self.rows[step.from as usize].spent.clone();
                 bits::remove_all(&mut missing, &self.rows[to as usize].spent);
-                for slot in bits::members(&missing).filter(|_| is_within_bound) {
-                    let mut tuple = initial.to_vec();
+                if !step.is_within_bound {
+                    continue;
+                }
+                for slot in bits::members(&missing) {
+                    let (mut tuple, message) = (initial.to_vec(), self.messages[slot as usize]);
                     tuple[LOCALS + actor] = to;
-                    if !code.is_spent(to, self.messages[slot as usize].0) {
-                        let step = code.describe(actor, self.all[id].input);
+                    if !code.is_spent(to, message.0) {
                         return wrong(
                             code,
-                            self.messages[slot as usize],
-                            &format!("not after {step}"),
+                            message,
+                            &format!("not after {}", code.describe(actor, input)),
                         );
                     }
                     self.learn_delivery(code, &tuple, actor, slot);
                     is_complete = false;
                 }
-            }
-        }
-        for row in &self.rows {
-            if let Some(slot) = bits::members(&row.spent).find(|it| bits::contains(&row.taken, *it))
-            {
-                return wrong(
-                    code,
-                    self.messages[slot as usize],
-                    "its receiver reacts to it",
-                );
             }
         }
         Ok(())

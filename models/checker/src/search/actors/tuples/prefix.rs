@@ -20,6 +20,9 @@ use crate::search::fingerprint::fingerprint;
 use crate::search::subsumption::{Antichains, Candidate, Key, NO_PARENT, Number, Queue};
 use crate::search::synchronous::{Mask, each};
 
+/// More new messages in one tuple suggest that there is no end to them.
+const ANSWERS_MAX: usize = 4096;
+
 pub type Tuple = SmallVec<[Id; 16]>;
 
 /// The parts of a check that do not depend on the model's types.
@@ -39,7 +42,7 @@ pub struct Witness(pub Number, pub Option<MoveId>);
 /// Receives what the search finds.
 pub trait Observer {
     /// A step from one tuple to another, which may be known.
-    fn step(&mut self, code: &mut dyn Code, from: &[Id], to: &[Id]);
+    fn step(&mut self, code: &mut dyn Code, from: &[Id], input: Input, to: &[Id]);
     /// The first state with this tuple.
     fn tuple(&mut self, code: &mut dyn Code, tuple: &[Id], number: Number);
 }
@@ -59,6 +62,8 @@ pub struct Prefix {
     /// By property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
     witnessed: Mask,
+    /// The most messages in an expanded state.
+    messages_max: u32,
     pub generated: usize,
     pub depth: usize,
 }
@@ -87,6 +92,7 @@ impl Prefix {
             disabled: None,
             witnesses: [None; Mask::BITS as usize],
             witnessed: 0,
+            messages_max: 0,
             generated: 0,
             depth: 0,
         }
@@ -112,6 +118,15 @@ impl Prefix {
         let (tuple, network) = (Tuple::from_slice(tuple), network.to_vec());
         if self.outline.is_declared {
             self.check_declaration(code, &tuple, &network)?;
+        } else if bits::count(&network) > self.messages_max {
+            // A boundary on the size of the network may be all that keeps the model finite.
+            self.messages_max = bits::count(&network);
+            if code
+                .judge((&tuple, &self.envelopes(&network)), &[], 0)
+                .is_none()
+            {
+                return Err(Declined::new("`within_boundary` reads the network"));
+            }
         }
         let (mut next, mut next_network, mut enabled) = (tuple.clone(), Vec::new(), Vec::new());
         for (actor, &local) in locals(&tuple).iter().enumerate() {
@@ -139,7 +154,7 @@ impl Prefix {
                 if !self.outside.is_empty() && self.outside.contains(&key(&next)) {
                     self.note_disabled(id);
                 } else {
-                    observer.step(code, &tuple, &next);
+                    observer.step(code, &tuple, self.moves.all[id as usize].input, &next);
                     self.judge_step(code, &tuple, Witness(number, Some(id)));
                 }
             }
@@ -190,11 +205,8 @@ impl Prefix {
         let Some(shown) = shown else {
             return Ok(());
         };
-        self.close(code, tuple, network, &mut |_| ());
-        let (progress, messages) = (
-            self.moves.progress(tuple),
-            network.iter().map(|it| it.count_ones()).sum(),
-        );
+        self.close(code, tuple, network, &mut |_| ())?;
+        let (progress, messages) = (self.moves.progress(tuple), bits::count(network));
         let candidate = Candidate {
             parent,
             tuple: tuple.into(),
@@ -229,7 +241,8 @@ impl Prefix {
         tuple: &[Id],
         network: &mut Vec<u32>,
         taken: &mut dyn FnMut(MoveId),
-    ) {
+    ) -> Result<(), Declined> {
+        let messages_max = self.moves.messages.len() + ANSWERS_MAX;
         let (mut tried, mut answers) = (Tuple::new(), SmallVec::<[MoveId; 32]>::new());
         for is_first in std::iter::once(true).chain(std::iter::repeat(false)) {
             for (actor, &local) in locals(tuple).iter().enumerate() {
@@ -260,8 +273,14 @@ impl Prefix {
             if !has_grown {
                 break;
             }
+            if self.moves.messages.len() > messages_max {
+                return Err(Declined::new(
+                    "actors keep sending new messages without changing their states",
+                ));
+            }
         }
         self.forget_spent(tuple, network);
+        Ok(())
     }
 
     fn note_witnesses(&mut self, shown: Mask, witness: Witness) {
@@ -306,6 +325,11 @@ impl Prefix {
         }
     }
 
+    fn envelopes(&self, network: &[u32]) -> Vec<Id> {
+        let envelope = |slot| self.moves.messages[slot as usize].0;
+        bits::members(network).map(envelope).collect()
+    }
+
     /// Compares opaque code on an empty network with that on a full one, and with actors down.
     fn check_declaration(
         &self,
@@ -314,9 +338,7 @@ impl Prefix {
         network: &[u32],
     ) -> Result<(), Declined> {
         let open = self.outline.of_states & !self.witnessed;
-        let envelopes = bits::members(network)
-            .map(|it| self.moves.messages[it as usize].0)
-            .collect_vec();
+        let envelopes = self.envelopes(network);
         let alone = code.judge((tuple, &[]), &[], open);
         if code.judge((tuple, &envelopes), &[], open) != alone {
             return Err(Declined::new(

@@ -17,6 +17,9 @@ use crate::search::subsumption::{NO_PARENT, Number};
 /// An actor with its input.
 pub type Event = (usize, Input);
 
+/// Whether a shorter run may end in the first tuple, if the longer one ends in the second.
+type IsWanted<'a> = dyn Fn(&mut dyn Code, &[Id], &[Id]) -> bool + 'a;
+
 /// A run on ids.
 #[derive(Default)]
 pub struct Script {
@@ -39,7 +42,8 @@ impl Prefix {
                 self.take(code, (&mut tuple, &mut network), id);
                 way.push(id);
             }
-            self.close(code, &tuple, &mut network, &mut |id| way.push(id));
+            let closed = self.close(code, &tuple, &mut network, &mut |id| way.push(id));
+            closed.expect("the search has closed this state");
         }
         (way.into_iter().map(|id| self.event(id)).collect(), tuple)
     }
@@ -94,13 +98,12 @@ impl Prefix {
     }
 
     /// A run to a state, and then through `last`. The search is not breadth first, so this omits each
-    /// step without which the run still ends in a tuple that `is_wanted`. That function also gets
-    /// the tuple of the state.
+    /// step without which the run still ends in a tuple that `is_wanted`.
     pub fn shortened(
         &mut self,
         code: &mut dyn Code,
         (number, last): (Number, Option<Event>),
-        is_wanted: &dyn Fn(&mut dyn Code, &[Id], &[Id]) -> bool,
+        is_wanted: &IsWanted<'_>,
     ) -> Vec<Event> {
         let (mut events, target) = self.way_to(code, number);
         let mut before = usize::MAX;
@@ -122,12 +125,10 @@ impl Prefix {
     }
 }
 
-type Phased<A, C, H> = PartialSynchrony<A, C, H>;
-
 /// Appends a step, if the model offers it.
 fn take<A: CheckableActor, C, H: History>(
-    model: &Phased<A, C, H>,
-    run: &mut Run<Phased<A, C, H>>,
+    model: &PartialSynchrony<A, C, H>,
+    run: &mut Run<PartialSynchrony<A, C, H>>,
     action: PhasedAction<Action<A>>,
 ) -> Option<()> {
     let mut offered = Vec::new();
@@ -142,8 +143,8 @@ fn take<A: CheckableActor, C, H: History>(
 /// Stabilises with an empty network. If the network loses nothing, its messages are delivered, and
 /// the rest of the run shows whether that matters.
 fn stabilise<A: CheckableActor, C, H: History>(
-    model: &Phased<A, C, H>,
-    run: &mut Run<Phased<A, C, H>>,
+    model: &PartialSynchrony<A, C, H>,
+    run: &mut Run<PartialSynchrony<A, C, H>>,
     down: &[usize],
 ) -> Option<()> {
     for actor in down {
@@ -177,10 +178,10 @@ fn stabilise<A: CheckableActor, C, H: History>(
 
 /// `None` if the model has no such run.
 pub fn run_of<A: CheckableActor, C, H: History>(
-    model: &Phased<A, C, H>,
+    model: &PartialSynchrony<A, C, H>,
     code: &TypedCode<'_, A, C, H>,
     script: &Script,
-) -> Option<Run<Phased<A, C, H>>> {
+) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let follow = |run: &mut Run<_>, events: &[Event]| {
         let mut actions = events
             .iter()

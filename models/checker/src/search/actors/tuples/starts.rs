@@ -1,6 +1,6 @@
 //! Searches the runs after stabilisation from each tuple, and checks the conditions of that method.
 
-use super::code::{Code, locals};
+use super::code::{Code, Input, locals};
 use super::prefix::{Observer, Prefix};
 use super::replay::Script;
 use super::stable::{Down, Stable, Stepping};
@@ -21,8 +21,6 @@ pub struct Starts<'a, 'b> {
     pub stable: Stable,
     pub search: SynchronousSearch,
     leads_to: Mask,
-    /// The properties that are wanted, and have no violation yet.
-    open: Mask,
     /// By property: where its violation starts.
     pub origins: Vec<Option<Origin>>,
     pub cascade_origin: Option<Origin>,
@@ -41,8 +39,7 @@ impl<'a, 'b> Starts<'a, 'b> {
     ) -> Self {
         Self {
             monitor,
-            open: downs[0].properties,
-            leads_to: leads_to & downs[0].properties,
+            leads_to,
             stable: Stable::new(downs, initial.to_vec()),
             search: SynchronousSearch::new(count, leads_to),
             origins: vec![None; count],
@@ -103,17 +100,25 @@ impl<'a, 'b> Starts<'a, 'b> {
 }
 
 impl Observer for Starts<'_, '_> {
-    fn step(&mut self, code: &mut dyn Code, from: &[Id], to: &[Id]) {
-        if self.leads_to & self.open != 0 {
-            let [from, to] =
-                [from, to].map(|tuple| self.stable.configuration(code, 0, locals(tuple)));
-            self.stable.note_step(from, to);
+    fn step(&mut self, code: &mut dyn Code, from: &[Id], input: Input, to: &[Id]) {
+        // It may also follow stabilisation, when some actors no longer count as running.
+        let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
+        for down in 0..if may_be_in_flight {
+            self.stable.downs.len()
+        } else {
+            1
+        } {
+            if self.stable.downs[down].properties & self.leads_to != 0 {
+                let [from, to] =
+                    [from, to].map(|it| self.stable.configuration(code, down, locals(it)));
+                self.stable.note_step(from, to);
+            }
         }
     }
 
     fn tuple(&mut self, code: &mut dyn Code, tuple: &[Id], number: Number) {
         for down in 0..self.stable.downs.len() {
-            if self.stopped.is_some() || self.stable.downs[down].properties & self.open == 0 {
+            if self.stopped.is_some() || self.stable.downs[down].properties == 0 {
                 continue;
             }
             if down == 0 {
@@ -137,7 +142,6 @@ impl Observer for Starts<'_, '_> {
             for (index, finding) in found.properties.iter().enumerate() {
                 if finding.violation.is_some() {
                     self.origins[index].get_or_insert(origin);
-                    self.open &= !(1 << index);
                 }
             }
             self.cascade_origin = self
