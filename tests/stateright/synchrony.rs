@@ -158,15 +158,15 @@ fn timers_take_turns_unless_one_is_not_due() {
 }
 
 #[test]
-fn a_timer_that_is_held_back_fires_only_after_stabilisation_and_the_report_says_so() {
+fn a_timer_that_is_postponed_fires_only_after_stabilisation_and_the_report_says_so() {
     let check = actors(job())
         .always("idle", |states, _| *states[0] == 0)
         .partial_synchrony();
     let check = check
-        .hold_back("ticks", |_| true)
+        .postpone("ticks", |_| true)
         .liveness(Liveness::eventually_always(GOAL, |it| *it[0].1 == 2));
     assert_eq!(
-        check.assert_properties().parameters["held_back_until_stabilisation"],
+        check.assert_properties().parameters["postponed_timers"],
         "ticks"
     );
 }
@@ -235,7 +235,7 @@ fn an_endless_exchange_after_stabilisation_is_a_violation_even_if_the_goal_holds
         (1, Message(0), &[Send(1, 0)]),
     ]);
     let check = reaches(lossy([ping, script(&[(0, Message(0), &[Send(0, 0)])])]), 1)
-        .hold_back("all", |_| true);
+        .postpone("all", |_| true);
     for report in [in_full(&check), check.check()] {
         let endless = report
             .properties
@@ -279,7 +279,7 @@ fn a_goal_that_is_left_only_while_messages_are_in_flight_is_violated() {
     ]);
     assert_verdict(
         &reaches(lossy([flickers]), 0)
-            .hold_back("all", |_| true)
+            .postpone("all", |_| true)
             .check(),
         Some(false),
         &[],
@@ -326,9 +326,7 @@ fn a_run_that_keeps_growing_after_stabilisation_is_shown() {
         (0, Message(0), &[Send(0, 0), Send(0, 0)]),
     ]);
     for actor in [counts, multiplies] {
-        let report = reaches(lossy([actor]), 0)
-            .hold_back("all", |_| true)
-            .check();
+        let report = reaches(lossy([actor]), 0).postpone("all", |_| true).check();
         assert_verdict(
             &report,
             None,
@@ -453,7 +451,7 @@ fn two_endless_exchanges_at_once_never_pass() {
         (0, Message(0), &[Send(0, 0)]),
         (0, Message(1), &[Send(0, 1)]),
     ]);
-    let check = reaches(lossy([ping, pong]), 1).hold_back("all", |_| true);
+    let check = reaches(lossy([ping, pong]), 1).postpone("all", |_| true);
     assert_eq!(in_full(&check).outcome(), Outcome::NotAsExpected);
     assert_eq!(check.check().outcome(), Outcome::NotExhausted);
 }

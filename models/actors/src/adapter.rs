@@ -2,7 +2,8 @@
 //!
 //! Each input goes through [`Driver`], as it does on a real node. The adapter assumes:
 //!
-//! * **Disks are atomic.** A step's records are durable when the step ends. A crash loses all else.
+//! * **Disks are atomic.** A step's records are durable before its messages leave, and no crash
+//!   falls between them. A crash loses all other state.
 //! * **Process `i` is actor `i`.** The next id belongs to the client, which is no actor.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
 
@@ -97,7 +98,7 @@ impl<P: Protocol + Clone> Node<P> {
             hold_back: HoldBack::new(),
         };
         (self.tamper)(&mut driver.state, &mut input);
-        // An actor cannot read its storage, so the disk is derived from the state.
+        // An actor reads its storage only at a start. Later, the disk is derived from the state.
         let disk = match &input {
             Input::Start(recovered) => recovered.clone(),
             _ => protocol.durable(&driver.state),

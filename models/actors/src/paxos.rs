@@ -2,13 +2,15 @@
 //!
 //! The client gives each proposer its own value: A, B, and so on. One learner counts the votes.
 //!
-//! **Until the system stabilises**, the network loses, duplicates and reorders messages, any process
-//! may restart any number of times, and the proposers' timers fire at any moment. Safety covers all
-//! these runs, up to a bound on ballots. The learner's timer waits, unless `--early-timers` is given.
+//! **Until the system stabilises**, the network loses, duplicates and reorders messages, any
+//! process may restart any number of times, and the proposers' timers fire at any moment. The
+//! learner's timer waits, unless `--early-timers` is given. Safety is checked in these runs, up to
+//! a bound on ballots.
 //!
-//! **From then on**, nothing fails, ballots have no bound, and a timer fires only while no message is
-//! in flight. Timers take turns, which is what ends a duel of proposers. Liveness covers every run
-//! that stabilises, also if a minority of the acceptors stays down.
+//! **From then on**, nothing fails, ballots have no bound, and each message is delivered once. A
+//! timer fires only while no message is in flight. Timers take turns, in any order, which ends a
+//! duel of proposers. Liveness is checked in these runs, also if a minority of the acceptors stays
+//! down.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,6 +28,8 @@ use crate::mutants::Code;
 /// The protocol that the nodes run, with letters as values.
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
 
+const LEARNERS: usize = 1;
+
 /// The size of the model.
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 #[non_exhaustive]
@@ -36,7 +40,7 @@ pub struct Size {
     /// Acceptors
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub acceptors: u8,
-    /// Ballots of each proposer before stabilisation
+    /// The most ballots of each proposer before stabilisation
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ballots: u8,
     /// Let the learner also inquire before stabilisation
@@ -57,7 +61,7 @@ fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Opt
 /// The actors in their environment.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
     let quorums = Quorums::majorities(size.acceptors.into()).expect("there is an acceptor");
-    let protocol = Paxos::with_rules(size.proposers.into(), 1, quorums, code.rules)
+    let protocol = Paxos::with_rules(size.proposers.into(), LEARNERS, quorums, code.rules)
         .expect("there is a proposer");
     let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
     // A proposer ignores or refuses a repeated request by itself.
@@ -66,7 +70,8 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
         .actors(Node::all(&protocol, admits, code.tamper))
         .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
-        .max_crashes(usize::from(size.acceptors / 2).max(1))
+        // For safety, a process that is down equals a slow one, so this limit excludes nothing.
+        .max_crashes(minority(size).max(1))
         .record_msg_out(record)
 }
 
@@ -74,7 +79,6 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
 pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let model = model(size, code);
     let (names, acceptors) = (names(&model.actors), model.actors[0].protocol.acceptors());
-    let minority = usize::from(size.acceptors - 1) / 2;
 
     let mut check = quorate_checker::actors(model)
         .actor_names(names)
@@ -100,13 +104,17 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
                 is_proposed,
                 is_decided,
             )
-            .tolerating(minority, acceptors.map(|it| it.index())),
+            .tolerating(minority(size), acceptors.map(|it| it.index())),
         );
     match size.early_timers {
         true => check,
         // Early inquiries multiply the states.
-        false => check.hold_back("the learner's inquiries", |timer| *timer == Timer::Inquire),
+        false => check.postpone("the learner's inquiries", |timer| *timer == Timer::Inquire),
     }
+}
+
+fn minority(size: Size) -> usize {
+    usize::from(size.acceptors - 1) / 2
 }
 
 fn proposer(state: &State<char>) -> Option<&Proposer<char>> {
@@ -123,13 +131,15 @@ fn proposal(state: &State<char>) -> Option<char> {
 
 // Safety (§2.1)
 
-/// Only a single value is ever chosen.
+/// Only a single value is ever chosen. Votes stay in the network and the learner may restart, so
+/// some run reports each value that a majority has accepted.
 fn agreement(_: &[Arc<State<char>>], chosen: &Chosen) -> bool {
     chosen.len() <= 1
 }
 
 /// Only a value that has been proposed is chosen: its own proposer has received it.
 fn validity(states: &[Arc<State<char>>], chosen: &Chosen) -> bool {
+    // The proposers have the first ids.
     let proposals = states.iter().map(|state| proposal(state)).zip('A'..);
     let proposed: Chosen = proposals
         .filter_map(|(own, sent)| own.filter(|it| *it == sent))

@@ -1,14 +1,16 @@
 //! Raft's election and log replication (Ongaro and Ousterhout, 2014).
 //!
-//! All servers compete. The client sends each command to every server, and only a leader takes it.
+//! All servers compete, and the client sends each command to every server. There are no snapshots,
+//! reads, sessions or membership changes: `cargo models` checks those.
 //!
 //! **Until the system stabilises**, the network loses, duplicates and reorders messages, any server
-//! may restart any number of times, and election timers fire at any moment. Safety covers all these
-//! runs, up to a bound on terms. Heartbeats wait, unless `--early-timers` is given.
+//! may restart any number of times, and election timers fire at any moment. Heartbeats wait, unless
+//! `--early-timers` is given. Safety is checked in these runs, up to a bound on terms.
 //!
-//! **From then on**, nothing fails, terms have no bound, and a timer fires only while no message is in
-//! flight. Timers take turns, which is what ends split votes. Liveness covers every run that
-//! stabilises, also if a minority of the servers stays down.
+//! **From then on**, nothing fails, terms have no bound, and each message is delivered once. A timer
+//! fires only while no message is in flight, and an election timer only if no leader would restart
+//! it. Timers take turns, in any order, which ends split votes. Liveness is checked in these runs,
+//! also if a minority of the servers stays down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,7 +29,7 @@ use crate::Check;
 use crate::adapter::{Message, MessageOf, Node, names, network};
 use crate::mutants::Code;
 
-/// The protocol that the nodes run. Its state machine lists the commands that it has applied.
+/// The protocol that the nodes run. `Register` keeps every command that it has applied.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 
 type Server = raft::State<Register>;
@@ -68,6 +70,7 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
             first,
             last,
         }) => {
+            // `by` is the server's term, and `term` is that of the entries.
             for index in first..=last {
                 let earliest = next.committed.entry((index, term)).or_insert(by);
                 *earliest = by.min(*earliest);
@@ -78,37 +81,31 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
     Some(next)
 }
 
-/// A leader takes a command unless its log already has it.
+/// The model passes a command only to a leader whose log lacks it. This keeps the logs finite.
 fn admits(server: &Server, request: &Request<Register>) -> bool {
-    let has = |wanted| {
-        (server.log.entries())
-            .any(|(_, it)| matches!(it, Entry::Command { command, .. } if command == wanted))
-    };
-    let Request::Propose(proposals) = request else {
-        return false;
-    };
-    leads(server)
-        && !proposals
-            .iter()
-            .any(|it| matches!(it, Proposal::Command { command, .. } if has(command)))
+    let mut entries = server.log.entries().map(|(_, entry)| entry);
+    let is_logged = entries
+        .any(|it| matches!(it, Entry::Command { command, .. } if *request == propose(*command)));
+    leads(server) && matches!(request, Request::Propose(_)) && !is_logged
+}
+
+fn propose(command: u8) -> Request<Register> {
+    let origin = None;
+    Request::Propose(vec![Proposal::Command { origin, command }])
 }
 
 /// The actors in their environment.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
     let protocol = Raft::with_rules(size.servers.into(), Limits::default(), code.rules)
         .expect("there is a server");
-    let requests = iproduct!(0..size.servers, 1..=size.commands).map(|(server, command)| {
-        let proposal = Proposal::Command {
-            origin: None,
-            command,
-        };
-        (ProcessId(server.into()), Request::Propose(vec![proposal]))
-    });
+    let requests = iproduct!(0..size.servers, 1..=size.commands)
+        .map(|(server, command)| (ProcessId(server.into()), propose(command)));
     ActorModel::new((), History::default())
         .actors(Node::all(&protocol, admits, code.tamper))
         .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
-        .max_crashes(usize::from(size.servers / 2).max(1))
+        // For safety, a process that is down equals a slow one, so this limit excludes nothing.
+        .max_crashes(minority(size).max(1))
         .record_msg_out(record)
 }
 
@@ -130,15 +127,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
                 .all(|it| it.commit > 0 && it.applied.machine.0.len() == usize::from(size.commands))
         });
     if size.terms > 1 && servers > 2 {
-        check = check.sometimes(
-            "a log conflicts with a committed entry",
-            |servers, history| {
-                let differs = |it: &Arc<Server>, (index, term)| {
-                    it.log.term(index).is_some_and(|own| own != term)
-                };
-                iproduct!(servers, history.committed.keys()).any(|(it, entry)| differs(it, *entry))
-            },
-        );
+        check = check.sometimes("a log conflicts with a committed entry", has_conflict);
     }
 
     let check = check
@@ -148,20 +137,25 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .due(is_due)
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
-                .tolerating((servers - 1) / 2, 0..servers),
+                .tolerating(minority(size), 0..servers),
         );
     match size.early_timers {
         true => check,
         // Early heartbeats multiply the states.
-        false => check.hold_back("heartbeats", |timer| *timer == Timer::Heartbeat),
+        false => check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat),
     }
+}
+
+fn minority(size: Size) -> usize {
+    usize::from(size.servers - 1) / 2
 }
 
 fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The responses that a server ignores from now on. The search forgets them, and verifies that.
+/// The responses that a server ignores from now on, so that the search can forget them. The checker
+/// verifies this by delivering them to every later state of the server.
 fn is_spent(server: &Server, message: &MessageOf<Raft>) -> bool {
     use raft::Message::{Appended, NotAppended, StaleTerm, Vote};
     let is_candidate = matches!(server.role, Role::Candidate { .. });
@@ -198,7 +192,7 @@ fn log_matching(servers: &[Arc<Server>], _: &History) -> bool {
     servers.iter().array_combinations().all(|[one, other]| {
         let pairs = one.log.entries().zip(other.log.entries());
         (pairs.skip_while(|(its, theirs)| its == theirs))
-            .all(|((its, _), (theirs, _))| its != theirs)
+            .all(|((term, _), (other_term, _))| term != other_term)
     })
 }
 
@@ -209,7 +203,7 @@ fn leader_completeness(servers: &[Arc<Server>], history: &History) -> bool {
     })
 }
 
-/// No two servers ever commit different entries at one index, or apply different commands.
+/// No two servers ever commit different entries at one index, and their state machines agree.
 fn state_machine_safety(servers: &[Arc<Server>], history: &History) -> bool {
     let applied = || servers.iter().map(|it| &it.applied.machine.0);
     let mut indexes = history.committed.keys().map(|(index, _)| index);
@@ -217,16 +211,22 @@ fn state_machine_safety(servers: &[Arc<Server>], history: &History) -> bool {
         && iproduct!(applied(), applied()).all(|(a, b)| a.starts_with(b) || b.starts_with(a))
 }
 
+fn has_conflict(servers: &[Arc<Server>], history: &History) -> bool {
+    iproduct!(servers, history.committed.keys())
+        .any(|(it, (index, term))| it.log.term(*index).is_some_and(|own| own != *term))
+}
+
 // Liveness
 
-/// After stabilisation, a leader's heartbeats arrive before its followers' election timeouts (§5.6).
+/// After stabilisation, a leader's heartbeats arrive before any election timeout (§5.6).
 fn is_due(running: &Running<'_, Node<Raft>>, id: Id, timer: &Timer) -> bool {
     let own = running.iter().find(|it| it.0 == id).map(|it| it.1.term);
     let leaders = running.iter().filter(|(_, it)| leads(it));
     *timer == Timer::Heartbeat || leaders.map(|(_, it)| it.term).max() < own
 }
 
-/// There is a leader. Every running server is in its term, has its log, and has committed all of it.
+/// There is a leader. Every running server is in its term, and has committed the same log. That log
+/// need not have the command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

@@ -1,8 +1,8 @@
 //! Runs a model's actors over UDP, with [`stateright::actor::spawn`].
 //!
-//! A datagram is one [`Message`] as JSON. Each process keeps its records in the file `IP:PORT.storage`
-//! in the current directory. Stateright does not sync those files, and the network is not
-//! authenticated, so this is for experiments. `quorate cluster` runs durable nodes.
+//! A datagram is one [`Message`] as JSON. Each process keeps its records in the file
+//! `IP:PORT.storage` in the current directory. Stateright does not sync those files, and the network
+//! is not authenticated, so this is for experiments. `quorate cluster` runs durable nodes.
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug};

@@ -3,12 +3,13 @@
 //! The client begins one transaction, gives each participant work, and requests the commit. A
 //! participant votes No if its work never arrived, or was lost in a crash.
 //!
-//! **Until the system stabilises**, the network loses, duplicates and reorders messages, participants
-//! restart any number of times, and every timer fires at any moment. Safety covers all these runs, up
-//! to a bound on the coordinator's restarts.
+//! **Until the system stabilises**, the network loses, duplicates and reorders messages,
+//! participants restart any number of times, and every timer fires at any moment. Safety is checked
+//! in these runs, up to a bound on the coordinator's restarts.
 //!
-//! **From then on**, nothing fails, and a timer fires only while no message is in flight. Timers take
-//! turns. Liveness covers every run that stabilises.
+//! **From then on**, nothing fails, and each message is delivered once. A timer fires only while no
+//! message is in flight. Timers take turns, in any order. Liveness is checked in these runs. It
+//! holds if all processes recover, and must fail if the coordinator stays down.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -103,6 +104,7 @@ pub fn model(
         .actors(Node::all(&protocol, admits, code.tamper))
         .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
+        // For safety, a process that is down equals a slow one, so this limit excludes nothing.
         .max_crashes(1)
         .record_msg_out(record)
 }
@@ -148,7 +150,8 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         )
 }
 
-// Safety (Bernstein, Hadzilacos and Goodman, 1987, §7.3)
+// Safety (Bernstein, Hadzilacos and Goodman, 1987, §7.3). AC4, that all commit if nothing fails,
+// needs accurate timeouts from the start, so `cargo models` checks it.
 
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(_: &[Arc<State>], history: &History) -> bool {
@@ -172,7 +175,7 @@ fn all_voted_yes(states: &[Arc<State>], history: &History) -> bool {
 
 // Liveness
 
-/// AC5: no participant is prepared and waits for the decision.
+/// No participant is prepared and waits for the decision. This is AC5 for those that voted Yes.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Participant(it) => {
@@ -182,7 +185,7 @@ fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     })
 }
 
-/// The coordinator has aborted, or all participants have acknowledged its commit.
+/// The coordinator has no open transaction. A commit stays open until all have acknowledged it.
 fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Coordinator(it) => it.transactions.is_empty(),

@@ -100,7 +100,7 @@ fn main_bounds(parameters: &Value) -> String {
 /// The processes, the workload, the faults, the network, the disks and the timers of an instance.
 pub(super) fn of_instance(parameters: &Value) -> String {
     if let Some(bounds) = crate::actors::bounds(parameters) {
-        let timers = parameters["held_back_until_stabilisation"].as_str();
+        let timers = parameters["postponed_timers"].as_str();
         let timers = timers.map_or(String::new(), |it| {
             format!(", and {it} start at stabilisation")
         });

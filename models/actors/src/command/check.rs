@@ -173,7 +173,7 @@ fn print_report(model: &Model, report: &CheckReport, is_alone: bool) {
     if !report.unchecked.is_empty() {
         paragraph(&format!("  not checked {}", report.unchecked.join("; ")));
     }
-    if let Some(timers) = report.parameters["held_back_until_stabilisation"].as_str() {
+    if let Some(timers) = report.parameters["postponed_timers"].as_str() {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
     }
     paragraph(&format!("  search      {}", search_line(report)));

@@ -15,8 +15,8 @@ const WRONG_USAGE: u8 = 2;
 
 /// Checks Stateright actor models of two-phase commit, Paxos and Raft for safety and liveness
 ///
-/// The exit status is 0 if every verdict is the expected one, 1 if one is not, 2 after a usage error,
-/// and 3 if a property is undecided.
+/// The exit status is 0 if every verdict is the expected one, 1 if one is not, 2 after a usage
+/// error, and 3 if a property is undecided.
 #[derive(Parser)]
 #[command(version, args_conflicts_with_subcommands = true)]
 struct Arguments {

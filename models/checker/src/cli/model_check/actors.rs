@@ -143,7 +143,7 @@ where
             view: ActorView::phased,
             narrowed: PartialSynchrony::narrowed,
             deliveries_end: PartialSynchrony::deliveries_end(),
-            held_back: |model| model.held_back.as_ref().map(|it| it.0),
+            postponed: |model| model.postponed.as_ref().map(|it| it.0),
             kinds: old
                 .properties
                 .iter()
@@ -177,12 +177,12 @@ where
 
     /// Lets some timers fire only after stabilisation. Safety then does not cover them. Reports use
     /// `name` for them, such as "heartbeats".
-    pub fn hold_back(
+    pub fn postpone(
         mut self,
         name: &'static str,
-        is_held_back: impl Fn(&A::Timer) -> bool + Send + Sync + 'static,
+        is_postponed: impl Fn(&A::Timer) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.model_mut().held_back = Some((name, Arc::new(is_held_back)));
+        self.model_mut().postponed = Some((name, Arc::new(is_postponed)));
         self
     }
 

@@ -55,7 +55,7 @@ pub struct Phases<M: Model> {
     pub view: fn(&M, &[String]) -> ActorView<M>,
     pub narrowed: fn(&M, bool, bool) -> M,
     pub deliveries_end: Property<M>,
-    pub held_back: fn(&M) -> Option<&'static str>,
+    pub postponed: fn(&M) -> Option<&'static str>,
     /// The kinds that properties had before they were restricted to the runs that stabilise.
     pub kinds: Vec<(&'static str, &'static str)>,
 }
@@ -285,9 +285,9 @@ impl<M: Checkable> Runner for Imported<M> {
         }
         report.note_states_max(settings.states_max);
         report.unchecked.retain(|name| *name != DELIVERIES_END);
-        let held_back = (self.phases.as_ref()).and_then(|phases| (phases.held_back)(&self.model));
-        if let Some((timers, parameters)) = held_back.zip(report.parameters.as_object_mut()) {
-            parameters.insert("held_back_until_stabilisation".to_owned(), timers.into());
+        let postponed = (self.phases.as_ref()).and_then(|phases| (phases.postponed)(&self.model));
+        if let Some((timers, parameters)) = postponed.zip(report.parameters.as_object_mut()) {
+            parameters.insert("postponed_timers".to_owned(), timers.into());
         }
         if let Some(facts) = ending.facts {
             report.exhausted |= has_boundary;

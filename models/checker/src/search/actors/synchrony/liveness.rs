@@ -73,7 +73,7 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Declares that the property is violated, as a known limit of the protocol.
+    /// Declares a known limit of the protocol. The check then passes only if it finds a violation.
     pub fn expected_to_fail(mut self) -> Self {
         self.expected = false;
         self

@@ -35,7 +35,7 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub(crate) model: Arc<ActorModel<A, C, H>>,
     pub(crate) bound: Option<OnValue<A::State>>,
     /// The timers that start at stabilisation, with their name.
-    pub(crate) held_back: Option<(&'static str, OnValue<A::Timer>)>,
+    pub(crate) postponed: Option<(&'static str, OnValue<A::Timer>)>,
     pub(crate) is_due: Option<IsDue<A>>,
     pub(crate) is_spent: Option<IsSpent<A>>,
     pub(super) liveness: Vec<Liveness<A>>,
@@ -112,7 +112,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Self {
             model,
             bound: None,
-            held_back: None,
+            postponed: None,
             is_due: None,
             is_spent: None,
             liveness: Vec::new(),
@@ -151,8 +151,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         self.model.lossy_network == LossyNetwork::Yes
     }
 
-    pub(super) fn is_held_back(&self, timer: &A::Timer) -> bool {
-        (self.held_back.as_ref()).is_some_and(|(_, is_it)| is_it(timer))
+    pub(super) fn is_postponed(&self, timer: &A::Timer) -> bool {
+        (self.postponed.as_ref()).is_some_and(|(_, is_it)| is_it(timer))
     }
 
     pub(super) fn is_within_bound(&self, own: &A::State) -> bool {
@@ -300,7 +300,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         let mut own = Vec::new();
         self.model.actions(&state.actors, &mut own);
         own.retain(
-            |it| !matches!(it, ActorModelAction::Timeout(_, timer) if self.is_held_back(timer)),
+            |it| !matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer)),
         );
         // The Explorers list the actions in this order, and drops are the least interesting.
         let (mut drops, others): (Vec<_>, Vec<_>) =

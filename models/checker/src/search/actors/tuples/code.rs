@@ -49,7 +49,7 @@ pub trait Code {
     fn step(&mut self, tuple: &[Id], actor: usize, input: Input) -> Option<Outcome>;
     /// The timeouts and the random choices of a local state.
     fn inputs(&mut self, local: Id) -> Vec<Input>;
-    fn is_held_back(&self, input: Input) -> bool;
+    fn is_postponed(&self, input: Input) -> bool;
     fn is_within_bound(&self, local: Id) -> bool;
     fn is_spent(&self, local: Id, envelope: Id) -> bool;
     fn receiver(&self, envelope: Id) -> usize;
@@ -192,9 +192,9 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
         ids.map(input).collect()
     }
 
-    fn is_held_back(&self, input: Input) -> bool {
+    fn is_postponed(&self, input: Input) -> bool {
         matches!(input, Input::Timeout(id) if matches!(self.parts.actions.get(id),
-            ActorModelAction::Timeout(_, timer) if self.model.is_held_back(timer)))
+            ActorModelAction::Timeout(_, timer) if self.model.is_postponed(timer)))
     }
 
     fn is_within_bound(&self, local: Id) -> bool {

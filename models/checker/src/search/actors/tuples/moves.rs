@@ -137,7 +137,7 @@ impl Moves {
     fn learn_own(&mut self, code: &mut dyn Code, tuple: &[Id], actor: usize) {
         let local = tuple[LOCALS + actor];
         let mut inputs = code.inputs(local);
-        inputs.retain(|input| !code.is_held_back(*input));
+        inputs.retain(|input| !code.is_postponed(*input));
         inputs.extend(self.restarts.then_some(Input::Restart));
         let own = inputs
             .into_iter()

@@ -124,6 +124,9 @@ pub fn search(
     });
     let findings = findings.collect();
     progress.elapsed = limits.elapsed();
+    if let Some(report) = settings.options.progress {
+        report(&progress);
+    }
     Ok(Searched {
         end,
         progress,
