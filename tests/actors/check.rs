@@ -138,3 +138,18 @@ fn the_full_search_gives_the_same_verdicts() {
         );
     }
 }
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_readme_has_the_output_of_the_default_run() {
+    let readme = include_str!("../../README.md");
+    let (_, output) = readme.split_once("```text\n").unwrap();
+    let without_seconds = |text: &str| -> Vec<String> {
+        let lines = text.lines().take_while(|line| *line != "```");
+        lines
+            .map(|line| line.split(" tuples, ").next().unwrap().to_owned())
+            .collect()
+    };
+    let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
+    assert_eq!(without_seconds(&printed), without_seconds(output));
+}
