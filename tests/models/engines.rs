@@ -55,7 +55,8 @@ fn compare(sizes: std::ops::RangeInclusive<usize>) -> usize {
     let listed = MODELS.iter().flat_map(|model| model.instances());
     let listed = listed.filter(|listed| listed.by_default && !is_generated(listed.instance));
     let mut compared = 0;
-    for listed in listed {
+    // The suite `stateright` compares smaller sizes of these.
+    for listed in listed.filter(|listed| listed.instance != quorate_actors::catalogue::INSTANCE) {
         let ours = row(listed.model, listed.instance);
         if !sizes.contains(&ours.states) {
             continue;

@@ -72,7 +72,7 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
         event(
             LEADERSHIP_PASSES,
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.values().all_equal()),
-            &["actor-crash"],
+            &["actor-crash", "overlap-two"],
         ),
         event(
             "a log is longer than its leader's (Figure 7 c, d)",
