@@ -151,6 +151,7 @@ fn a_moved_node_takes_its_address_from_its_store() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn a_node_that_was_moved_while_it_was_down_learns_its_address_from_its_peers() {
     let cluster = Cluster::made(&[]);
     let mut nodes = cluster.serve_all();

@@ -252,6 +252,7 @@ fn nodes_of_a_cluster_that_are_killed_are_restarted() {
 
 /// One node writes its log to a pipe that nobody reads, one to a device that is full, and one has no standard error.
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn nodes_whose_log_cannot_be_written_serve_on_and_count_the_dropped_lines() {
     let cluster = Cluster::new();
     cluster.run().stop();
@@ -827,6 +828,7 @@ fn objects_violated(file: &str) -> Result<Vec<String>, FileError> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn what_a_benchmark_records_is_a_linearizable_history_of_registers() {
     for (protocol, objects) in [("raft", "keys"), ("paxos", "registers")] {
         let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();

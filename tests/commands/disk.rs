@@ -133,6 +133,7 @@ fn on_a_nearly_full_disk_a_cluster_starts_deletes_keys_and_returns_their_space()
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn deleting_most_keys_returns_their_space_without_a_nearly_full_disk() {
     let cluster = Cluster::made(&[]);
     cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 1000000");

@@ -357,6 +357,7 @@ fn open_samples(directory: &Path, version: u8, format: u8) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn the_stores_files_and_backups_of_every_release_open_whole() {
     for (commit, version, format) in RELEASES {
         let directory = tempfile::tempdir().unwrap();

@@ -512,3 +512,12 @@ fn a_property_that_is_added_after_partial_synchrony_is_refused() {
     };
     assert_contains(&panic_of(late), &["before the call of `partial_synchrony`"]);
 }
+
+#[test]
+fn a_step_that_only_sends_still_extends_the_history() {
+    let sends = script(&[(0, Start, &[Set(0)]), (0, Timer(0), &[Send(1, 0), Set(0)])]);
+    let model = lossy([sends, script(&[(0, Message(0), &[Become(1)])])])
+        .record_msg_out(|_, _, it| Some([*it.msg].into()));
+    let check = actors(model).always(GOAL, |states, sent| *states[1] == 0 || !sent.is_empty());
+    assert_eq!(check.assert_properties().tuples(), Some(3));
+}

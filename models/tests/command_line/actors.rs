@@ -88,6 +88,17 @@ fn staterights_explorer_opens_the_model_of_cargo_actors_with_its_search_started(
 }
 
 #[test]
+fn the_explorer_offers_no_free_play_of_an_instance_without_parameters() {
+    let paths = [
+        "/api/parameters",
+        "/api/parameters?model=paxos&instance=default",
+    ];
+    let offers = explored("explore paxos --instance actors", paths)
+        .map(|it| it.contains("\"offers_free_play\":true"));
+    assert_eq!(offers, [false, true]);
+}
+
+#[test]
 fn the_models_of_cargo_actors_are_instances_without_parameters() {
     let output = models(&words("check 2pc --instance actors"));
     let text = String::from_utf8_lossy(&output.stdout);

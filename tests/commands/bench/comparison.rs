@@ -8,6 +8,7 @@ use quorate_models::{atomic_commit, paxos};
 use super::{Site, number};
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn all_protocols_share_one_table_that_explains_their_operations() {
     let (output, _) = Site::new().run("--protocol all,raft --rounds 2");
     assert!(

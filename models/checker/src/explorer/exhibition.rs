@@ -107,10 +107,12 @@ impl Exhibition {
             Some(_) => format!("{}&{}", chosen.query(), free_play::QUERY),
             None => chosen.query(),
         };
+        let fixed = entry.fixed_instance();
+        let is_fixed = fixed.is_some_and(|it| it.listed.instance == self.opened.about.instance);
         Some(json!({
             "query": query,
             "all": all,
-            "offers_free_play": presentation.free_play.is_some(),
+            "offers_free_play": presentation.free_play.is_some() && !is_fixed,
             "free_play": free.map(|free| json!({ "limits": free.play.limits })),
         }))
     }
