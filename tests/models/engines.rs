@@ -55,10 +55,16 @@ fn compare(sizes: std::ops::RangeInclusive<usize>) -> usize {
     let listed = MODELS.iter().flat_map(|model| model.instances());
     let listed = listed.filter(|listed| listed.by_default && !is_generated(listed.instance));
     let mut compared = 0;
-    // The suite `stateright` compares smaller sizes of these.
-    for listed in listed.filter(|listed| listed.instance != quorate_actors::catalogue::INSTANCE) {
+    for listed in listed {
         let ours = row(listed.model, listed.instance);
         if !sizes.contains(&ours.states) {
+            continue;
+        }
+        // Subsumption counts only the maximal states.
+        if check(listed.model, listed.instance, Engine::Quorate)
+            .tuples()
+            .is_some()
+        {
             continue;
         }
         let breadth_first = (ours.states <= BREADTH_FIRST_MAX).then_some(Engine::StaterightBfs);

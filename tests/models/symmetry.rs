@@ -55,6 +55,10 @@ fn assert_orbits_add_up(model: &str, instance: &str) -> bool {
     let Ok(orbits) = check("true") else {
         return false;
     };
+    // Subsumption does not count the states of the orbits.
+    if orbits.tuples().is_some() {
+        return false;
+    }
     let whole = check("false").expect("a listed instance");
     let name = format!("{} {instance}", model.name());
     assert_eq!(orbits.outcome(), Outcome::AsExpected, "{name}: {orbits:#?}");
