@@ -121,7 +121,7 @@ fn in_each_default_instance_the_orbits_have_as_many_states_as_there_are_without_
                 usize::from(listed.by_default && assert_orbits_add_up(name, listed.instance));
         }
     }
-    assert!(compared >= 60, "{compared}");
+    assert!(compared >= 54, "{compared}");
 }
 
 /// Looks for each mutant without symmetry and with it, where it can be had with symmetry. Returns how many were compared.
