@@ -211,7 +211,7 @@ fn an_endless_exchange_that_begins_before_stabilisation_is_refused() {
 }
 
 #[test]
-fn an_endless_exchange_through_a_random_choice_is_refused() {
+fn an_endless_exchange_through_a_random_choice_is_a_violation() {
     let chooser = script(&[
         (0, Start, &[Send(1, 0), Set(0)]),
         (ANY, Message(0), &[Choose(0, 1)]),
@@ -223,8 +223,12 @@ fn an_endless_exchange_through_a_random_choice_is_refused() {
         1,
     )
     .check();
-    assert_ne!(property(&report, GOAL).holds, Some(true));
-    assert_ne!(report.outcome(), Outcome::AsExpected);
+    let run = property(&report, GOAL).counterexample.as_ref().unwrap();
+    let cycle = &run.steps[run.cycle.unwrap()..];
+    assert!(
+        cycle.iter().any(|step| step.action.contains("chooses 0")),
+        "{run:?}"
+    );
 }
 
 #[test]
