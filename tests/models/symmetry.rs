@@ -25,6 +25,19 @@ use crate::combinations::is_generated;
 
 /// The models that have interchangeable processes.
 const SYMMETRIC: [&str; 3] = ["two-phase-commit", "paxos", "raft"];
+/// The instances outside the default run that are also compared.
+const ON_REQUEST: [&str; 10] = [
+    "no-crash",
+    "no-crash-3",
+    "cooperative-2",
+    "cooperative-3",
+    "successive",
+    "small",
+    "overlap-crash",
+    "snapshot-late",
+    "snapshots-two",
+    "catches-up-by-snapshot",
+];
 
 fn flags(model: &dyn Entry, flags: &[&str]) -> ArgMatches {
     let command = model.flags(Command::new("flags").no_binary_name(true));
@@ -117,11 +130,13 @@ fn in_each_default_instance_the_orbits_have_as_many_states_as_there_are_without_
             .into_iter()
             .filter(|it| !is_generated(it.instance))
         {
-            compared +=
-                usize::from(listed.by_default && assert_orbits_add_up(name, listed.instance));
+            compared += usize::from(
+                (listed.by_default || ON_REQUEST.contains(&listed.instance))
+                    && assert_orbits_add_up(name, listed.instance),
+            );
         }
     }
-    assert!(compared >= 54, "{compared}");
+    assert!(compared >= 60, "{compared}");
 }
 
 /// Looks for each mutant without symmetry and with it, where it can be had with symmetry. Returns how many were compared.
