@@ -3,7 +3,8 @@
 use core::num::NonZeroU32;
 
 use super::history::{Moment, Operation};
-use super::judge::{Consistency, Inapplicable, satisfies};
+use super::judge::{Inapplicable, satisfies};
+use super::model::Consistency;
 use super::search::Budget;
 use super::specification::{Call, Specification};
 

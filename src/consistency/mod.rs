@@ -37,8 +37,10 @@ mod judge;
 mod least;
 mod linearizability;
 mod minimise;
+mod model;
 mod objects;
 mod orders;
+mod procedures;
 mod registers;
 mod regular;
 mod search;
@@ -51,8 +53,9 @@ mod zones;
 
 pub use guarantees::{Arbitration, Guarantee};
 pub use history::{History, HistoryError, Moment, Object, Operation, Session};
-pub use judge::{Consistency, Inapplicable, judge, satisfies};
+pub use judge::{Inapplicable, judge, satisfies};
 pub use least::{Least, least_delta, least_k};
+pub use model::Consistency;
 pub use objects::{
     Counter, CounterRequest, CounterResponse, Map, MapRequest, MapResponse, MultiRegister, Mutex,
     MutexRequest, MutexResponse, Part, Queue, QueueRequest, QueueResponse, Register,

@@ -15,11 +15,11 @@ mod sources;
 use alloc::vec::Vec;
 
 use self::projection::{Allowed, Projection};
-use super::judge::Consistency::{
+use super::model::Consistency::{
     self, Causal, CausalConvergence, CausalMemory, DeltaAtomic, Linearizable, Pram, Safe,
     Sequential,
 };
-use super::judge::find;
+use super::procedures::find;
 use super::registers::Registers;
 use super::search::{Budget, Exhausted};
 use super::specification::{Call, Specification};

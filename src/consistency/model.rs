@@ -1,0 +1,211 @@
+//! The consistency models, their names, and their order by strength.
+
+use alloc::vec;
+use alloc::vec::Vec;
+use core::fmt;
+use core::num::NonZeroU32;
+
+use self::Consistency::{
+    Causal, CausalConvergence, CausalMemory, ConsistentPrefix, DeltaAtomic, KAtomic, Linearizable,
+    Pram, Regular, Safe, Sequential,
+};
+use super::guarantees::{Arbitration, Guarantee};
+use super::history::Moment;
+use super::regular::Agreement;
+
+/// A consistency model: a set of histories.
+///
+/// In these definitions, a *write* is an operation that changes the object, and a *read* is one
+/// that does not. An operation with an unknown outcome takes effect at some point or never.
+/// *Session order* orders the operations of one session: an operation precedes another if it
+/// returned before the other was invoked. An operation with an unknown outcome therefore precedes
+/// no other. An order *explains* a response if executing the operations sequentially in that order
+/// produces the response.
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub enum Consistency {
+    /// Each operation takes effect atomically at some point between its invocation and its
+    /// response. (Herlihy, Wing: *Linearizability: A Correctness Condition for Concurrent Objects*,
+    /// TOPLAS 12(3), 1990. Lamport (1986) calls such a register *atomic*.)
+    Linearizable,
+    /// A single total order of all operations respects session order and explains every response.
+    /// (Lamport: *How to Make a Multiprocessor Computer That Correctly Executes Multiprocess
+    /// Programs*, IEEE ToC C-28(9), 1979.)
+    Sequential,
+    /// Causal consistency (CC). There is a causal order, a partial order that extends session
+    /// order, such that each response is explained by some order of the operation's causal past.
+    /// (Bouajjani, Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017,
+    /// section 3.)
+    Causal,
+    /// Causal convergence (CCv). The history is causal, and all sessions agree on one total order
+    /// of the writes. Each response is explained by the operation's causal past in that order.
+    /// (Bouajjani et al. 2017; Burckhardt: *Principles of Eventual Consistency*, 2014.)
+    CausalConvergence,
+    /// Causal memory (CM). The history is causal, and for each session a single order of its causal
+    /// past explains all its responses. (Bouajjani et al. 2017; Ahamad, Neiger, Burns, Kohli,
+    /// Hutto: *Causal Memory*, Distributed Computing 9, 1995.)
+    CausalMemory,
+    /// Pipelined RAM. For each session, some order of its own operations and all other sessions'
+    /// writes respects session order and explains its responses. (Lipton, Sandberg: *PRAM: A
+    /// Scalable Shared Memory*, CS-TR-180-88, Princeton 1988.)
+    Pram,
+    /// A session guarantee. Each read has a set of *visible* writes, which excludes the later
+    /// writes of its own session. The read returns the visible write that comes last in the
+    /// *arbitration* order, a total order of all writes. (Terry et al.: *Session Guarantees for
+    /// Weakly Consistent Replicated Data*, PDIS 1994.)
+    Guarantee(Guarantee, Arbitration),
+    /// A single total order of all writes respects session order, and each read sees the state
+    /// after some prefix of it. The model constrains only reads of several objects at once. (Terry:
+    /// *Replicated Data Consistency Explained Through Baseball*, CACM 56(12), 2013.)
+    ConsistentPrefix,
+    /// A read returns the value of the latest preceding write or of a concurrent write. A history
+    /// of several registers is regular if each register is. (Lamport: *On Interprocess
+    /// Communication*, Distributed Computing 1, 1986, part II. For multiple writers, see Shao,
+    /// Welch, Pierce, Lee: *Multiwriter Consistency Conditions for Shared Memory Registers*, SIAM
+    /// J. Comput. 40(1), 2011.)
+    Regular(Agreement),
+    /// Like [`Consistency::Regular`], but reads that overlap a write are unconstrained. (Lamport
+    /// 1986; Shao et al. 2011.)
+    Safe(Agreement),
+    /// Δ-atomicity. The history is linearizable once each read's invocation is moved Δ earlier, so
+    /// a read may be stale by at most Δ. With Δ = 0 this is [`Consistency::Linearizable`]. (Golab,
+    /// Li, Shah: *Analyzing Consistency Properties for Fun and Profit*, PODC 2011.)
+    DeltaAtomic(Moment),
+    /// k-atomicity. In some total order of all operations that respects real time, each read
+    /// returns one of the last k values written. With k = 1 this is [`Consistency::Linearizable`].
+    /// (Aiyer, Alvisi, Bazzi: *On the Availability of Non-strict Quorum Systems*, DISC 2005.)
+    KAtomic(NonZeroU32),
+}
+
+impl Consistency {
+    /// All models except the two families, [`Consistency::DeltaAtomic`] and
+    /// [`Consistency::KAtomic`]. Monotonic writes and writes-follow-reads appear only once, because
+    /// a shared arbitration order makes them no stronger than one order per session.
+    pub const ALL: [Self; 17] = [
+        Linearizable,
+        Sequential,
+        Causal,
+        CausalConvergence,
+        CausalMemory,
+        Pram,
+        Self::Guarantee(Guarantee::ReadYourWrites, Arbitration::OfEach),
+        Self::Guarantee(Guarantee::MonotonicReads, Arbitration::OfEach),
+        Self::Guarantee(Guarantee::MonotonicWrites, Arbitration::OfEach),
+        Self::Guarantee(Guarantee::WritesFollowReads, Arbitration::OfEach),
+        Self::Guarantee(Guarantee::ReadYourWrites, Arbitration::OfAll),
+        Self::Guarantee(Guarantee::MonotonicReads, Arbitration::OfAll),
+        ConsistentPrefix,
+        Regular(Agreement::None),
+        Regular(Agreement::OnWrites),
+        Safe(Agreement::None),
+        Safe(Agreement::OnWrites),
+    ];
+
+    /// The name, in lower case; that of its family, of a member of one.
+    pub fn name(self) -> &'static str {
+        use {Agreement as Ag, Arbitration as Ar, Guarantee as G};
+        match self {
+            Linearizable => "linearizable",
+            Sequential => "sequential",
+            Causal => "causal",
+            CausalConvergence => "causal-convergence",
+            CausalMemory => "causal-memory",
+            Pram => "pram",
+            Self::Guarantee(G::ReadYourWrites, Ar::OfEach) => "read-your-writes",
+            Self::Guarantee(G::MonotonicReads, Ar::OfEach) => "monotonic-reads",
+            Self::Guarantee(G::MonotonicWrites, Ar::OfEach) => "monotonic-writes",
+            Self::Guarantee(G::WritesFollowReads, Ar::OfEach) => "writes-follow-reads",
+            Self::Guarantee(G::ReadYourWrites, Ar::OfAll) => "read-your-writes-in-one-order",
+            Self::Guarantee(G::MonotonicReads, Ar::OfAll) => "monotonic-reads-in-one-order",
+            Self::Guarantee(G::MonotonicWrites, Ar::OfAll) => "monotonic-writes-in-one-order",
+            Self::Guarantee(G::WritesFollowReads, Ar::OfAll) => "writes-follow-reads-in-one-order",
+            ConsistentPrefix => "consistent-prefix",
+            Regular(Ag::None) => "regular-weak",
+            Regular(Ag::OnWrites) => "regular-strong",
+            Safe(Ag::None) => "safe-weak",
+            Safe(Ag::OnWrites) => "safe-strong",
+            DeltaAtomic(_) => "delta-atomic",
+            KAtomic(_) => "k-atomic",
+        }
+    }
+
+    /// Whether the model is about reads and writes of registers only. The others judge histories of any object.
+    pub fn is_of_registers(self) -> bool {
+        match self {
+            Linearizable | Sequential | Causal | CausalConvergence | CausalMemory | Pram
+            | ConsistentPrefix | DeltaAtomic(_) => false,
+            Self::Guarantee(..) | Regular(_) | Safe(_) | KAtomic(_) => true,
+        }
+    }
+
+    /// The models that are weaker by an arrow of the lattice: their histories are all of this one's and more, and no model is
+    /// between, members of families left aside. Of [`Consistency::ConsistentPrefix`] this is meant of objects whose reads see
+    /// several registers.
+    pub fn weaker(self) -> Vec<Self> {
+        use Arbitration::{OfAll, OfEach};
+        use Guarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
+        let of = |arbitration, guarantees: &[Guarantee]| {
+            let guarantees = guarantees.iter();
+            let models = guarantees.map(|guarantee| Self::Guarantee(*guarantee, arbitration));
+            models.collect::<Vec<Self>>()
+        };
+        match self {
+            Linearizable => vec![Sequential, Regular(Agreement::OnWrites)],
+            Sequential => vec![CausalConvergence, CausalMemory, ConsistentPrefix],
+            CausalConvergence => {
+                let in_one_order = of(OfAll, &[ReadYourWrites, MonotonicReads]);
+                [vec![Causal], in_one_order].concat()
+            }
+            CausalMemory => vec![Causal, Pram],
+            Causal => of(OfEach, &[ReadYourWrites, WritesFollowReads]),
+            Pram => of(OfEach, &[ReadYourWrites, MonotonicReads]),
+            Self::Guarantee(guarantee, OfAll) => of(OfEach, &[guarantee]),
+            Self::Guarantee(MonotonicWrites, OfEach) | ConsistentPrefix => Vec::new(),
+            Self::Guarantee(_, OfEach) => of(OfEach, &[MonotonicWrites]),
+            Regular(Agreement::OnWrites) => {
+                let weaker = vec![Regular(Agreement::None), Safe(Agreement::OnWrites)];
+                [weaker, of(OfAll, &[ReadYourWrites])].concat()
+            }
+            Regular(Agreement::None) => {
+                let guarantees = of(OfEach, &[ReadYourWrites, WritesFollowReads]);
+                [vec![Safe(Agreement::None)], guarantees].concat()
+            }
+            Safe(Agreement::OnWrites) => vec![Safe(Agreement::None)],
+            Safe(Agreement::None) => Vec::new(),
+            // The next member of the family, of which there is no last: none is among all models.
+            DeltaAtomic(_) | KAtomic(_) => Vec::new(),
+        }
+    }
+
+    /// Whether every history of this model is one of the other: the other is weaker, or the same.
+    pub fn implies(self, other: Self) -> bool {
+        self == other
+            || self
+                .weaker()
+                .into_iter()
+                .any(|weaker| weaker.implies(other))
+    }
+
+    /// Whether a history satisfies the model if each object's operations do.
+    pub fn is_local(self) -> bool {
+        match self {
+            Linearizable | Regular(_) | Safe(_) | DeltaAtomic(_) | KAtomic(_) => true,
+            Self::Guarantee(guarantee, _) => matches!(
+                guarantee,
+                Guarantee::ReadYourWrites | Guarantee::MonotonicReads
+            ),
+            Sequential | Causal | CausalConvergence | CausalMemory | Pram | ConsistentPrefix => {
+                false
+            }
+        }
+    }
+}
+
+impl fmt::Display for Consistency {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            DeltaAtomic(delta) => write!(f, "{delta}-delta-atomic"),
+            KAtomic(k) => write!(f, "{k}-atomic"),
+            _ => f.write_str(self.name()),
+        }
+    }
+}
