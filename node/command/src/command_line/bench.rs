@@ -10,7 +10,7 @@ use anyhow::{Context, Result, bail};
 use quorate_command::load::has_proc;
 
 pub(crate) use self::arguments::Arguments;
-use self::rounds::Target;
+use self::target::Target;
 use super::output::{Exit, note};
 
 mod arguments;
@@ -22,14 +22,17 @@ mod failover;
 mod kinds;
 mod local;
 mod message_delays;
+mod plan;
 mod publish;
 mod replacement;
 mod report;
 mod results;
 mod rounds;
+mod rows;
 mod setup;
 mod snapshots;
 mod summary;
+mod target;
 
 /// The number of lines of the nodes' log that are shown after a failure.
 const LOG_LINES_SHOWN: usize = 100;

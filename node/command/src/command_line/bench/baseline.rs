@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::results::{Range, Ranges, Results, Row};
+use super::rows::{Range, Ranges, Row};
 use super::setup::{Facts, Setup};
 use crate::command_line::data::read_at_most;
 
@@ -50,7 +50,7 @@ pub(super) struct Change {
 
 impl Baseline {
     /// The contents of a file that holds these results.
-    pub(super) fn text_of(results: &Results) -> Result<String> {
+    pub(super) fn text_of(setup: &Setup, rows: &[Row]) -> Result<String> {
         let saved = |row: &Row| SavedRow {
             title: row.title.to_owned(),
             work: row.median.work.clone(),
@@ -60,8 +60,8 @@ impl Baseline {
         let baseline = Self {
             format: FORMAT.to_owned(),
             version: VERSION,
-            setup: results.setup.clone(),
-            rows: results.rows.iter().map(saved).collect(),
+            setup: setup.clone(),
+            rows: rows.iter().map(saved).collect(),
         };
         Ok(serde_json::to_string_pretty(&baseline)? + "\n")
     }

@@ -9,7 +9,8 @@ use quorate_node::key_value::{Query, Reply, Session};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::Arguments;
-use super::rounds::{Rounds, Target};
+use super::plan::Plan;
+use super::target::Target;
 use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::note;
@@ -40,7 +41,7 @@ pub(super) fn cluster(arguments: &Arguments, file: &Path) -> Result<Cluster> {
 }
 
 /// Measures the cluster. The keys are also deleted after an error or a signal.
-pub(super) async fn measure(rounds: &Rounds<'_>, target: &Target) -> Result<Vec<Measured>> {
+pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Measured>> {
     let mut interrupts = signal(SignalKind::interrupt())?;
     let mut terminations = signal(SignalKind::terminate())?;
     let mut interrupted = async || {
@@ -52,7 +53,7 @@ pub(super) async fn measure(rounds: &Rounds<'_>, target: &Target) -> Result<Vec<
     let prefix = format!("quorate-bench/{:016x}/", fastrand::u64(..));
     let bench = Bench {
         prefix: &prefix,
-        ..rounds.bench(&target.cluster, &[])
+        ..plan.bench(&target.cluster, &[])
     };
     tokio::select! {
         checked = check_access(&bench) => checked?,
@@ -60,7 +61,7 @@ pub(super) async fn measure(rounds: &Rounds<'_>, target: &Target) -> Result<Vec<
     }
     note(format_args!("writing keys under {prefix}"));
     let measured = tokio::select! {
-        measured = rounds.load(target.title, bench) => measured,
+        measured = plan.load(target.title, bench) => measured,
         error = interrupted() => Err(error),
     };
     let deleted = tokio::select! {

@@ -7,14 +7,15 @@ use anyhow::{Result, bail};
 use quorate_command::load::Measured;
 
 use super::delay::{self, DelayedNetwork};
-use super::rounds::{Rounds, Target};
+use super::plan::Plan;
+use super::target::Target;
 use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::running::Running;
 
 /// Creates and starts the cluster, measures it, and removes it.
-pub(super) async fn measure(rounds: &Rounds<'_>, target: &Target) -> Result<Vec<Measured>> {
-    let arguments = rounds.arguments;
+pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Measured>> {
+    let arguments = plan.arguments;
     let directory = arguments.directory.join("cluster");
     fs::create_dir(&directory)?;
     let file = directory.join("cluster.toml");
@@ -32,8 +33,8 @@ pub(super) async fn measure(rounds: &Rounds<'_>, target: &Target) -> Result<Vec<
         if !cluster.service().serves(&cluster, &[]).await {
             bail!("the cluster did not become ready in time");
         }
-        let bench = rounds.bench(&cluster, &processes);
-        rounds.load(target.title, bench).await
+        let bench = plan.bench(&cluster, &processes);
+        plan.load(target.title, bench).await
     };
     let measured = tokio::select! {
         measured = load => measured,

@@ -3,13 +3,14 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 use comfy_table::Table;
-use quorate_command::load::{plot_to_string, table};
+use quorate_command::load::table;
 use serde::Serialize;
 
 use super::baseline::{Baseline, Change};
-use super::results::{Results, Row};
+use super::results::Results;
+use super::rows::Row;
 use super::summary::{self, KEYS, Section};
 use super::{Arguments, report};
 use crate::command_line::output::{Format, note, print_json, print_line, print_table};
@@ -81,9 +82,11 @@ pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
     }
     let outcomes = [
         printed,
-        write(&arguments.save_baseline, || Baseline::text_of(results)),
+        write(&arguments.save_baseline, || {
+            Baseline::text_of(&results.setup, &results.rows)
+        }),
         write(&arguments.report, || report::page(arguments, results)),
-        write(&arguments.plot, || plot(arguments, results)),
+        write(&arguments.plot, || results.plot(arguments.value_bytes)),
     ];
     outcomes.into_iter().collect()
 }
@@ -92,17 +95,6 @@ fn write(file: &Option<PathBuf>, contents: impl Fn() -> Result<String>) -> Resul
     let Some(file) = file else { return Ok(()) };
     let written = contents().and_then(|contents| Ok(fs::write(file, contents)?));
     written.with_context(|| format!("cannot write {}", file.display()))
-}
-
-/// Throughput against latency, as SVG.
-pub(super) fn plot(arguments: &Arguments, results: &Results) -> Result<String> {
-    let disk = results.setup.disk.as_ref().map(|disk| format!("; {disk}"));
-    let title = format!(
-        "{}-byte values{}",
-        arguments.value_bytes,
-        disk.unwrap_or_default()
-    );
-    plot_to_string(&results.titled(), &title).map_err(|error| anyhow!("{error}"))
 }
 
 fn print_rows(arguments: &Arguments, results: &Results) -> Result<()> {

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 
-use super::results::{Range, Ranges, Results, Row};
+use super::Arguments;
+use super::results::Results;
+use super::rows::{Range, Ranges, Row};
 use super::setup::Facts;
 use super::summary::{self, Section, short};
-use super::{Arguments, publish};
 
 const STYLE: &str = include_str!("report.css");
 /// The number of colours that the style sheet defines.
@@ -39,7 +40,7 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
         "<h2>99th percentile of latency</h2><p>Milliseconds: lower is better.</p>".to_owned(),
         charts(results, |it| it.p99_milliseconds_range),
         "<h2>Latency against throughput</h2><p>Each point is one number of clients.</p>".to_owned(),
-        publish::plot(arguments, results)?,
+        results.plot(arguments.value_bytes)?,
         facts("Workload", &setup.workload),
         facts(machine_title, &machine),
     ];

@@ -1,13 +1,11 @@
-//! The results of a run, with the median and range of each measurement.
+//! The results of a run.
 
-use quorate_command::load::Measured;
-use serde::{Deserialize, Serialize};
+use anyhow::{Result, anyhow};
+use quorate_command::load::{Measured, plot_to_string};
 
 use super::baseline::Baseline;
-use super::message_delays;
-use super::rounds::Target;
+use super::rows::Row;
 use super::setup::Setup;
-use crate::command_line::config::Protocol;
 
 pub(super) struct Results {
     pub(super) setup: Setup,
@@ -24,105 +22,11 @@ impl Results {
         };
         self.rows.iter().map(titled).collect()
     }
-}
 
-/// One operation of one target with one number of clients, over all rounds.
-#[derive(Serialize)]
-pub(super) struct Row {
-    #[serde(skip)]
-    pub(super) title: &'static str,
-    /// The median of each figure. The figures may come from different rounds.
-    #[serde(flatten)]
-    pub(super) median: Measured,
-    pub(super) protocol: Protocol,
-    /// The message delays between nodes that the operation waits for, if they were counted.
-    pub(super) message_delays: Option<usize>,
-    #[serde(flatten)]
-    pub(super) ranges: Ranges,
-}
-
-/// The figures that are compared between runs.
-#[derive(Clone, Copy, Deserialize, Serialize)]
-pub(super) struct Ranges {
-    pub(super) rounds: usize,
-    pub(super) operations_per_second_range: Range,
-    pub(super) p50_milliseconds_range: Range,
-    pub(super) p99_milliseconds_range: Range,
-}
-
-/// The spread of one figure over the rounds.
-#[derive(Clone, Copy, Deserialize, Serialize)]
-pub(super) struct Range {
-    pub(super) min: f64,
-    pub(super) median: f64,
-    pub(super) max: f64,
-}
-
-impl Range {
-    /// The range of at least one value.
-    fn of(mut values: Vec<f64>) -> Self {
-        values.sort_by(f64::total_cmp);
-        let last = values.len() - 1;
-        Self {
-            min: values[0],
-            median: values[last / 2].midpoint(values[last.div_ceil(2)]),
-            max: values[last],
-        }
-    }
-}
-
-impl Row {
-    /// The rows of a target. Every round has the same measurements in the same order.
-    pub(super) fn all(target: &Target, rounds: &[Vec<Measured>]) -> Vec<Self> {
-        let samples = |index| Vec::from_iter(rounds.iter().map(|round| &round[index]));
-        let indexes = 0..rounds[0].len();
-        indexes
-            .map(|index: usize| Self::new(target, &samples(index)))
-            .collect()
-    }
-
-    fn new(target: &Target, samples: &[&Measured]) -> Self {
-        let range =
-            |figure: fn(&Measured) -> f64| Range::of(samples.iter().map(|it| figure(it)).collect());
-        let count = |figure: fn(&Measured) -> Option<f64>| {
-            let values: Option<_> = samples.iter().map(|it| figure(it)).collect();
-            Some(Range::of(values?).median)
-        };
-        let ranges = Ranges {
-            rounds: samples.len(),
-            operations_per_second_range: range(|it| it.operations_per_second),
-            p50_milliseconds_range: range(|it| it.p50_milliseconds),
-            p99_milliseconds_range: range(|it| it.p99_milliseconds),
-        };
-        let median = Measured {
-            system: target.system.to_owned(),
-            work: samples[0].work.clone(),
-            clients: samples[0].clients,
-            operations_per_second: ranges.operations_per_second_range.median,
-            p50_milliseconds: ranges.p50_milliseconds_range.median,
-            p99_milliseconds: ranges.p99_milliseconds_range.median,
-            p999_milliseconds: range(|it| it.p999_milliseconds).median,
-            cpu_microseconds_per_operation: range(|it| it.cpu_microseconds_per_operation).median,
-            client_cpu_microseconds_per_operation: range(|it| {
-                it.client_cpu_microseconds_per_operation
-            })
-            .median,
-            syncs_per_operation: count(|it| it.syncs_per_operation),
-            messages_per_operation: count(|it| it.messages_per_operation),
-        };
-        let (protocol, nodes) = (target.cluster.protocol, target.cluster.voters().len());
-        Self {
-            title: target.title,
-            message_delays: message_delays::count(protocol, nodes, &median.work),
-            median,
-            protocol,
-            ranges,
-        }
-    }
-
-    /// The target, the operation and the number of clients.
-    pub(super) fn key(&self) -> [String; 3] {
-        let Measured { work, clients, .. } = &self.median;
-        [self.title.to_owned(), work.clone(), clients.to_string()]
+    /// Throughput against latency, as SVG.
+    pub(super) fn plot(&self, value_bytes: usize) -> Result<String> {
+        let disk = self.setup.disk.as_ref().map(|disk| format!("; {disk}"));
+        let title = format!("{value_bytes}-byte values{}", disk.unwrap_or_default());
+        plot_to_string(&self.titled(), &title).map_err(|error| anyhow!("{error}"))
     }
 }

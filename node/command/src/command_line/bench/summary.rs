@@ -6,7 +6,8 @@ use quorate_command::load::Disk;
 
 use super::Arguments;
 use super::baseline::Baseline;
-use super::results::{Results, Row};
+use super::results::Results;
+use super::rows::Row;
 use crate::command_line::config::Protocol;
 
 /// The headings of the columns that identify a row.

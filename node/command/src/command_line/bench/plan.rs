@@ -1,0 +1,45 @@
+//! The load that a run puts on each cluster.
+
+use anyhow::Result;
+use quorate_command::load::Measured;
+
+use super::Arguments;
+use crate::command_line::config::Cluster;
+use crate::command_line::measurement::{Bench, Workload};
+use crate::command_line::output::note;
+use crate::command_line::recording::Recording;
+
+/// The parameters that all measurements of a run share.
+pub(super) struct Plan<'a> {
+    pub(super) arguments: &'a Arguments,
+    pub(super) workload: Workload,
+    pub(super) recorder: Option<&'a Recording>,
+}
+
+impl Plan<'_> {
+    /// The parameters of a measurement with one client and no prefix.
+    pub(super) fn bench<'a>(&'a self, cluster: &'a Cluster, processes: &'a [u32]) -> Bench<'a> {
+        Bench {
+            cluster,
+            processes,
+            clients: 1,
+            workload: &self.workload,
+            prefix: "",
+            recorder: self.recorder,
+        }
+    }
+
+    /// Measures a cluster that serves, with each number of clients.
+    pub(super) async fn load(&self, title: &str, bench: Bench<'_>) -> Result<Vec<Measured>> {
+        let mut measured = Vec::new();
+        for &clients in self.arguments.client_counts() {
+            let plural = if clients == 1 { "" } else { "s" };
+            note(format_args!(
+                "measuring {title} with {clients} client{plural}"
+            ));
+            let bench = Bench { clients, ..bench };
+            measured.extend(bench.cluster.service().measure(&bench).await?);
+        }
+        Ok(measured)
+    }
+}
