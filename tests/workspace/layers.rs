@@ -1,5 +1,9 @@
-//! Each layer of the checker and of the nodes imports only from the layers below it.
+//! Each layer of the checker and of the nodes imports only from the layers below it, and the files
+//! of a package do not import each other in a cycle.
 
+mod imports;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
@@ -94,4 +98,127 @@ fn with_two_layers_swapped_their_imports_are_reported() {
         imports.iter().all(|it| it.contains("crate::properties")),
         "{imports:#?}"
     );
+}
+
+/// The text of the Rust files below `directory`, by `prefix` and their relative paths.
+fn sources(directory: &Path, prefix: &str) -> BTreeMap<String, String> {
+    let mut files = BTreeMap::new();
+    for entry in fs::read_dir(directory).unwrap().map(Result::unwrap) {
+        let name = format!("{prefix}{}", entry.file_name().display());
+        if entry.path().is_dir() {
+            files.extend(sources(&entry.path(), &format!("{name}/")));
+        } else if name.ends_with(".rs") && entry.file_name() != "tests.rs" {
+            files.insert(name, fs::read_to_string(entry.path()).unwrap());
+        }
+    }
+    files
+}
+
+/// The strongly connected components of the imports, each as a list of files.
+fn cycles(files: &BTreeMap<String, String>) -> BTreeSet<String> {
+    let imports = imports::between(files);
+    let reachable_from = |file| {
+        let (mut reached, mut pending) = (BTreeSet::new(), vec![file]);
+        while let Some(file) = pending.pop() {
+            let targets = imports.get(file).into_iter().flatten().copied();
+            pending.extend(targets.filter(|target| reached.insert(*target)));
+        }
+        (file, reached)
+    };
+    let reachable: BTreeMap<_, _> = imports.keys().copied().map(reachable_from).collect();
+    let component = |(file, reached): (&&str, &BTreeSet<&str>)| {
+        let leads_back = |other: &&str| reachable.get(other).is_some_and(|it| it.contains(file));
+        Vec::from_iter(reached.iter().copied().filter(leads_back)).join(", ")
+    };
+    let components = reachable.iter().map(component);
+    components.filter(|files| !files.is_empty()).collect()
+}
+
+fn cycles_of_the_workspace() -> BTreeSet<String> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let manifest = fs::read_to_string(root.join("Cargo.toml")).unwrap();
+    let (_, members) = manifest.split_once("\nmembers = [").unwrap();
+    let (members, _) = members.split_once(']').unwrap();
+    let mut all = BTreeSet::new();
+    for package in members.split('"').skip(1).step_by(2) {
+        let source = root.join(package).join("src");
+        if source.is_dir() {
+            let cycles = cycles(&sources(&source, "")).into_iter();
+            all.extend(cycles.map(|files| format!("{package}/src: {files}")));
+        }
+    }
+    all
+}
+
+/// The import cycles that are still to be removed. Do not add to this list.
+const KNOWN_CYCLES: [&str; 7] = [
+    "models/actors/src: mutants.rs, paxos.rs, raft.rs, two_phase_commit.rs",
+    "models/checker/src: cli/model_check/explanations.rs, cli/model_check/imported.rs",
+    "models/checker/src: families/assumptions.rs, families/entry.rs, families/fixed.rs",
+    "node/simulation/src: world/disk/mod.rs, world/scheduler.rs",
+    "node/src: environment/simulator.rs, environment/tunable.rs",
+    "node/src: registers/resend.rs, registers/service.rs",
+    "node/src: storage/blobs/headroom.rs, storage/blobs/table.rs",
+];
+
+#[test]
+fn the_only_import_cycles_are_the_known_ones() {
+    let mut cycles = cycles_of_the_workspace();
+    let removed = Vec::from_iter(KNOWN_CYCLES.iter().filter(|known| !cycles.remove(**known)));
+    assert!(
+        cycles.is_empty() && removed.is_empty(),
+        "new cycles: {cycles:#?}\nto delete from KNOWN_CYCLES: {removed:#?}"
+    );
+}
+
+/// The cycles of a crate in which `a/x.rs` imports `b/mod.rs`, which imports `a/y.rs`.
+fn cycles_with_y(text: &str) -> Vec<String> {
+    let files = [
+        ("lib.rs", "mod a; mod b; mod c;"),
+        ("a.rs", "mod x; mod y; pub use self::{x::X, y::Y};"),
+        ("a/x.rs", "use crate::b::B;"),
+        ("a/y.rs", text),
+        ("b/mod.rs", "use super::a::y::Y;"),
+        ("c.rs", "use crate::a::x::X;"),
+    ];
+    let files = files.map(|(file, text)| (file.to_owned(), text.to_owned()));
+    Vec::from_iter(cycles(&files.into()))
+}
+
+#[test]
+fn each_form_of_import_closes_a_cycle() {
+    for text in [
+        "use super::x::X;",
+        "pub(crate) use crate::a::x::*;",
+        "use super::super::a::x as other;",
+        "use super::{Z as W, x::{self}};",
+        "use crate::{\n    Z,\n    a::{\n        x::{W, X},\n    },\n};",
+        "fn f<'a>(_: &'a u8) { g('\"', '\\'', \"\\\"//\", super::x::f::<u8>()) }",
+        "mod inner { use super::super::x::X; }",
+        "#[cfg(test)] mod tests { fn f() {} } use super::x::X;",
+    ] {
+        assert_eq!(cycles_with_y(text), ["a/x.rs, a/y.rs, b/mod.rs"], "{text}");
+    }
+}
+
+#[test]
+fn comments_strings_unit_tests_and_enclosing_modules_close_no_cycle() {
+    for text in [
+        "/// [`super::x::X`]\n/* use super::x::X; */",
+        r##"const TEXT: [&str; 2] = ["super::x::X", r#"" super::x::X"#];"##,
+        "#[cfg(test)] mod tests { use crate::a::x::X; }",
+        "use super::X;",
+        "mod inner { use super::x::X; }",
+        "use other::x::X;",
+    ] {
+        assert_eq!(cycles_with_y(text), [""; 0], "{text}");
+    }
+}
+
+#[test]
+fn a_cycle_that_is_planted_in_a_package_is_reported() {
+    let mut files = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../src"), "");
+    *files.get_mut("consistency/minimise/mod.rs").unwrap() += "use super::judge::judge;";
+    let expected = "consistency/judge.rs, consistency/minimise/mod.rs";
+    assert_eq!(Vec::from_iter(cycles(&files)), [expected]);
 }
