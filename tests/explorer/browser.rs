@@ -239,10 +239,20 @@ impl Browser {
 
     /// Presses a key, wherever the focus is.
     pub async fn press(&self, key: Key) -> Result {
-        let value = char::from(key);
+        self.press_character(char::from(key)).await
+    }
+
+    pub async fn press_character(&self, value: char) -> Result {
         let keys = KeyActions::new("keyboard".to_owned()).then(KeyAction::Down { value });
         let keys = keys.then(KeyAction::Up { value });
         Ok(self.client.perform_actions(keys).await?)
+    }
+
+    /// Sends an input event by Chromium's own protocol.
+    pub async fn dispatch(&self, name: &'static str, parameters: Value) -> Result {
+        let command = ChromiumCommand { name, parameters };
+        self.client.issue_cmd(command).await?;
+        Ok(())
     }
 
     /// Clicks the middle of an element with the mouse. Unlike `Element::click`, this also works for
@@ -259,8 +269,8 @@ impl Browser {
             let parameters = json!({
                 "type": kind, "x": middle[0], "y": middle[1], "button": "left", "clickCount": 1,
             });
-            let name = "Input.dispatchMouseEvent";
-            (self.client.issue_cmd(ChromiumCommand { name, parameters })).await?;
+            self.dispatch("Input.dispatchMouseEvent", parameters)
+                .await?;
         }
         Ok(())
     }

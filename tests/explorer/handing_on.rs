@@ -26,7 +26,7 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
         |page| Box::pin(draws_a_graph(page)),
     ),
     (
-        "the_graph_of_a_large_instance_is_labelled_and_centred_on_the_current_state",
+        "the_graph_of_a_large_instance_is_labelled_and_can_be_centred_on_the_current_state",
         |page| Box::pin(centres_the_graph(page)),
     ),
 ];
@@ -155,6 +155,7 @@ async fn centres_the_graph(page: &Page) -> Result {
             current.contains("violates: Leader Completeness"),
             "{current}"
         );
+        browser.click("current state").await?;
         let distance = browser.value(OFF_CENTRE).await?;
         assert!(distance.as_f64().is_some_and(|it| it < 5.0), "{distance}");
         let labels = browser.texts("#graph .action").await?;

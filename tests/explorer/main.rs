@@ -36,6 +36,7 @@ mod first_minute;
 mod free_play;
 mod handing_on;
 mod page;
+mod zoom;
 
 use browser::{Browser, Result, Tools};
 
@@ -109,6 +110,7 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
         first_minute::TESTS,
         free_play::TESTS,
         handing_on::TESTS,
+        zoom::TESTS,
         actor_models::TESTS,
     ]
     .concat();

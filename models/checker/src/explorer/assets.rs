@@ -29,6 +29,7 @@ const MODULES: &[&str] = &modules![
     "panels",
     "properties",
     "diagram",
+    "zoom",
     "graph",
     "parameters",
     "header",

@@ -1,12 +1,15 @@
-// The dialog with the graph of states, centred on the current one. The server computes the layout.
+// The dialog with the graph of states. The server computes the layout.
 
 import { $, count, fill, h, newTickets, svg } from "./dom.js";
 import { statusOf } from "./picture.js";
 import { ask, runUrl } from "./source.js";
 import { announce, page, subscribe } from "./store.js";
+import { setGraphSize, showWholeGraph } from "./zoom.js";
 
 const dialog = /** @type {HTMLDialogElement} */ ($("graph-dialog"));
 const requests = newTickets();
+/** The server leaves this margin above and to the left of the graph. In pixels. */
+const MARGIN = 8;
 
 /**
  * @param {{ centre: Point, size: Point }} box
@@ -57,26 +60,27 @@ function drawNode(node, current) {
   });
   const network = messages != null && `${messages} ${messages === 1 ? "message" : "messages"} in flight`;
   const footer = violations[0] ?? [node === current && "current state", network].filter(Boolean).join(", ");
-  const attributes = { href: `#/steps/${run}`, class: classes, "aria-current": node === current && "true" };
+  const attributes = { href: `#/steps/${run}`, class: classes, draggable: "false", "aria-current": node === current && "true" };
   return placed(node, h("a", { ...attributes, title: [...violations, ...words].join("\n") }, lines, h("div", { class: "line why" }, footer)));
 }
 
 /** @param {{ graph: StateGraph, current: number }} response */
 function drawGraph({ graph: { nodes, edges, is_complete: isComplete }, current }) {
   const boxes = [...nodes, ...edges, ...edges.flatMap(({ points }) => points.map((centre) => ({ centre, size: [2, 2] })))];
-  const [width, height] = [0, 1].map((axis) => Math.max(...boxes.map(({ centre, size }) => centre[axis] + size[axis] / 2)));
-  const arrowhead = svg("marker", { id: "arrowhead", viewBox: "0 0 8 8", refX: 8, refY: 4, markerWidth: 6, markerHeight: 6, orient: "auto" },
+  const [width, height] = [0, 1].map((axis) => Math.max(...boxes.map(({ centre, size }) => centre[axis] + size[axis] / 2)) + MARGIN);
+  const arrowhead = svg("marker", { id: "arrowhead", viewBox: "0 0 8 8", refX: 8, refY: 4, markerUnits: "userSpaceOnUse", markerWidth: 8, markerHeight: 8, orient: "auto" },
     svg("path", { d: "M0 0L8 4L0 8z" }));
   const size = isComplete
     ? `All ${count(nodes.length)} reachable states.`
     : "The last steps of the run, the current state and its nearest successors. A dashed state has transitions that are not shown.";
-  fill($("graph-size"), `${size} Highlighted processes differ from the current state. Click a state to go there.`);
-  fill($("graph"), svg("svg", { width, height, viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "States" },
+  fill($("graph-size"), `${size} Highlighted processes differ from the current state. Click a state to go there. Drag to move, and scroll or pinch to zoom.`);
+  fill($("graph"), svg("svg", { role: "group", "aria-label": "States" },
     arrowhead, edges.map(drawEdge), edges.map(drawAction), nodes.map((node) => drawNode(node, nodes[current]))));
-  const centre = /** @type {HTMLElement} */ ($("graph").querySelector("[aria-current]"));
-  centre.focus({ preventScroll: true });
-  const [outer, inner] = [$("graph").getBoundingClientRect(), centre.getBoundingClientRect()];
-  $("graph").scrollBy(inner.x + inner.width / 2 - outer.x - outer.width / 2, inner.y + inner.height / 2 - outer.y - outer.height / 2);
+  setGraphSize([width, height]);
+  // A complete graph has the same layout for every current state, so it keeps the user's view.
+  if (!isComplete) showWholeGraph();
+  const state = /** @type {HTMLElement} */ ($("graph").querySelector("[aria-current]"));
+  state.focus({ preventScroll: true });
 }
 
 async function showGraph() {
@@ -92,6 +96,7 @@ function openGraph() {
   fill($("graph-size"), "Laying out the states.");
   fill($("graph"), h("progress", { "aria-label": "laying out" }));
   dialog.showModal();
+  showWholeGraph();
   showGraph();
 }
 
