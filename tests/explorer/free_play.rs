@@ -24,7 +24,7 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
 ];
 
 impl Page {
-    async fn play_fast(&self) -> Result {
+    pub async fn play_fast(&self) -> Result {
         self.browser.value("speed.value = '96'").await?;
         self.browser.click("play").await
     }

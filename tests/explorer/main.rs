@@ -36,6 +36,7 @@ mod first_minute;
 mod free_play;
 mod handing_on;
 mod page;
+mod properties;
 mod zoom;
 
 use browser::{Browser, Result, Tools};
@@ -111,6 +112,7 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
         free_play::TESTS,
         handing_on::TESTS,
         zoom::TESTS,
+        properties::TESTS,
         actor_models::TESTS,
     ]
     .concat();

@@ -1,6 +1,7 @@
 // The properties: their status in the current state, and the search's verdicts.
 
 import { $, attempt, count, fill, h, refill } from "./dom.js";
+import { move } from "./navigation.js";
 import { find, isReachability, mutantProperty } from "./search.js";
 import { currentState, isOpen, page, subscribe } from "./store.js";
 
@@ -13,7 +14,7 @@ const STANDINGS = {
   pending: ["…", "pending"],
   met: ["✓", "met"],
   idle: ["·", "not triggered"],
-  refuted: ["✗", "violated in this instance"],
+  refuted: ["✗", "violated"],
   undecided: ["?", "the mutant should violate this"],
 };
 
@@ -24,15 +25,43 @@ const shouldHold = (place) => page.subject.claims[place].expected && place !== m
 const violation = (place) => (shouldHold(place) ? "violated" : "violated (expected)");
 
 /**
- * The status in the current state. A violation elsewhere in the instance takes precedence over it.
+ * The step at which the run violates the property or is an example of it: the current step if
+ * possible, and otherwise the first. Null in free play and in a report, which show no verdicts.
+ * @param {number} place
+ */
+function witnessStep(place) {
+  /** @param {State} state */
+  const isWitness = (state) => ["violated", "example"].includes(state.claims[place].standing);
+  if (!page.search) return null;
+  const step = isWitness(currentState()) ? page.at : page.run.states.findIndex(isWitness);
+  return step < 0 ? null : step;
+}
+
+/**
+ * The status in the current state. A violation at an earlier step, or one that a search has found,
+ * takes precedence over it. For the mutant's property, so does a violation at a later step.
  * @param {number} place
  * @returns {keyof typeof STANDINGS}
  */
 function standingOf(place) {
   const [{ standing }, verdict] = [currentState().claims[place], page.search?.verdicts[place]];
-  if (standing === "violated") return standing;
-  if (verdict) return verdict.holds ? standing : "refuted";
-  return page.search && place === mutantProperty() ? "undecided" : standing;
+  const [step, isMutated] = [witnessStep(place), place === mutantProperty()];
+  if (step == null) {
+    if (verdict) return verdict.holds ? standing : "refuted";
+    return page.search && isMutated ? "undecided" : standing;
+  }
+  if (step === page.at || isReachability(page.subject.claims[place])) return standing;
+  return step < page.at || isMutated || verdict?.holds === false ? "refuted" : standing;
+}
+
+/**
+ * Says where a property is violated, if the current state does not violate it.
+ * @param {number} place
+ */
+function refutation(place) {
+  const step = witnessStep(place);
+  if (step != null) return `violated ${step < page.at ? "earlier" : "later"} in this run`;
+  return isReachability(page.subject.claims[place]) ? "violated in this instance" : "violated in another run";
 }
 
 /**
@@ -41,30 +70,45 @@ function standingOf(place) {
  */
 const findButton = (place, label) => h("button", { "data-key": `find ${place}`, onclick: attempt(() => find(place)) }, label);
 
+/**
+ * A run decides a property even if no search has.
+ * @param {number} place
+ * @param {number} step
+ * @param {string} run
+ */
+function witnessOf(place, step, run) {
+  if (step === page.at) return [`This run is ${run}. `];
+  const button = h("button", { "data-key": `witness ${place}`, onclick: () => move(step) }, `go to step ${step}`);
+  return [`Step ${step} makes this run ${run}. `, button, " "];
+}
+
 /** @param {number} place */
 function verdictOf(place) {
   if (!page.search) return [];
-  const verdict = page.search.verdicts[place];
-  const run = isReachability(page.subject.claims[place]) ? "an example" : "a counterexample";
-  if (!verdict) {
-    const isShown = ["violated", "example"].includes(currentState().claims[place].standing);
-    const text = isShown ? `This run is ${run}. ` : "Search verdict: undecided. ";
-    return [text, findButton(place, `search for ${run}`)];
-  }
+  const [verdict, step] = [page.search.verdicts[place], witnessStep(place)];
+  const wantsExample = isReachability(page.subject.claims[place]);
+  const run = wantsExample ? "an example" : "a counterexample";
+  if (!verdict && step == null) return ["Search verdict: undecided. ", findButton(place, `search for ${run}`)];
+  const witness = step == null ? [] : witnessOf(place, step, run);
+  if (!verdict) return [...witness, findButton(place, "search for a shorter one")];
+  // The page can take steps that no search takes, such as those beyond a model's boundary.
+  if (step != null && verdict.holds !== wantsExample) return [...witness, "The search did not cover this run."];
   const outcome = verdict.vacuous ? "holds vacuously" : verdict.holds ? "holds" : violation(place);
   // A mutant may also violate other properties.
   const isExpected = verdict.holds === shouldHold(place) || (!verdict.holds && mutantProperty() >= 0);
   const surprise = isExpected ? "" : ", which is UNEXPECTED";
   return [
+    ...witness,
     `Search verdict: ${outcome}${surprise}. `,
-    verdict.run ? findButton(place, `open ${run}`) : `All ${count(verdict.states)} states were searched.`,
+    verdict.run ? findButton(place, step == null ? `open ${run}` : "open the search’s run") : `All ${count(verdict.states)} states were searched.`,
   ];
 }
 
 /** @param {number} place */
 function propertyItem(place) {
   const [{ title, kind }, standing] = [page.subject.claims[place], standingOf(place)];
-  const [sign, words] = STANDINGS[standing];
+  const [sign, status] = STANDINGS[standing];
+  const words = standing === "refuted" ? refutation(place) : status;
   const isProminent = sign === "✗" || sign === "?";
   const heading = [
     h("span", { class: `standing ${standing}`, role: "img", "aria-label": words }, sign), " ",

@@ -71,7 +71,8 @@ function mutantFinding(search) {
   const place = mutantProperty();
   if (place < 0) return [];
   const [{ title }, verdict] = [page.subject.claims[place], search.verdicts[place]];
-  if (verdict?.run) return [];
+  const isViolated = page.run.states.some((state) => state.claims[place].standing === "violated");
+  if (verdict?.run || (verdict && isViolated)) return [];
   if (verdict?.holds) return [`This instance does not expose the bug: “${title}” holds.`];
   if (verdict) {
     const why = ` in none of its ${count(verdict.states)} states. No single run shows this, so there is no counterexample to open.`;
