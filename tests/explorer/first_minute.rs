@@ -13,6 +13,9 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
         "the_front_page_offers_every_tour_and_model_as_a_card",
         |page| Box::pin(offers_cards(page)),
     ),
+    ("the_front_page_leads_to_staterights_explorer", |page| {
+        Box::pin(leads_to_stateright(page))
+    }),
     ("clicks_in_the_picture_take_every_kind_of_action", |page| {
         Box::pin(acts_in_the_picture(page))
     }),
@@ -55,6 +58,16 @@ async fn offers_cards(page: &Page) -> Result {
     browser
         .wait_until("document.querySelector('#front').checkVisibility()")
         .await
+}
+
+async fn leads_to_stateright(page: &Page) -> Result {
+    let browser = &page.browser;
+    page.show("").await?;
+    browser.click("Explorer").await?;
+    browser.click("open Stateright’s own Explorer").await?;
+    page.wait_for_path(2).await?;
+    assert_eq!(browser.client.title().await?, "Stateright Explorer");
+    Ok(())
 }
 
 impl Page {
