@@ -10,6 +10,10 @@ pub fn trials() -> Vec<Trial> {
         a_set_lists_its_lost_unexpected_and_divergent_elements,
         a_stale_read_is_eventually_consistent_but_not_linearizable,
         set_full_notices_an_element_that_was_read_and_then_lost,
+        an_element_that_one_read_has_twice_is_duplicated,
+        a_duplicate_is_reported_in_every_format,
+        a_duplicate_belongs_to_its_key_and_hides_no_other_anomaly,
+        a_read_with_a_duplicate_violates_every_consistency_model,
         marked_final_reads_replace_the_inferred_ones,
         a_workload_without_final_reads_is_undecided,
         each_read_of_a_counter_must_be_within_its_bounds,
@@ -33,6 +37,7 @@ fn a_set_lists_its_lost_unexpected_and_divergent_elements() {
         let run = check(&history, &format!("--workload {workload} --format json"));
         let expected = json!({
             "lost": ["2"], "unexpected": ["6", "9"], "divergent": ["3"], "stale": [], "unread": [],
+            "duplicated": [],
         });
         assert_eq!(run.expect(1, "violated").json()["anomalies"], expected);
     }
@@ -55,6 +60,107 @@ fn set_full_notices_an_element_that_was_read_and_then_lost() {
     check(&history, "--workload set-full").expect(1, "1 lost");
     let concurrent = "0 do add 0; 0 invoke add 1; 1 invoke read nil; 0 ok add 1; 1 ok read [0]";
     check(edn(concurrent), "--workload set-full").expect(0, "1 unread");
+}
+
+fn an_element_that_one_read_has_twice_is_duplicated() {
+    let history = |read: &str| {
+        edn(&format!(
+            "0 do add 1; 0 do add 2; 0 do add 2; 0 do add 3; \
+             1 do read nil -> {read}; 1 do read nil -> [1 2 3]"
+        ))
+    };
+    let expected = json!({
+        "lost": [], "unexpected": [], "divergent": [], "duplicated": ["1", "2"], "stale": [],
+        "unread": [],
+    });
+    for (workload, status, allowed) in [
+        ("set", 0, "; allowed"),
+        ("set-full", 1, ""),
+        ("g-set", 1, ""),
+        ("broadcast", 1, ""),
+    ] {
+        let flags = format!("--workload {workload}");
+        assert!(
+            !check(history("[3 2 1]"), &flags)
+                .expect(0, "holds")
+                .says("duplicated")
+        );
+        let history = history("[2 1 3 2 1 2]");
+        let text = format!("2 duplicated (more than once in a single read{allowed}): 1, 2");
+        check(&history, &flags).expect(status, &text);
+        let run = check(&history, &format!("{flags} --format json"));
+        assert_eq!(run.expect(status, "").json()["anomalies"], expected);
+    }
+}
+
+fn a_duplicate_is_reported_in_every_format() {
+    let events = |read: &str, line: fn([&str; 3]) -> String| {
+        let events = [
+            ["invoke", "add", "7"],
+            ["ok", "add", "7"],
+            ["invoke", "read", "nil"],
+            ["ok", "read", read],
+        ];
+        events.map(line).join("\n") + "\n"
+    };
+    let as_edn: fn([&str; 3]) -> String =
+        |[kind, f, value]| format!("{{:process 0 :type :{kind} :f :{f} :value {value}}}");
+    let as_json: fn([&str; 3]) -> String = |[kind, f, value]| {
+        let value = value.replace("nil", "null");
+        format!(r#"{{"process": 0, "type": "{kind}", "f": "{f}", "value": {value}}}"#)
+    };
+    for history in [
+        events("[7 7]", as_edn),
+        events("(7 7N)", as_edn),
+        events("#{7 7}", as_edn),
+        events("[7, 7]", as_json),
+        events("[7, 7.0]", as_json),
+        events("[7 7]", |[kind, f, value]| {
+            format!("0\t:{kind}\t:{f}\t{value}")
+        }),
+        events("[7 7]", |[kind, f, value]| {
+            format!("INFO jepsen.util: 0\t:{kind}\t:{f}\t{value}")
+        }),
+    ] {
+        check(&history, "--workload set-full").expect(1, "1 duplicated");
+        check(&history, "").expect(1, "read {7 (duplicated)}");
+    }
+}
+
+fn a_duplicate_belongs_to_its_key_and_hides_no_other_anomaly() {
+    let history = edn("0 do add [:a 1]; 0 do add [:b 1]; \
+                       0 do read [:a nil] -> [:a [1]]; 0 do read [:b nil] -> [:b [1 1]]");
+    let run = check(history, "--workload set-full");
+    run.expect(1, "a: workload set-full: holds");
+    run.expect(1, "b: workload set-full: violated");
+
+    let history = edn("0 do add 1; 0 do read nil -> [1 1 9 9]; 0 do read nil -> []");
+    let run = check(history, "--workload set-full --format json");
+    let expected = json!({
+        "lost": ["1"], "unexpected": ["9"], "divergent": [], "duplicated": ["1", "9"], "stale": [],
+        "unread": [],
+    });
+    assert_eq!(run.expect(1, "violated").json()["anomalies"], expected);
+}
+
+fn a_read_with_a_duplicate_violates_every_consistency_model() {
+    // A remove makes linearizability need a search.
+    for start in ["0 do add 1", "0 do add 1; 0 do remove 1; 0 do add 1"] {
+        let history = |read: &str| edn(&format!("{start}; 0 do read nil -> {read}"));
+        for model in [
+            "linearizable",
+            "sequential",
+            "causal",
+            "causal-convergence",
+            "causal-memory",
+            "pram",
+            "consistent-prefix",
+        ] {
+            let flags = format!("--consistency {model}");
+            check(history("[1]"), &flags).expect(0, "");
+            check(history("[1 1]"), &flags).expect(1, "read {1 (duplicated)}");
+        }
+    }
 }
 
 fn marked_final_reads_replace_the_inferred_ones() {

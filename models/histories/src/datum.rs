@@ -4,7 +4,7 @@ use std::fmt::{self, Write as _};
 
 use clojure_reader::edn::Edn;
 use hashbrown::hash_table::Entry;
-use hashbrown::{DefaultHashBuilder, HashTable};
+use hashbrown::{DefaultHashBuilder, HashMap, HashTable};
 use itertools::Itertools;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
@@ -225,6 +225,10 @@ pub struct Data {
     /// Each number with its value's hash, so that growing the table does not read the values.
     ids: HashTable<(DatumId, u32)>,
     hasher: DefaultHashBuilder,
+    /// The number that stands for the [repetition](Self::repetition) of an element.
+    repetitions: HashMap<DatumId, DatumId>,
+    /// The values of `repetitions`, in ascending order.
+    repetition_ids: Vec<DatumId>,
 }
 
 impl Data {
@@ -234,7 +238,9 @@ impl Data {
     ///
     /// If there are 2³² others.
     pub fn id(&mut self, datum: Datum) -> DatumId {
-        let Self { all, ids, hasher } = self;
+        let Self {
+            all, ids, hasher, ..
+        } = self;
         let hash = hasher.hash_one(&datum) as u32;
         // The table uses both the highest and the lowest bits.
         let widened = |hash: u32| u64::from(hash).wrapping_mul(0x9e37_79b9_7f4a_7c15);
@@ -252,6 +258,21 @@ impl Data {
                 id
             }
         }
+    }
+
+    /// A second number for an element's value, which stands for its further occurrences in one read
+    /// of a set. No operation adds that number, so no state of the set explains the read.
+    pub(crate) fn repetition(&mut self, element: DatumId) -> DatumId {
+        *self.repetitions.entry(element).or_insert_with(|| {
+            let id = DatumId::try_from(self.all.len()).expect("fewer values than operations");
+            self.all.push(self.all[element as usize].clone());
+            self.repetition_ids.push(id);
+            id
+        })
+    }
+
+    pub(crate) fn is_repetition(&self, id: DatumId) -> bool {
+        self.repetition_ids.binary_search(&id).is_ok()
     }
 
     pub(crate) fn contains(&self, datum: &Datum) -> bool {

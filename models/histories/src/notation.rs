@@ -1,6 +1,6 @@
 //! Objects in files: their functions, arguments and results; and as people read them.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use quorate::consistency::{
     Call, Counter, CounterRequest, CounterResponse, Map, MapRequest, MapResponse, MultiRegister,
@@ -468,8 +468,12 @@ impl Notation for Set<DatumId> {
                 ));
             }
         };
-        let elements = elements.into_iter().map(|element| data.id(element));
-        Ok(SetResponse::Elements(elements.collect()))
+        let mut ids = Vec::from_iter(elements.into_iter().map(|element| data.id(element)));
+        ids.sort_unstable();
+        let repeated = ids.windows(2).filter(|pair| pair[0] == pair[1]);
+        let repetitions = Vec::from_iter(repeated.map(|pair| data.repetition(pair[0])));
+        ids.extend(repetitions);
+        Ok(SetResponse::Elements(ids.into_iter().collect()))
     }
 
     fn refusal(&self, _: &Self::Request) -> Option<Self::Response> {
@@ -484,8 +488,15 @@ impl Notation for Set<DatumId> {
     ) -> String {
         match (request, response) {
             (SetRequest::Read, Some(SetResponse::Elements(elements))) => {
-                let elements: BTreeSet<&Datum> = elements.iter().map(|id| data.get(*id)).collect();
-                let elements: Vec<String> = elements.iter().map(ToString::to_string).collect();
+                let mut is_duplicated = BTreeMap::new();
+                for id in elements {
+                    *is_duplicated.entry(data.get(*id)).or_default() |= data.is_repetition(*id);
+                }
+                let text = |(element, is_duplicated): (&Datum, bool)| match is_duplicated {
+                    true => format!("{element} (duplicated)"),
+                    false => element.to_string(),
+                };
+                let elements = Vec::from_iter(is_duplicated.into_iter().map(text));
                 format!("read {{{}}}", elements.join(" "))
             }
             (SetRequest::Read, _) => "read".into(),

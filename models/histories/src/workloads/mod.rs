@@ -17,7 +17,7 @@ use crate::notation::Notation;
 pub(crate) enum Workload {
     /// The final reads agree, and contain every acknowledged element
     Set,
-    /// No element is lost after it was acknowledged or read
+    /// No element is duplicated, or lost after it was acknowledged or read
     SetFull,
     /// Maelstrom's grow-only set: set-full, and the final reads agree
     GSet,

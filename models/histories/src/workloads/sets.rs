@@ -79,6 +79,9 @@ impl Workloads for Set<DatumId> {
             }
         }
 
+        let repetitions = elements.extract_if(|id, _| data.is_repetition(*id));
+        let duplicated = listed(repetitions.map(|(id, _)| id).collect(), data);
+
         let select = |condition: &dyn Fn(&Element) -> bool| -> Vec<DatumId> {
             let selected = elements.iter().filter(|(_, element)| condition(element));
             selected.map(|(id, _)| *id).collect()
@@ -137,6 +140,12 @@ impl Workloads for Set<DatumId> {
         summary.violation("unexpected", "read, but never added", unexpected);
         let meaning = "in some final reads, but not in all";
         summary.violation("divergent", meaning, list(&is_divergent));
+        let meaning = "more than once in a single read";
+        match workload {
+            // Jepsen's checker for this workload converts the read to a set.
+            Workload::Set => summary.allowed("duplicated", meaning, duplicated),
+            _ => summary.violation("duplicated", meaning, duplicated),
+        }
         let stale =
             list(&|element| is_stale(element) && !is_divergent(element) && !is_lost(element));
         summary.allowed("stale", "missing from a read, but present later", stale);
