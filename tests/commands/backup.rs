@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::cluster::Cluster;
-use crate::programs::{Running, fails, quorate, serve};
+use crate::programs::{Running, fails, quorate, serve, succeeds};
 
 fn restore(backup: &Path, directory: &Path) -> Command {
     let mut command = quorate(["restore", "--room-bytes", "0", "--port", "0", "--from"]);
@@ -149,7 +149,7 @@ fn a_node_that_holds_something_else_is_found_and_one_that_is_down_is_named() {
     running.stop();
 
     let new = cluster.data().join("new");
-    assert!(restore(&right, &new).status().unwrap().success());
+    succeeds(&mut restore(&right, &new));
     // Node 2 gets the other backup, at the same index.
     let read = |file| Backup::read(&mut BufReader::new(File::open(file).unwrap())).unwrap();
     let mut backup = read(&wrong);
@@ -226,11 +226,13 @@ fn a_backup_can_be_piped_into_restore() {
     cluster.prints(0, ["put", "key", "value"]);
     let mut backup = quorate(["backup", "--to", "-", "--config"]);
     backup.arg(cluster.file()).current_dir(cluster.data());
-    let mut backup = backup.stdout(Stdio::piped()).spawn().unwrap();
+    backup.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut backup = backup.spawn().unwrap();
     let new = cluster.data().join("new");
     let mut restore = restore(Path::new("-"), &new);
-    let restored = restore.stdin(backup.stdout.take().unwrap()).status();
-    assert!(backup.wait().unwrap().success() && restored.unwrap().success());
+    let restored = restore.stdin(backup.stdout.take().unwrap()).output();
+    let outputs = [backup.wait_with_output().unwrap(), restored.unwrap()];
+    assert!(outputs.iter().all(|it| it.status.success()), "{outputs:?}");
     let _running = run(&new);
     assert_eq!(ask(&["get", "key"], &new).stdout, b"value\n");
 }

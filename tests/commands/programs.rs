@@ -57,11 +57,24 @@ impl Drop for Running {
 }
 
 impl Running {
-    /// Starts it. Its standard input stays open.
-    pub fn start(mut command: Command) -> Self {
+    /// Starts it. Its standard input stays open, and the test harness captures its standard output.
+    pub fn start(command: Command) -> Self {
+        let mut running = Self::start_piped(command);
+        let lines = BufReader::new(running.child.stdout.take().unwrap()).split(b'\n');
+        std::thread::spawn(|| {
+            for line in lines.map_while(Result::ok) {
+                println!("{}", String::from_utf8_lossy(&line));
+            }
+        });
+        running
+    }
+
+    /// Like [`Self::start`], but the caller reads the standard output from `child`.
+    pub fn start_piped(mut command: Command) -> Self {
         let (ours, its) = UnixStream::pair().unwrap();
         ours.set_read_timeout(Some(PATIENCE)).unwrap();
-        command.stdin(Stdio::piped()).stderr(OwnedFd::from(its));
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        command.stderr(OwnedFd::from(its));
         Self {
             child: command.spawn().unwrap(),
             errors: BufReader::new(ours),
@@ -122,6 +135,13 @@ pub fn serve_with(program: &Path, file: &Path, node: usize, directory: &Path) ->
     command.arg(file).args(["--node", &node.to_string()]);
     command.arg("--directory").arg(directory);
     command
+}
+
+/// Runs a command that must succeed, and shows its output only if it does not.
+#[track_caller]
+pub fn succeeds(command: &mut Command) {
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{command:?}: {output:?}");
 }
 
 /// That a command fails at once, and says so.

@@ -15,7 +15,7 @@ use quorate_node::storage::{self, Identity, Store};
 use serde_json::Value;
 
 use crate::cluster::Cluster;
-use crate::programs::{Running, fails, quorate, serve};
+use crate::programs::{Running, fails, quorate, serve, succeeds};
 
 pub fn recover(from: &Path, to: &Path) -> Command {
     let mut command = quorate(["recover", "--room-bytes", "0", "--port", "0", "--from"]);
@@ -113,7 +113,7 @@ fn a_retried_command_in_the_uncommitted_log_is_applied_once() {
         .arg(&file)
         .arg("--directory")
         .arg(&new);
-    assert!(restore.status().unwrap().success());
+    succeeds(&mut restore);
     let _running = run(&new);
     assert_eq!(prints(&["get", "key"], &new), "new\n");
 }

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Stdio;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -151,9 +150,8 @@ fn the_command_reports_a_failure_with_its_history_and_a_command_that_fails_in_th
 
 #[test]
 fn an_interrupted_search_reports_its_seeds_and_does_not_pass() {
-    let mut command = quorate(["simulate", "--seconds", "1000", "--threads", "1"]);
-    command.stdout(Stdio::piped());
-    let mut search = Running::start(command);
+    let command = quorate(["simulate", "--seconds", "1000", "--threads", "1"]);
+    let mut search = Running::start_piped(command);
     search.says("0 failed");
     search.signal(Signal::INT);
     assert_eq!(search.ends().0.code(), Some(1));

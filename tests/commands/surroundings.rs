@@ -2,7 +2,6 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpStream};
-use std::process::Stdio;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -230,8 +229,8 @@ async fn a_script_learns_the_ports_of_a_cluster_which_serves_no_client_of_anothe
     let directory = tempfile::tempdir().unwrap();
     let mut command =
         quorate("cluster --port 0 --room-bytes 0 --format json --directory".split(' '));
-    command.arg(directory.path()).stdout(Stdio::piped());
-    let mut running = Running::start(command);
+    command.arg(directory.path());
+    let mut running = Running::start_piped(command);
     let mut lines = BufReader::new(running.child.stdout.take().unwrap()).lines();
     let told: Value = serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap();
     let nodes: Vec<SocketAddr> = serde_json::from_value(told["nodes"].clone()).unwrap();

@@ -6,7 +6,7 @@ use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, Fairness, ModelCheck, Property, Strength, assert_properties};
 use stateright::{Checker, Model};
 
-use crate::program::run;
+use crate::program::{output_of_test, with_captured_output};
 use crate::{assert_contains, panic_of, property};
 
 /// A walk from vertex 0 along directed edges. The vertices from 10 are outside the boundary.
@@ -131,21 +131,21 @@ fn a_second_property_with_the_same_name_is_refused() {
 
 #[test]
 fn properties_hold_within_a_boundary_that_runs_leave_only_after_the_goal() {
-    let check = walk(&[(0, 1), (1, 10)], 1);
-    let report = check.clone().assert_properties();
-    assert_contains(&report.stopped.unwrap(), &["boundary"]);
-    for engine in ["quorate", "stateright-bfs"] {
-        let arguments = ["walk", "check", "--engine", engine];
-        assert_eq!(check.clone().main_with_args(arguments), ExitCode::SUCCESS);
-    }
+    with_captured_output(|| {
+        let check = walk(&[(0, 1), (1, 10)], 1);
+        let report = check.clone().assert_properties();
+        assert_contains(&report.stopped.unwrap(), &["boundary"]);
+        for engine in ["quorate", "stateright-bfs"] {
+            let arguments = ["walk", "check", "--engine", engine];
+            assert_eq!(check.clone().main_with_args(arguments), ExitCode::SUCCESS);
+        }
+    });
 }
 
 #[test]
 fn the_output_of_a_check_that_passes_mentions_the_boundary() {
-    // The command line prints to the process's standard output.
     let test = "builder::properties_hold_within_a_boundary_that_runs_leave_only_after_the_goal";
-    let this_program = std::env::current_exe().unwrap();
-    let (_, text) = run(this_program.to_str().unwrap(), &["--exact", test]);
+    let text = output_of_test(test);
     let note = "The verdicts cover only the states within the model's boundary.";
     assert_contains(&text, &[" s, within the model's boundary", note]);
 }

@@ -13,6 +13,7 @@ use stateright::util::HashableHashSet;
 use stateright::{Checker, Model, Property};
 
 use crate::actors::*;
+use crate::program::with_captured_output;
 use crate::{assert_contains, panic_of, property};
 
 /// The report of the typed search, which must agree with the general one.
@@ -297,21 +298,23 @@ fn a_wrapper_gets_the_fairness_of_actors_from_the_method_that_its_violation_name
 
 #[test]
 fn a_check_of_nothing_never_passes() {
-    assert_contains(
-        &panic_of(|| wrapped().assert_properties()),
-        &["No property was checked"],
-    );
-    for arguments in [
-        "p",
-        "p check --engine stateright-bfs",
-        "p simulate --seeds 1",
-    ] {
-        assert_eq!(
-            wrapped().main_with_args(arguments.split(' ')),
-            3.into(),
-            "{arguments}"
+    with_captured_output(|| {
+        assert_contains(
+            &panic_of(|| wrapped().assert_properties()),
+            &["No property was checked"],
         );
-    }
+        for arguments in [
+            "p",
+            "p check --engine stateright-bfs",
+            "p simulate --seeds 1",
+        ] {
+            assert_eq!(
+                wrapped().main_with_args(arguments.split(' ')),
+                3.into(),
+                "{arguments}"
+            );
+        }
+    });
 }
 
 #[test]
@@ -342,10 +345,12 @@ fn an_actor_model_that_exceeds_the_memory_is_pointed_to_the_typed_call() {
 
 #[test]
 fn the_check_of_symmetry_covers_the_initial_state() {
-    let check = ModelCheck::new(Juggler)
-        .symmetry_fn(|_| (HashableHashSet::new(), [1].into_iter().collect()));
-    assert_eq!(
-        check.main_with_args(["p", "check", "--property", "left"]),
-        1.into()
-    );
+    with_captured_output(|| {
+        let check = ModelCheck::new(Juggler)
+            .symmetry_fn(|_| (HashableHashSet::new(), [1].into_iter().collect()));
+        assert_eq!(
+            check.main_with_args(["p", "check", "--property", "left"]),
+            1.into()
+        );
+    });
 }

@@ -1,4 +1,4 @@
-//! Runs the examples as child processes.
+//! Runs the examples, and tests that print, as child processes.
 
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Child, Command, Stdio};
@@ -8,6 +8,33 @@ pub fn run(program: &str, arguments: &[&str]) -> (i32, String) {
     let output = Command::new(program).args(arguments).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     (output.status.code().expect("it exits"), text)
+}
+
+const IS_CHILD: &str = "QUORATE_TEST_IS_CHILD";
+const FINISHED: &str = "The body of the test has returned.";
+
+/// Runs the body of the current test in a child process, and shows its output only if it fails. A
+/// command line writes directly to standard output, which the test harness does not capture.
+pub fn with_captured_output(body: impl FnOnce()) {
+    if std::env::var_os(IS_CHILD).is_some() {
+        body();
+        println!("{FINISHED}");
+        return;
+    }
+    let thread = std::thread::current();
+    output_of_test(thread.name().expect("the thread has the name of its test"));
+}
+
+/// The output of a test that uses [`with_captured_output`]. The test must pass.
+pub fn output_of_test(test: &str) -> String {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args([test, "--exact", "--include-ignored", "--nocapture"]);
+    let output = command.env(IS_CHILD, "1").output().unwrap();
+    let text = [output.stdout, output.stderr].concat();
+    let text = String::from_utf8_lossy(&text);
+    // A name that matches no test would also exit with 0.
+    assert!(output.status.success() && text.contains(FINISHED), "{text}");
+    text.into_owned()
 }
 
 /// A server that is killed when it is dropped.

@@ -9,7 +9,7 @@ use stateright::actor::ActorModel;
 use stateright::{Expectation, Model, Representative};
 
 use crate::actors::{Player, UNORDERED, network};
-use crate::program::run;
+use crate::program::{run, with_captured_output};
 use crate::{assert_contains, panic_of, property};
 
 /// Four counters, each of which counts up to this number.
@@ -66,10 +66,12 @@ fn status(check: &ModelCheck<Counters>, flags: &str) -> ExitCode {
 
 #[test]
 fn symmetry_visits_one_state_of_each_class() {
-    let check = counters(3, below(13));
-    assert_eq!(check.clone().assert_properties().states.unique, 256);
-    assert_eq!(status(&check, "--symmetry"), 2.into());
-    assert_eq!(check.symmetry().assert_properties().states.unique, 35);
+    with_captured_output(|| {
+        let check = counters(3, below(13));
+        assert_eq!(check.clone().assert_properties().states.unique, 256);
+        assert_eq!(status(&check, "--symmetry"), 2.into());
+        assert_eq!(check.symmetry().assert_properties().states.unique, 35);
+    });
 }
 
 #[test]
@@ -95,14 +97,16 @@ fn a_representative_that_is_not_canonical_gives_a_shortest_real_counterexample()
 
 #[test]
 fn a_property_that_names_a_counter_fails_the_check_of_symmetry() {
-    let last_leads = Condition::sometimes(|_, it: &Counts| it.each[3] > it.each[0]);
-    let check = counters(3, last_leads).symmetry();
-    let message = panic_of(|| check.clone().assert_properties());
-    assert_contains(
-        &message,
-        &["agree on properties and enabled actions: violated"],
-    );
-    assert_eq!(status(&check, "--symmetry false"), ExitCode::SUCCESS);
+    with_captured_output(|| {
+        let last_leads = Condition::sometimes(|_, it: &Counts| it.each[3] > it.each[0]);
+        let check = counters(3, last_leads).symmetry();
+        let message = panic_of(|| check.clone().assert_properties());
+        assert_contains(
+            &message,
+            &["agree on properties and enabled actions: violated"],
+        );
+        assert_eq!(status(&check, "--symmetry false"), ExitCode::SUCCESS);
+    });
 }
 
 #[test]
@@ -113,12 +117,14 @@ fn liveness_is_checked_without_symmetry() {
 
 #[test]
 fn safety_holds_within_a_depth_bound_that_is_one_step_too_small() {
-    let check = counters(200, below(3)).depth(2);
-    let report = check.clone().assert_properties();
-    assert_eq!((report.states.unique, report.exhausted), (15, false));
-    assert_eq!(report.stopped.unwrap(), "at the depth bound of 2 steps");
-    assert_eq!(status(&check, ""), ExitCode::SUCCESS);
-    assert_eq!(status(&check, "--depth 3"), 1.into());
+    with_captured_output(|| {
+        let check = counters(200, below(3)).depth(2);
+        let report = check.clone().assert_properties();
+        assert_eq!((report.states.unique, report.exhausted), (15, false));
+        assert_eq!(report.stopped.unwrap(), "at the depth bound of 2 steps");
+        assert_eq!(status(&check, ""), ExitCode::SUCCESS);
+        assert_eq!(status(&check, "--depth 3"), 1.into());
+    });
 }
 
 #[test]
@@ -163,29 +169,31 @@ fn an_assertion_stops_at_a_violation_and_shows_the_changed_fields() {
 
 #[test]
 fn a_search_that_has_every_example_passes_early_unless_it_is_to_go_on() {
-    let check = |limit| counters(limit, Condition::sometimes(|_, it: &Counts| it.total == 1));
-    assert_eq!(check(3).assert_properties().states.unique, 5);
-    assert_eq!(check(3).symmetry().assert_properties().states.unique, 2);
-    assert_eq!(
-        check(3).stop_early(false).assert_properties().states.unique,
-        256
-    );
-    assert!(check(3).check().exhausted);
-    assert_eq!(
-        status(&check(200).state_limit(99), "--stop-early"),
-        ExitCode::SUCCESS
-    );
-    let dice = ActorModel::new((), ())
-        .actors([Player, Player])
-        .init_network(network(UNORDERED));
-    let report = actors(dice.property(Expectation::Sometimes, "thrown", |_, it| {
-        it.network.len() > 0
-    }))
-    .check();
-    assert_eq!(
-        (report.states.unique, report.outcome()),
-        (7, Outcome::AsExpected)
-    );
+    with_captured_output(|| {
+        let check = |limit| counters(limit, Condition::sometimes(|_, it: &Counts| it.total == 1));
+        assert_eq!(check(3).assert_properties().states.unique, 5);
+        assert_eq!(check(3).symmetry().assert_properties().states.unique, 2);
+        assert_eq!(
+            check(3).stop_early(false).assert_properties().states.unique,
+            256
+        );
+        assert!(check(3).check().exhausted);
+        assert_eq!(
+            status(&check(200).state_limit(99), "--stop-early"),
+            ExitCode::SUCCESS
+        );
+        let dice = ActorModel::new((), ())
+            .actors([Player, Player])
+            .init_network(network(UNORDERED));
+        let report = actors(dice.property(Expectation::Sometimes, "thrown", |_, it| {
+            it.network.len() > 0
+        }))
+        .check();
+        assert_eq!(
+            (report.states.unique, report.outcome()),
+            (7, Outcome::AsExpected)
+        );
+    });
 }
 
 #[test]
@@ -205,15 +213,17 @@ fn an_assertion_that_reaches_a_limit_fails_and_names_it() {
 
 #[test]
 fn a_static_report_does_not_call_a_search_with_a_depth_bound_exhaustive() {
-    let directory = tempfile::tempdir().unwrap();
-    let arguments = ["counters", "report", directory.path().to_str().unwrap()];
-    assert_eq!(
-        counters(3, below(3)).depth(2).main_with_args(arguments),
-        ExitCode::SUCCESS
-    );
-    for page in ["index.html", "counters/instance-default.html"] {
-        let text = std::fs::read_to_string(directory.path().join(page)).unwrap();
-        assert_contains(&text, &["at its depth bound"]);
-        assert!(!text.contains("exhaustive"), "{text}");
-    }
+    with_captured_output(|| {
+        let directory = tempfile::tempdir().unwrap();
+        let arguments = ["counters", "report", directory.path().to_str().unwrap()];
+        assert_eq!(
+            counters(3, below(3)).depth(2).main_with_args(arguments),
+            ExitCode::SUCCESS
+        );
+        for page in ["index.html", "counters/instance-default.html"] {
+            let text = std::fs::read_to_string(directory.path().join(page)).unwrap();
+            assert_contains(&text, &["at its depth bound"]);
+            assert!(!text.contains("exhaustive"), "{text}");
+        }
+    });
 }

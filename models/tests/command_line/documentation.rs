@@ -24,13 +24,17 @@ fn the_documented_commands_of_the_checker_work() {
         }
         let arguments = format!("{arguments} --address 127.0.0.1:0");
         let mut command = in_directory(PROGRAM, &arguments, directory);
-        let mut explorer = command.stdout(Stdio::piped()).spawn().unwrap();
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut explorer = command.spawn().unwrap();
         let mut address = String::new();
         let mut output = BufReader::new(explorer.stdout.take().unwrap());
         output.read_line(&mut address).unwrap();
         explorer.kill().unwrap();
-        explorer.wait().unwrap();
-        assert!(address.starts_with("http://127.0.0.1:"), "{example:?}");
+        let ended = explorer.wait_with_output().unwrap();
+        assert!(
+            address.starts_with("http://127.0.0.1:"),
+            "{example:?}: {ended:?}"
+        );
     }
     assert!(count > 50, "only {count} commands were found");
 }

@@ -26,7 +26,15 @@ impl Explorer {
         let script = format!("{command}; exec \"$0\" explore {arguments} --address 127.0.0.1:0");
         let mut shell = Command::new("sh");
         shell.args(["-c", &script, env!("CARGO_BIN_EXE_quorate-models")]);
-        let mut process = shell.stdout(Stdio::piped()).spawn().unwrap();
+        shell.stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut process = shell.spawn().unwrap();
+        // The test harness captures `eprintln!`, but not the output of a child process.
+        let errors = BufReader::new(process.stderr.take().unwrap()).lines();
+        std::thread::spawn(|| {
+            errors
+                .map_while(Result::ok)
+                .for_each(|it| eprintln!("{it}"))
+        });
         let mut url = String::new();
         let mut output = BufReader::new(process.stdout.take().unwrap());
         output.read_line(&mut url).unwrap();

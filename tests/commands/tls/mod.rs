@@ -4,7 +4,6 @@ use std::fs;
 use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
-use std::process::Stdio;
 
 use quorate_node::key_value::{Answer, Client, PROTOCOL, Refusal};
 use quorate_node::storage::Disks;
@@ -53,8 +52,8 @@ impl Cluster {
     fn denies(&self, line: &str) -> String {
         let mut command = quorate(line.split(' '));
         command.args(["--timeout", "1000000", "--config"]);
-        command.arg(self.file()).stdout(Stdio::piped());
-        let mut running = Running::start(command);
+        command.arg(self.file());
+        let mut running = Running::start_piped(command);
         let (status, errors) = running.ends();
         let output = std::io::read_to_string(running.child.stdout.take().unwrap()).unwrap();
         assert_eq!(status.code(), Some(DENIED), "{line}: {output}{errors}");
