@@ -2,7 +2,10 @@
 
 use quorate_actors::catalogue::{INSTANCE, Model};
 use quorate_checker::entry::{FixedInstance, InstanceSummary};
+use quorate_checker::presentation::Headline;
 use serde_json::Value;
+
+use crate::presentation::Bounds;
 
 /// The value of the parameter `framework` in the reports of these instances.
 const FRAMEWORK: &str = "actors";
@@ -29,7 +32,7 @@ pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
 }
 
 /// The bounds of the instance with these parameters, if it is one of these.
-pub(crate) fn bounds(parameters: &Value) -> Option<String> {
+pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
     if parameters["framework"] != FRAMEWORK {
         return None;
     }
@@ -37,5 +40,19 @@ pub(crate) fn bounds(parameters: &Value) -> Option<String> {
         let own = model.parameters();
         (own.as_object().into_iter().flatten()).all(|(name, value)| parameters[name] == *value)
     };
-    Model::all().into_iter().find(is_it).map(|it| it.bounds())
+    let brief = Model::all().into_iter().find(is_it)?.bounds();
+    let timers = parameters["postponed_timers"].as_str();
+    let timers = timers.map_or(String::new(), |it| {
+        format!(", and {it} start at stabilisation")
+    });
+    let full = format!(
+        "{brief}; any number of other restarts; network that loses, duplicates and reorders; \
+         atomic disks; partial synchrony{timers}; in Stateright's ActorModel"
+    );
+    Some(Bounds { brief, full })
+}
+
+/// The line of the summary for a property of such an instance.
+pub(crate) fn headline(property: &'static str) -> Headline {
+    Headline::holds_in(property, INSTANCE, "ActorModel")
 }

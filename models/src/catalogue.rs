@@ -1,14 +1,12 @@
 //! All models, as the command line sees them.
 
-use std::marker::PhantomData;
-
 use quorate_checker::entry::{Entry, UsageError, find};
 
+use crate::declaration::Declared;
 use crate::ledger::entry::LedgerEntry;
 use crate::membership::entry::MembershipEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
-use crate::refinable::Refined;
 use crate::registers::entry::RegistersEntry;
 use crate::replication::entry::ReplicationEntry;
 use crate::replication::log_based::entry::LogBased;
@@ -25,13 +23,13 @@ use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
 
 /// All models. A static, so that all their code is compiled here, and not again in each crate that names them.
 pub static MODELS: &[&dyn Entry] = &[
-    &Refined::<TwoPhaseCommitEntry>(PhantomData),
-    &Refined::<PaxosEntry>(PhantomData),
-    &Refined::<RaftEntry>(PhantomData),
-    &ThreePhaseCommitEntry,
-    &MembershipEntry,
-    &RosterEntry,
-    &RegistersEntry,
+    &Declared::<TwoPhaseCommitEntry>::ENTRY,
+    &Declared::<PaxosEntry>::ENTRY,
+    &Declared::<RaftEntry>::ENTRY,
+    &Declared::<ThreePhaseCommitEntry>::ENTRY,
+    &Declared::<MembershipEntry>::ENTRY,
+    &Declared::<RosterEntry>::ENTRY,
+    &Declared::<RegistersEntry>::ENTRY,
     &ReplicationEntry(PrimaryBackup),
     &ReplicationEntry(TConnected),
     &ReplicationEntry(QuorumRegisters),
@@ -39,8 +37,8 @@ pub static MODELS: &[&dyn Entry] = &[
     &ReplicationEntry(WriteOnce),
     &ReplicationEntry(OperationBased),
     &ReplicationEntry(StateBased),
-    &Refined::<LedgerEntry>(PhantomData),
-    &SketchesEntry,
+    &Declared::<LedgerEntry>::ENTRY,
+    &Declared::<SketchesEntry>::ENTRY,
 ];
 
 /// The model of this name.

@@ -27,8 +27,15 @@ pub fn mutant<R: Copy, P: Protocol>(
     mutants: &'static [Mutant<R, P>],
     _: Framework,
 ) -> Result<&'static Mutant<R, P>, UsageError> {
+    Ok(find(name, mutants))
+}
+
+pub(crate) fn find<R: Copy, P: Protocol>(
+    name: &str,
+    mutants: &'static [Mutant<R, P>],
+) -> &'static Mutant<R, P> {
     let found = mutants.iter().find(|mutant| mutant.name == name);
-    Ok(found.expect("it is one of the mutants"))
+    found.expect("it is one of the mutants")
 }
 
 /// Makes the protocol that `protocol` makes by these rules, or by the published ones if there are none: as it is, or with the bug of the
@@ -42,10 +49,7 @@ where
     R: Copy + Send + Sync + 'static,
     P: Protocol + 'static,
 {
-    let mutant = name.map(|name| {
-        let found = mutants.iter().find(|mutant| mutant.name == name);
-        found.expect("it is one of the mutants")
-    });
+    let mutant = name.map(|name| find(name, mutants));
     move || match mutant {
         Some(mutant) => mutant.bug.put_into(&protocol),
         None => Mutated::of(protocol(None)),

@@ -10,7 +10,6 @@ use quorate_checker::report::{MutantReport, Outcome};
 use serde::Serialize;
 
 use crate::catalogue::model;
-use crate::presentation::title;
 
 /// A bug that a public implementation of Raft had, or Quorate itself.
 #[derive(Clone, Copy, Debug)]
@@ -411,7 +410,7 @@ impl Exhibit {
             "| {} | {} | {found} | {harm} | {} | `{}` | {steps} | `{}` |",
             report.summary,
             seen.join(", "),
-            title(report.breaks),
+            model(self.model).map_or(report.breaks, |it| it.presentation().title(report.breaks)),
             report.instance,
             self.mutant,
         )

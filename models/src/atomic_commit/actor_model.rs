@@ -11,8 +11,8 @@ use stateright::actor::{ActorModel, ActorModelState, Network};
 
 use super::application::{Clients, View};
 use super::{
-    AGREEMENT, AnyAtomicCommit, STABILITY, VALIDITY, aborts, agreement, commits, stability,
-    validity,
+    ABORTS, AGREEMENT, AnyAtomicCommit, COMMITS, STABILITY, VALIDITY, aborts, agreement, commits,
+    stability, validity,
 };
 use crate::actor::{ActorTimer, ProcessActor};
 
@@ -49,8 +49,8 @@ where
             VALIDITY,
             Condition::always(|model: &Actors<P>, s| validity(&view(s), model.cfg)),
         ),
-        Property::holds("a commit", Condition::sometimes(|_, s| commits(&view(s)))),
-        Property::holds("an abort", Condition::sometimes(|_, s| aborts(&view(s)))),
+        Property::holds(COMMITS, Condition::sometimes(|_, s| commits(&view(s)))),
+        Property::holds(ABORTS, Condition::sometimes(|_, s| aborts(&view(s)))),
     ];
     Claimed {
         model,

@@ -9,6 +9,7 @@ use std::iter;
 use quorate::atomic_commit::{Output, Request, name};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::shown::Fact;
+use serde_json::Value;
 
 #[doc(hidden)]
 pub mod actor_model;
@@ -17,6 +18,7 @@ pub mod cases;
 pub mod comparison;
 pub mod cost;
 
+use crate::presentation::{Bounds, Play, REQUESTS, Sizes, properties};
 use application::View;
 
 /// A protocol of atomic commit, by any rules.
@@ -41,20 +43,34 @@ pub(crate) fn each(
     iter::once(phase.to_owned()).chain(lines).collect()
 }
 
-/// AC1, agreement: no two processes decide differently, the coordinator included.
-pub const AGREEMENT: &str = "agreement (AC1)";
-/// AC2, stability: no process contradicts its own decision, also across a crash.
-pub const STABILITY: &str = "stability (AC2)";
-/// AC3, validity: commit only if all participants have promised.
-pub const VALIDITY: &str = "validity (AC3)";
-/// AC4: if nothing fails and all vote Yes, all commit.
-pub const ALL_COMMIT: &str = "without failure all commit (AC4)";
-/// A recovery finds what its process believed durable (Bernstein, Hadzilacos, Goodman 1987, §7.6).
-pub const RECOVERY_READS_BACK: &str = "recovery reads back what was believed durable";
-/// No two transactions have one name.
-pub const NAMES_ARE_UNIQUE: &str = "a transaction's name is never reused";
-/// A participant promises only for work that it has at hand.
-pub const PROMISE_NEEDS_WORK: &str = "a promise is made only for work at hand";
+properties! {
+    /// AC1, agreement: no two processes decide differently, the coordinator included.
+    pub AGREEMENT = "agreement (AC1)",
+        title "All processes that decide reach the same decision (AC1)";
+    /// AC2, stability: no process contradicts its own decision, also across a crash.
+    pub STABILITY = "stability (AC2)",
+        title "A process never reverses its decision (AC2)";
+    /// AC3, validity: commit only if all participants have promised.
+    pub VALIDITY = "validity (AC3)",
+        title "A transaction commits only if all vote Yes (AC3)";
+    /// AC4: if nothing fails and all vote Yes, all commit.
+    pub ALL_COMMIT = "without failure all commit (AC4)",
+        title "Without failures, every process eventually commits (AC4)",
+        reason "An inaccurate timeout can abort a transaction although nothing has failed.";
+    /// A recovery finds what its process believed durable (Bernstein, Hadzilacos, Goodman 1987, §7.6).
+    pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
+        title "Recovery restores exactly the durable state";
+    /// No two transactions have one name.
+    pub NAMES_ARE_UNIQUE = "a transaction's name is never reused",
+        title "Transaction ids are never reused";
+    /// A participant promises only for work that it has at hand.
+    pub PROMISE_NEEDS_WORK = "a promise is made only for work at hand",
+        title "A participant votes Yes only if its work is not lost";
+    pub(crate) COMMITS = "a commit",
+        title "A transaction commits";
+    pub(crate) ABORTS = "an abort",
+        title "A transaction aborts";
+}
 
 /// No process is told to have committed what another is told to have aborted.
 pub fn agreement(view: &View) -> bool {
@@ -88,4 +104,24 @@ pub fn commits(view: &View) -> bool {
 /// Somebody has aborted something.
 pub fn aborts(view: &View) -> bool {
     view.transactions.values().any(|t| !t.aborted.is_empty())
+}
+
+/// The bounds of an instance of either protocol.
+pub(crate) fn bounds(parameters: &Value) -> Bounds {
+    let sizes = Sizes::of(parameters).main("participants", "participant");
+    // One transaction is the ordinary case.
+    match parameters["transactions"] == 1 {
+        true => sizes.other("transactions", "transaction").bounds(),
+        false => sizes.main("transactions", "transaction").bounds(),
+    }
+}
+
+/// The free play of either protocol.
+pub(crate) fn play(parameters: &Value) -> Play {
+    Play {
+        processes: Play::sum(parameters, &["participants"]).saturating_add(1),
+        fixed: format!("--transactions {REQUESTS}"),
+        defaults: String::new(),
+        limits: format!("The application begins {REQUESTS} transactions."),
+    }
 }

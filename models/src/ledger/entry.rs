@@ -1,65 +1,33 @@
-//! A ledger on the command line.
-
-use std::sync::LazyLock;
+//! The declaration of the ledger: how it is built, checked and presented.
 
 use quorate::ledger::Ledger;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_checker::Claimed;
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
-use quorate_checker::instances::{Instance, read_instances};
-use quorate_checker::presentation::Presentation;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::entry::UsageError;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
 
 use super::abstraction::LedgerMapping;
 use super::mutants::MUTANTS;
-use super::parameters::{Added, Commitment, Parameters, SHARDS, instances};
-use super::{Checked, Model, clients, model};
-use crate::entry::{in_system, mutant, summaries};
-use crate::framework::Framework;
+use super::parameters::{Added, Commitment, INSTANCES, Parameters, SHARDS};
+use super::{ATOMIC, Checked, Model, clients, model};
+use crate::declaration::{All, Built, Declaration};
+use crate::entry::{in_system, right_or_wrong, summaries};
+use crate::instances::Instances;
 use crate::mutant::Mutated;
-use crate::refinable::{HasAbstraction, Refinable};
+use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
 use crate::system::refinement::refine;
 
 /// The models of a ledger.
 #[derive(Clone, Copy, Debug)]
 pub struct LedgerEntry;
 
-fn two_phase_commit() -> Ledger<TwoPhaseCommit> {
-    Ledger::new(TwoPhaseCommit::new(SHARDS).expect("there are shards"))
-}
-
-fn three_phase_commit() -> Ledger<ThreePhaseCommit> {
-    Ledger::new(ThreePhaseCommit::new(SHARDS).expect("there are shards"))
-}
-
-/// The published ledger has the type of its mutants, so generic code is compiled once for both.
-fn claimed<P: Checked>(
-    parameters: &Refinable<LedgerEntry>,
-    ledger: Mutated<Ledger<P>>,
-) -> Claimed<Model<Mutated<Ledger<P>>>> {
-    let mut clients = clients(parameters, &ledger.protocol);
-    if parameters.added.subsets {
-        clients.transfers[1].retain(|change| change.account == "b");
-    }
-    model(parameters, clients, ledger)
-}
-
-fn on_two_phase_commit(
-    parameters: Refinable<LedgerEntry>,
-    ledger: impl Fn() -> Mutated<Ledger<TwoPhaseCommit>> + 'static,
-) -> Box<dyn AnyModel> {
-    in_system(move || {
-        let mut checked = claimed(&parameters, ledger());
-        if parameters.added.refinement.refinement {
-            refine(&mut checked, Box::new(LedgerMapping::new(&parameters)));
-        }
-        checked
-    })
-}
-
-impl Family for LedgerEntry {
+impl Declaration for LedgerEntry {
     type Parameters = Parameters;
+    type Added = Added;
     const NAME: &'static str = "ledger";
     const SUMMARY: &'static str = "sharded accounts on two-phase or three-phase commit";
     const FEATURES: &'static str = concat!(
@@ -68,46 +36,12 @@ impl Family for LedgerEntry {
     );
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
 
-    fn presentation() -> Presentation {
-        crate::presentation::ledger()
+    fn instances() -> &'static Instances<Parameters, Added> {
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        Self::refined_model(parameters.clone().into())
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Self::refined_mutant(parameters.clone().into(), name)
-    }
-}
-
-impl HasAbstraction for LedgerEntry {
-    type Added = Added;
-    const REFINED_FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt"),
-        include_str!("added.txt")
-    );
-
-    fn refined_instances() -> Vec<Instance<Refinable<Self>>> {
-        static INSTANCES: LazyLock<Vec<Instance<Refinable<LedgerEntry>>>> =
-            LazyLock::new(|| read_instances(include_str!("refinement.txt")));
-        INSTANCES.clone()
-    }
-
-    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()?;
         if parameters.added.subsets && parameters.transfers < 2 {
             return Err("--subsets needs --transfers 2".into());
         }
@@ -121,28 +55,75 @@ impl HasAbstraction for LedgerEntry {
         Ok(())
     }
 
-    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
-        match parameters.commitment {
-            Commitment::TwoPhaseCommit => {
-                on_two_phase_commit(parameters, || Mutated::of(two_phase_commit()))
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        if parameters.commitment == Commitment::ThreePhaseCommit {
+            if mutant.is_some() {
+                let why = "the ledger's mutants require --commitment two-phase-commit";
+                return Err(UsageError(why.into()));
             }
-            Commitment::ThreePhaseCommit => {
-                in_system(move || claimed(&parameters, Mutated::of(three_phase_commit())))
-            }
+            let ledger = || Ledger::new(ThreePhaseCommit::new(SHARDS).expect("there are shards"));
+            return Ok(in_system(move || {
+                claimed(&parameters, Mutated::of(ledger()))
+            }));
         }
+        let ledger = right_or_wrong(mutant, MUTANTS, |_| {
+            Ledger::new(TwoPhaseCommit::new(SHARDS).expect("there are shards"))
+        });
+        Ok(in_system(move || {
+            let mut checked = claimed(&parameters, ledger());
+            if parameters.added.refinement.refinement {
+                refine(&mut checked, Box::new(LedgerMapping::new(&parameters)));
+            }
+            checked
+        }))
     }
 
-    fn refined_mutant(
-        parameters: Refinable<Self>,
-        name: &str,
-    ) -> Result<Box<dyn AnyModel>, UsageError> {
-        if parameters.commitment != Commitment::TwoPhaseCommit {
-            return Err(UsageError(
-                "the ledger's mutants require --commitment two-phase-commit".into(),
-            ));
-        }
-        let mutant = mutant(name, MUTANTS, Framework::System)?;
-        let ledger = || mutant.bug.put_into(|_| two_phase_commit());
-        Ok(on_two_phase_commit(parameters, ledger))
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, MUTANTS)
     }
+
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::of(&[super::TITLES]);
+        let flags = [
+            (Group::Main, "commitment transfers reads crashes timers"),
+            (Group::Clients, "subsets"),
+        ];
+        let mut shown = presentation::new(&TITLES, &flags, "default two-transfers asynchronous");
+        shown.headlines = vec![Headline::holds_in(
+            ATOMIC,
+            "default",
+            "transfers are atomic",
+        )];
+        shown
+    }
+
+    fn bounds(parameters: &Value) -> Bounds {
+        let protocol = parameters["commitment"].as_str();
+        Sizes::of(parameters)
+            .briefly(Some(format!("{SHARDS} shards")))
+            .other("transfers", "transfer")
+            .note(protocol.map(|it| format!("{SHARDS} shards on {it}")))
+            .bounds()
+    }
+
+    fn free_play(_: &About, parameters: &Value) -> FreePlay {
+        let play = Play {
+            fixed: "--transfers 2".into(),
+            limits: "The clients make 2 transfers.".into(),
+            ..Play::default()
+        };
+        play.in_environment(parameters)
+    }
+}
+
+/// The published ledger has the type of its mutants, so generic code is compiled once for both.
+fn claimed<P: Checked>(
+    parameters: &All<LedgerEntry>,
+    ledger: Mutated<Ledger<P>>,
+) -> Claimed<Model<Mutated<Ledger<P>>>> {
+    let mut clients = clients(parameters, &ledger.protocol);
+    if parameters.added.subsets {
+        clients.transfers[1].retain(|change| change.account == "b");
+    }
+    model(parameters, clients, ledger)
 }

@@ -15,6 +15,7 @@ use quorate_checker::{Claimed, Condition, Property};
 
 use crate::atomic_commit::Shown;
 use crate::mutant::Like;
+use crate::presentation::properties;
 use crate::steps;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Action, Application, Event, Process, System, SystemState};
@@ -218,21 +219,37 @@ pub fn model<P: AnyLedger>(
     }
 }
 
-/// The name of the claim that transfers are atomic.
-pub const ATOMIC: &str = "when all is at rest each transfer is done on all accounts or on none";
-/// Atomicity, which a ledger above three-phase commit loses where suspicions are wrong.
-pub const ATOMIC_ERRING: &str =
-    "each transfer is done on all accounts or on none, though suspicions err";
-/// The name of the claim that shards agree.
-pub const AGREEMENT: &str = "no transaction is committed at one shard and aborted at another (AC1)";
-/// Agreement, which such a ledger loses in the same way.
-pub const AGREEMENT_ERRING: &str = "shards agree on each transaction, though suspicions err";
-/// The name of the claim that there is no debt.
-pub const NO_DEBT: &str = "no account has less than nothing";
-/// The name of the claim that balances are not out of date.
-pub const UP_TO_DATE: &str = "a balance has what was done before it was asked for";
-/// The name of the claim that a disk has what it has promised.
-pub const HAS_WORK: &str = "whoever comes up again finds what it believes durable";
+properties! {
+    /// The name of the claim that transfers are atomic.
+    pub ATOMIC = "when all is at rest each transfer is done on all accounts or on none",
+        title "Each transfer is applied to all accounts or to none";
+    /// Atomicity, which a ledger above three-phase commit loses where suspicions are wrong.
+    pub ATOMIC_ERRING = "each transfer is done on all accounts or on none, though suspicions err",
+        title "Transfers are atomic despite false suspicion",
+        reason "Three-phase commit is atomic only if timeouts are accurate.";
+    /// The name of the claim that shards agree.
+    pub AGREEMENT = "no transaction is committed at one shard and aborted at another (AC1)",
+        title "Shards agree on the outcome of each transaction (AC1)";
+    /// Agreement, which such a ledger loses in the same way.
+    pub AGREEMENT_ERRING = "shards agree on each transaction, though suspicions err",
+        title "Shards agree on each outcome despite false suspicion",
+        reason "Three-phase commit is atomic only if timeouts are accurate.";
+    /// The name of the claim that there is no debt.
+    pub NO_DEBT = "no account has less than nothing",
+        title "No balance is negative";
+    /// The name of the claim that balances are not out of date.
+    pub UP_TO_DATE = "a balance has what was done before it was asked for",
+        title "A read includes every transfer acknowledged before it";
+    /// The name of the claim that a disk has what it has promised.
+    pub HAS_WORK = "whoever comes up again finds what it believes durable",
+        title "Recovery restores exactly the durable state";
+    ALL_DONE = "all is done, and at rest",
+        title "All transfers are committed and applied";
+    IN_DOUBT = "something is in doubt",
+        title "A transaction is in doubt";
+    ABORTS = "something is not done",
+        title "A transfer aborts";
+}
 
 fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let mut properties = match parameters.is_atomic() {
@@ -250,20 +267,20 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
     properties.extend([
         Property::holds(HAS_WORK, scoped::recovery_reads_back()),
         Property::holds(
-            "all is done, and at rest",
+            ALL_DONE,
             Condition::sometimes(|model: &Model<P>, state: &SystemState<P, Clients>| {
                 let all = model.application().transfers.len();
                 state.view.done().len() == all && balances(state).is_some()
             }),
         ),
         Property::holds(
-            "something is in doubt",
+            IN_DOUBT,
             scoped::views(Any, |_: &Model<P>, view| !view.prepared.is_empty()),
         ),
     ]);
     if parameters.may_abort() {
         properties.push(Property::holds(
-            "something is not done",
+            ABORTS,
             scoped::views(Any, |_: &Model<P>, view| {
                 let mut decisions = view.finished.values();
                 decisions.any(|decision| *decision == Decision::Abort)

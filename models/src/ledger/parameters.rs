@@ -1,11 +1,10 @@
 //! The parameters of a ledger's model, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{ArgAction, Args, ValueEnum};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
+use crate::instances::Instances;
 use crate::refinable::Refinement;
 use crate::system::{Environment, Timers};
 
@@ -43,7 +42,7 @@ pub struct Parameters {
 }
 
 /// The parameters that [`Parameters`] cannot gain.
-#[derive(Args, Clone, Debug, Default, Serialize)]
+#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
@@ -103,9 +102,10 @@ impl Parameters {
     }
 }
 
-/// The named instances.
+pub(super) static INSTANCES: Instances<Parameters, Added> =
+    Instances::of(include_str!("instances.txt"));
+
+/// The named instances that need only these parameters and the full search.
 pub fn instances() -> Vec<Instance<Parameters>> {
-    static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-        LazyLock::new(|| read_instances(include_str!("instances.txt")));
-    INSTANCES.clone()
+    INSTANCES.released()
 }

@@ -1,26 +1,27 @@
-//! Membership changes on the command line.
+//! The declaration of Raft's membership changes: how it is built, checked and presented.
 
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
-use quorate_checker::instances::Instance;
-use quorate_checker::presentation::Presentation;
+use itertools::Itertools;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
 
-use super::model;
-use super::mutants::{Bug, MUTANTS};
-use super::parameters::{Parameters, instances};
-use crate::entry::{in_system, liveness_choices, mutant, summaries};
-use crate::framework::Framework;
+use super::mutants::MUTANTS;
+use super::parameters::{INSTANCES, Parameters};
+use super::{liveness, model, properties};
+use crate::declaration::{All, Built, Declaration};
+use crate::entry::{find, in_system, liveness_choices, summaries};
+use crate::instances::{Instances, NothingAdded};
+use crate::presentation::{self, Bounds, Group, Sizes, Titles};
+use crate::raft;
 
 /// The models of Raft's membership changes.
 #[derive(Clone, Copy, Debug)]
 pub struct MembershipEntry;
 
-fn of(parameters: Parameters, bug: Option<Bug>) -> Box<dyn AnyModel> {
-    in_system(move || model(&parameters, bug))
-}
-
-impl Family for MembershipEntry {
+impl Declaration for MembershipEntry {
     type Parameters = Parameters;
+    type Added = NothingAdded;
     const NAME: &'static str = "membership";
     const SUMMARY: &'static str = "Raft's membership changes: joint consensus with learners";
     const FEATURES: &'static str = concat!(
@@ -31,23 +32,24 @@ impl Family for MembershipEntry {
     const TOURS: &'static str = include_str!("tours.txt");
     const SWARM: &'static str = include_str!("swarm.txt");
 
-    fn presentation() -> Presentation {
-        crate::presentation::membership()
+    fn instances() -> &'static Instances<Parameters> {
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let bug = mutant.map(|name| find(name, MUTANTS).bug);
+        Ok(in_system(move || model(&parameters, bug)))
     }
 
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        of(parameters.clone(), None)
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, MUTANTS)
     }
 
-    fn liveness_assumptions(parameters: &Parameters) -> Vec<String> {
+    fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
         liveness_choices(
             &parameters.environment,
             false,
@@ -55,12 +57,55 @@ impl Family for MembershipEntry {
         )
     }
 
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::of(&[
+            raft::properties::TITLES,
+            raft::promises::TITLES,
+            raft::local_rules::TITLES,
+            properties::TITLES,
+            liveness::TITLES,
+        ]);
+        let flags = [
+            (Group::Main, "voters goals terms commands crashes"),
+            (Group::Processes, "start early"),
+            (Group::Clients, "proposals reads"),
+            (
+                Group::Protocol,
+                "heartbeats pre-vote ignores-candidates minimum-timeout check-quorum transfers \
+                 names-successor snapshots unmarked-max lag-max",
+            ),
+            (Group::Timing, "terms-left"),
+        ];
+        let first = "one-to-two replace leader-removed competing-changes";
+        let mut shown = presentation::new(&TITLES, &flags, first);
+        let headline = Headline::holds(raft::properties::LEADER_COMPLETENESS, "commits survive");
+        shown.headlines = vec![headline.with_bounds_of("replace")];
+        shown.free_play_instance = Some("replace");
+        shown
     }
 
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        let mutant = mutant(name, MUTANTS, Framework::System)?;
-        Ok(of(parameters.clone(), Some(mutant.bug)))
+    fn bounds(parameters: &Value) -> Bounds {
+        let [voters, goals, early] =
+            ["voters", "goals", "early"].map(|name| parameters[name].as_str().unwrap_or_default());
+        let each = goals
+            .split('/')
+            .map(|goal| format!("{{{goal}}}"))
+            .join(" or ");
+        let change = Sizes::of(parameters)
+            .briefly(Some(format!("{{{voters}}} to {{{goals}}}")))
+            .note(Some(format!("voters {{{voters}}} change to {each}")));
+        raft::entry::with_workload(change)
+            .left("terms_left", "term")
+            .when("start", "elected", "from the first election on")
+            .when("start", "joint", "from the joint entry on")
+            .note((early != "all").then(|| format!("early timeouts only at {{{early}}}")))
+            .bounds()
+    }
+
+    fn free_play(_: &About, parameters: &Value) -> FreePlay {
+        let mut play = raft::entry::play(parameters);
+        play.defaults += "--early all";
+        play.limits += " The operator asks for each of the --goals once.";
+        play.in_environment(parameters)
     }
 }

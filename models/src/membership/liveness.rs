@@ -10,13 +10,16 @@ use quorate_checker::{Condition, Fairness, Property, Strength};
 use super::application::{Operator, has_quorums, running};
 use super::parameters::Parameters;
 use super::{Machine, Model, ModelState};
+use crate::presentation::properties;
 use crate::raft::predicates::leading;
 use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, Timers};
 
-pub(super) const FOLLOW_ONE: &str = "once faults end, the running members follow one of them";
-pub(super) const ENDS: &str = "once faults end, a change completes or is rolled back";
-const ANSWERS: &str = "once faults end, the leader of the members answers every read";
+properties! {
+    pub(super) FOLLOW_ONE = "once faults end, the running members follow one of them";
+    pub(super) ENDS = "once faults end, a change completes or is rolled back";
+    ANSWERS = "once faults end, the leader of the members answers every read";
+}
 
 /// Timers are eventually accurate. Without a bound on early campaigns, only Pre-Vote keeps a
 /// minority from using up the terms.

@@ -2,15 +2,15 @@
 
 use std::fmt::{self, Display};
 use std::str::FromStr;
-use std::sync::LazyLock;
 
 use clap::{ArgAction, Args, ValueEnum};
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Membership;
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::{Serialize, Serializer};
 
+use crate::instances::Instances;
 use crate::system::{Environment, PROCESSES_MAX, Timers};
 
 /// A set of servers, written as `1,2,3`, `none` or `all`. Servers are numbered from 1.
@@ -268,9 +268,9 @@ impl Parameters {
     }
 }
 
+pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+
 /// The named instances.
 pub fn instances() -> Vec<Instance<Parameters>> {
-    static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-        LazyLock::new(|| read_instances(include_str!("instances.txt")));
-    INSTANCES.clone()
+    INSTANCES.released()
 }

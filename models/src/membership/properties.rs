@@ -11,32 +11,34 @@ use quorate_checker::{Condition, Property};
 use super::application::{View, has_majorities};
 use super::parameters::{Parameters, Start};
 use super::{Machine, Model, ModelState, MutatedRaft};
+use crate::presentation::properties;
 use crate::raft::predicates::{self, both, entries, leading, log};
 use crate::raft::properties as raft;
 use crate::register::History;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Action, Envelope, Process, Timers};
 
-pub(super) const ELECTABLE: &str = "a server that could win an election has every committed entry";
-pub(super) const CAN_ELECT: &str =
-    "servers that have the majorities they need can elect one of them";
-pub(super) const TWO_MAJORITIES: &str = "both majorities store a committed joint entry";
-pub(super) const THROUGH_JOINT: &str = "the voters change only through a joint entry";
-pub(super) const HAS_VOTERS: &str = "no change removes the last voter";
-pub(super) const NEW_IDS: &str = "no change adds an id that was used before";
-pub(super) const HAS_RESPONDED: &str = "a leader promotes only learners that have responded";
-pub(super) const RETIRES: &str = "a server that knows of its committed removal only follows";
-pub(super) const UNDISTURBED: &str =
-    "a removed candidate does not affect a server that has a leader";
-pub(super) const MINIMUM_RESTARTS: &str = "each message of the leader restarts the minimum timeout";
-const COMPLETES: &str = "a change completes";
-const TAKEN_OVER: &str = "a new leader continues a change";
-const TRUNCATED: &str = "a configuration entry is truncated";
-const IN_SNAPSHOT: &str = "a snapshot has a configuration";
-const INSTALLED: &str = "a server installs a configuration from a snapshot";
-const RESIGNS: &str = "a removed leader resigns";
-const FORGETS: &str = "a follower forgets a silent leader at the minimum timeout";
-const READS: &str = "a read is answered after a change has begun";
+properties! {
+    pub(super) ELECTABLE = "a server that could win an election has every committed entry";
+    pub(super) CAN_ELECT = "servers that have the majorities they need can elect one of them",
+        title "Any surviving quorum has a server that can win an election";
+    pub(super) TWO_MAJORITIES = "both majorities store a committed joint entry";
+    pub(super) THROUGH_JOINT = "the voters change only through a joint entry";
+    pub(super) HAS_VOTERS = "no change removes the last voter";
+    pub(super) NEW_IDS = "no change adds an id that was used before";
+    pub(super) HAS_RESPONDED = "a leader promotes only learners that have responded";
+    pub(super) RETIRES = "a server that knows of its committed removal only follows";
+    pub(super) UNDISTURBED = "a removed candidate does not affect a server that has a leader";
+    pub(super) MINIMUM_RESTARTS = "each message of the leader restarts the minimum timeout";
+    COMPLETES = "a change completes";
+    TAKEN_OVER = "a new leader continues a change";
+    TRUNCATED = "a configuration entry is truncated";
+    IN_SNAPSHOT = "a snapshot has a configuration";
+    INSTALLED = "a server installs a configuration from a snapshot";
+    RESIGNS = "a removed leader resigns";
+    FORGETS = "a follower forgets a silent leader at the minimum timeout";
+    READS = "a read is answered after a change has begun";
+}
 
 type Server = Process<MutatedRaft>;
 

@@ -8,6 +8,7 @@ use quorate::protocol::ProcessId;
 use quorate_proofs::{Element, Evaluator, PAXOS};
 
 use super::application::{Clients, Value};
+use super::letters::Letter;
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
 use crate::refinable::{evaluator, number, quorums};
@@ -82,6 +83,9 @@ impl<P: AnyPaxos> Abstraction<P> for Mapping {
     }
 
     fn element(&self, sort: &str, element: Element) -> String {
+        if sort == "value" {
+            return format!("value {:?}", Letter(element));
+        }
         if sort != "ballot" {
             return format!("{sort} {element}");
         }

@@ -12,7 +12,7 @@ use stateright::actor::{ActorModel, ActorModelState, Network};
 
 use super::application::{Clients, Value, View};
 use super::parameters::Parameters;
-use super::properties::{AGREEMENT, VALIDITY};
+use super::properties::{AGREEMENT, LEARNED, VALIDITY};
 use super::{clients, protocol};
 use crate::actor::ProcessActor;
 use crate::system::Application;
@@ -60,7 +60,7 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
             }),
         ),
         Property::holds(
-            "a value is learned",
+            LEARNED,
             Condition::sometimes(|_, state| !view(state).chosen.is_empty()),
         ),
     ];

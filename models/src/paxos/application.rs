@@ -1,5 +1,6 @@
 //! The application above Paxos, and what it has been told.
 
+use std::any::Any;
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -11,6 +12,7 @@ use quorate::paxos::{
 use quorate::protocol::{Permute, ProcessId, Protocol};
 use quorate_checker::shown::Fact;
 
+use super::letters::{self, Letter};
 use super::other_ballots::with_other_ballots;
 use super::parameters::Parameters;
 use super::shown;
@@ -124,7 +126,11 @@ where
     type View = View;
 
     fn facts(&self, protocol: &P, _: &Process<P>, knows: &State<Value>) -> Vec<Fact> {
-        shown::facts(&|process| protocol.name(process), knows)
+        shown::facts(&|process| protocol.name(process), &letters::state(knows))
+    }
+
+    fn shown(value: &dyn Any) -> Option<Box<dyn Debug>> {
+        letters::shown(value)
     }
 
     fn recognises(&self, predicate: &str, action: &Action<P>, events: &[Event<P>]) -> bool
@@ -324,9 +330,10 @@ impl Debug for View {
         }
         for (number, (process, value)) in self.chosen.iter().enumerate() {
             let separator = if number == 0 { "" } else { ", " };
+            let value = Letter((*value).into());
             write!(
                 f,
-                "{separator}process {process:?} reports {value} as chosen"
+                "{separator}process {process:?} reports {value:?} as chosen"
             )?;
         }
         Ok(())

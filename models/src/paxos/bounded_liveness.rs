@@ -12,13 +12,20 @@ use super::application::Clients;
 use super::liveness::{progress, waiting_process, waits};
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
+use crate::presentation::properties;
 use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, System, SystemState, Timers};
 
-/// Progress: of proposers and learners.
-pub const ALL_LEARN: &str = "a proposal leads to a decision, and whoever is up learns it";
-/// Progress of a ballot: what can keep it from a decision is a higher one.
-pub const BALLOT_DECIDES: &str = "a ballot leads to a decision, or to a higher ballot";
+properties! {
+    /// Progress: of proposers and learners.
+    pub ALL_LEARN = "a proposal leads to a decision, and whoever is up learns it",
+        title "A value is eventually learned (single proposer)",
+        reason "The faults of this instance can use up the ballots, remove a quorum, or lose a \
+                vote that the learner never asks for.";
+    /// Progress of a ballot: what can keep it from a decision is a higher one.
+    pub BALLOT_DECIDES = "a ballot leads to a decision, or to a higher ballot",
+        title "Every ballot leads to a decision or a higher ballot";
+}
 
 /// All claims, as if each were a theorem.
 pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {

@@ -1,77 +1,41 @@
-//! Paxos on the command line.
+//! The declaration of Paxos: how it is built, checked and presented.
 
-use std::sync::LazyLock;
-
-use clap::Args;
 use quorate_checker::Options;
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::{Instance, read_instances};
-use quorate_checker::presentation::Presentation;
-use quorate_checker::report::{AddedTable, CheckReport};
-use serde::Serialize;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_checker::report::AddedTable;
+use serde_json::Value;
 
 use super::abstraction::Mapping;
 use super::ballots::ballots;
 use super::bounded_liveness::{ALL_LEARN, reserve_ballots};
 use super::cost::{ACCEPTORS, costs};
-use super::liveness::Unbounded;
+use super::liveness::{LIVELOCK, PROGRESS};
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{Parameters, instances};
-use super::properties::{AnyPaxos, CHOSEN_ONCE, PROMISES_GROW};
-use super::{Model, model, unbounded_model};
-use crate::actor_mutants::{Exception, actor_mutants};
-use crate::cost;
+use super::parameters::{Added, INSTANCES, Parameters};
+use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
+use super::{bounded_liveness, liveness, model, promises, properties, unbounded_model};
+use crate::actor_mutants::Exception;
+use crate::declaration::{All, Built, Declaration};
 use crate::entry::{
-    in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, mutant, summaries,
+    find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
 };
 use crate::framework::Framework;
-use crate::refinable::{HasAbstraction, Refinable, Refinement, Restarts};
+use crate::instances::Instances;
+use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles};
 use crate::system::Timers;
 use crate::system::refinement::refine;
 use crate::system::renumbering::bound_unstable_campaigns;
-
-const IN_ACTOR_MODEL: &[Exception] = &[
-    Exception::Buffered("promise-not-forced"),
-    Exception::Buffered("acceptance-not-forced"),
-    Exception::Moved {
-        mutant: "never-resends",
-        instance: "actor-progress-ordered",
-        flags: "",
-        breaks: ALL_LEARN,
-    },
-    Exception::Moved {
-        mutant: "never-campaigns-again",
-        instance: "actor-progress-ordered",
-        flags: "",
-        breaks: ALL_LEARN,
-    },
-    Exception::Moved {
-        mutant: "never-inquires",
-        instance: "actor-progress-ordered",
-        flags: "",
-        breaks: ALL_LEARN,
-    },
-    Exception::Moved {
-        mutant: "counts-earlier-promises",
-        instance: "two",
-        flags: "--crashes 0 --forgets-spent false",
-        breaks: CHOSEN_ONCE,
-    },
-    Exception::Moved {
-        mutant: "accepting-is-no-promise",
-        instance: "default",
-        flags: "",
-        breaks: PROMISES_GROW,
-    },
-];
+use crate::{actors, cost};
 
 /// The models of Paxos.
 #[derive(Clone, Copy, Debug)]
 pub struct PaxosEntry;
 
-impl Family for PaxosEntry {
+impl Declaration for PaxosEntry {
     type Parameters = Parameters;
+    type Added = Added;
     const NAME: &'static str = "paxos";
     const SUMMARY: &'static str = "single-decree consensus";
     const FEATURES: &'static str = concat!(
@@ -80,77 +44,47 @@ impl Family for PaxosEntry {
     );
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
+    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
+        Exception::Buffered("promise-not-forced"),
+        Exception::Buffered("acceptance-not-forced"),
+        Exception::Moved {
+            mutant: "never-resends",
+            instance: "actor-progress-ordered",
+            flags: "",
+            breaks: ALL_LEARN,
+        },
+        Exception::Moved {
+            mutant: "never-campaigns-again",
+            instance: "actor-progress-ordered",
+            flags: "",
+            breaks: ALL_LEARN,
+        },
+        Exception::Moved {
+            mutant: "never-inquires",
+            instance: "actor-progress-ordered",
+            flags: "",
+            breaks: ALL_LEARN,
+        },
+        Exception::Moved {
+            mutant: "counts-earlier-promises",
+            instance: "two",
+            flags: "--crashes 0 --forgets-spent false",
+            breaks: CHOSEN_ONCE,
+        },
+        Exception::Moved {
+            mutant: "accepting-is-no-promise",
+            instance: "default",
+            flags: "",
+            breaks: PROMISES_GROW,
+        },
+    ]);
 
-    fn presentation() -> Presentation {
-        crate::presentation::paxos()
+    fn instances() -> &'static Instances<Parameters, Added> {
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        Self::refined_model(parameters.clone().into())
-    }
-
-    fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
-        vec![cost::table(&costs(Self::NAME, ACCEPTORS))]
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Self::refined_mutant(parameters.clone().into(), name)
-    }
-}
-
-/// The parameters that [`Parameters`] cannot gain.
-#[derive(Args, Clone, Debug, Default, Serialize)]
-pub(crate) struct Added {
-    #[serde(flatten)]
-    #[command(flatten)]
-    refinement: Refinement,
-    #[serde(flatten)]
-    #[command(flatten)]
-    restarts: Restarts,
-    /// Before stabilisation, retry only while fewer distinct ballots are stored or in flight (0: no limit)
-    #[arg(long, value_name = "COUNT")]
-    live_ballots: u8,
-    /// Additional ballots allowed after the system stabilises
-    #[arg(long, value_name = "COUNT")]
-    ballots_left: u8,
-}
-
-impl HasAbstraction for PaxosEntry {
-    type Added = Added;
-    const REFINED_FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt"),
-        include_str!("../refinable/features.txt"),
-        include_str!("added.txt")
-    );
-
-    fn refined_instances() -> Vec<Instance<Refinable<Self>>> {
-        static INSTANCES: LazyLock<Vec<Instance<Refinable<PaxosEntry>>>> = LazyLock::new(|| {
-            read_instances(concat!(
-                include_str!("headlines.txt"),
-                include_str!("refinement.txt")
-            ))
-        });
-        INSTANCES.clone()
-    }
-
-    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()?;
         let Added {
             refinement,
             restarts,
@@ -181,7 +115,51 @@ impl HasAbstraction for PaxosEntry {
         refinement.validate_quorums(parameters.acceptors, parameters.is_unbounded())
     }
 
-    fn refined_assumptions(parameters: &Refinable<Self>) -> Vec<String> {
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let mutant = mutant.map(|name| find(name, MUTANTS));
+        let protocol = move |parameters: &Parameters| match mutant {
+            Some(mutant) => mutant.protocol(parameters),
+            None => unmutated(parameters),
+        };
+        if parameters.is_unbounded() {
+            return Ok(in_quotient(move || {
+                let mut checked = unbounded_model(&parameters, protocol(&parameters));
+                if let limit @ 1.. = usize::from(parameters.added.live_ballots) {
+                    bound_unstable_campaigns(&mut checked.model, move |it| {
+                        ballots(it).count() < limit
+                    });
+                }
+                checked
+            }));
+        }
+        if parameters.framework == Framework::ActorModel {
+            return Ok(in_actor_system(move || {
+                model(&parameters, protocol(&parameters))
+            }));
+        }
+        let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
+        Ok(in_system_or_orbits(interchangeable, move || {
+            let mut all = parameters.released.clone();
+            all.ballots = all
+                .ballots
+                .saturating_add(parameters.added.ballots_left.into());
+            let mut checked = model(&all, protocol(&all));
+            if parameters.added.ballots_left > 0 {
+                reserve_ballots(&mut checked, &parameters);
+            }
+            parameters.added.restarts.apply(&mut checked.model);
+            if parameters.added.refinement.refinement {
+                refine(&mut checked, Box::new(Mapping::new(&all)));
+            }
+            checked
+        }))
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, MUTANTS)
+    }
+
+    fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
         let environment = &parameters.environment;
         let has_faults = [
             environment.crashes,
@@ -211,54 +189,76 @@ impl HasAbstraction for PaxosEntry {
         all
     }
 
-    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
-        of(parameters, unmutated)
+    fn tables(_: &Options<'_>) -> Vec<AddedTable> {
+        vec![cost::table(&costs(Self::NAME, ACCEPTORS))]
     }
 
-    fn refined_mutant(
-        parameters: Refinable<Self>,
-        name: &str,
-    ) -> Result<Box<dyn AnyModel>, UsageError> {
-        let mutant = mutant(name, MUTANTS, parameters.framework)?;
-        Ok(of(parameters, |parameters| mutant.protocol(parameters)))
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::of(&[
+            properties::TITLES,
+            promises::TITLES,
+            liveness::TITLES,
+            bounded_liveness::TITLES,
+        ]);
+        let flags = [
+            (Group::Main, "proposers acceptors ballots crashes network"),
+            (Group::Processes, "learners"),
+            (Group::Clients, "reads requests"),
+            (Group::Protocol, "phase-1 phase-2 inquiries"),
+            (Group::Timing, "live-ballots ballots-left"),
+        ];
+        let first = "default three-ballots-crash back-off-three duel actors";
+        let mut shown = presentation::new(&TITLES, &flags, first);
+        shown.heading = Some("Paxos");
+        shown.headlines = vec![
+            Headline::holds(AGREEMENT, "agreement").with_bounds_of("three-ballots-crash"),
+            Headline::holds(VALIDITY, "validity").with_bounds_of("three-ballots-crash"),
+            Headline::holds(PROGRESS, "partial synchrony").with_bounds_of("back-off-three"),
+            Headline::violated_in(
+                LIVELOCK,
+                "duel",
+                "proposers may duel forever under asynchrony",
+            ),
+            actors::headline("agreement"),
+            actors::headline("a proposed value leads to a decision"),
+        ];
+        shown.shared = Some(presentation::refinement());
+        shown.actor_instance = Some("actor-three");
+        shown
     }
-}
 
-/// The model of a protocol, with a bound on ballots or without.
-fn of<P: AnyPaxos + Send + Sync>(
-    parameters: Refinable<PaxosEntry>,
-    protocol: impl Fn(&Parameters) -> P + 'static,
-) -> Box<dyn AnyModel>
-where
-    Model<P>: Send + Sync,
-    Unbounded<P>: Send + Sync,
-{
-    if parameters.is_unbounded() {
-        return in_quotient(move || {
-            let mut checked = unbounded_model(&parameters, protocol(&parameters));
-            if let limit @ 1.. = usize::from(parameters.added.live_ballots) {
-                bound_unstable_campaigns(&mut checked.model, move |it| ballots(it).count() < limit);
-            }
-            checked
-        });
+    fn bounds(parameters: &Value) -> Bounds {
+        let live = parameters["live_ballots"]
+            .as_u64()
+            .filter(|count| *count > 0);
+        let live =
+            live.map(|count| format!("{count} live ballot{}", if count > 1 { "s" } else { "" }));
+        Sizes::of(parameters)
+            .main("acceptors", "acceptor")
+            .main("proposers", "proposer")
+            .main("ballots", "ballot")
+            .briefly(live.clone())
+            .note(live.map(|it| it + " before stabilisation"))
+            .other("learners", "learner")
+            .other("reads", "read")
+            .left("ballots_left", "ballot")
+            .when("ballots", 0, "any number of ballots")
+            .bounds()
     }
-    if parameters.framework == Framework::ActorModel {
-        return in_actor_system(move || model(&parameters, protocol(&parameters)));
+
+    fn free_play(about: &About, parameters: &Value) -> FreePlay {
+        let mut play = Play {
+            processes: Play::sum(parameters, &["proposers", "acceptors", "learners"]),
+            fixed: format!("--ballots {TERMS} --live-ballots 0 --ballots-left 0 --inquiries true"),
+            defaults: String::new(),
+            limits: "Single-decree Paxos chooses one value, and each proposer has one to propose."
+                .into(),
+        };
+        if about.mutant.is_some() && parameters["network"] == "set" {
+            play.fixed += " --network set --drops 0 --forgets-spent true";
+            play.limits += " This mutant’s network keeps its messages, because the properties refer \
+                            to all that were sent. To lose one, do not deliver it.";
+        }
+        play.in_environment(parameters)
     }
-    let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
-    in_system_or_orbits(interchangeable, move || {
-        let mut all = parameters.released.clone();
-        all.ballots = all
-            .ballots
-            .saturating_add(parameters.added.ballots_left.into());
-        let mut checked = model(&all, protocol(&all));
-        if parameters.added.ballots_left > 0 {
-            reserve_ballots(&mut checked, &parameters);
-        }
-        parameters.added.restarts.apply(&mut checked.model);
-        if parameters.added.refinement.refinement {
-            refine(&mut checked, Box::new(Mapping::new(&all)));
-        }
-        checked
-    })
 }

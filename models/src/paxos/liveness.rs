@@ -15,9 +15,10 @@ use super::application::{Clients, Value};
 use super::ballots::BallotNumbering;
 use super::parameters::Parameters;
 use super::properties::{
-    AGREEMENT, AnyPaxos, ModelState, PROMISES_GROW, RECOVERY_READS_BACK, VALIDITY, agree, is_valid,
-    promises_grow,
+    AGREEMENT, AnyPaxos, LEARNED, ModelState, PROMISES_GROW, RECOVERY_READS_BACK, VALIDITY, agree,
+    is_valid, promises_grow,
 };
+use crate::presentation::properties;
 use crate::system::scoped::{self, All, Any, on_classes, without_network};
 use crate::system::{Campaigns, SystemState, Timers, renumbering};
 
@@ -29,13 +30,19 @@ pub fn unbounded<P: AnyPaxos>(model: Model<P>) -> Unbounded<P> {
     renumbering::quotient(model, &BallotNumbering)
 }
 
-/// Progress without assumptions about time: proposers may thwart each other for ever.
-pub const LIVELOCK: &str = "a proposal leads to a decision, whatever delays are (FLP: it need not)";
-/// Progress: with one campaign at a time.
-pub const PROGRESS: &str = "once campaigns come one at a time, whoever is up and asks learns";
-/// Progress: with one stable proposer.
-pub const PROGRESS_OF_LEADER: &str =
-    "once one proposer leads, it and all learners that are up learn";
+properties! {
+    /// Progress without assumptions about time: proposers may thwart each other for ever.
+    pub LIVELOCK = "a proposal leads to a decision, whatever delays are (FLP: it need not)",
+        title "A value is eventually learned (asynchrony)",
+        reason "Without an assumption on timing, each proposer can pre-empt the other's ballot \
+                forever (FLP).";
+    /// Progress: with one campaign at a time.
+    pub PROGRESS = "once campaigns come one at a time, whoever is up and asks learns",
+        title "A value is eventually learned (partial synchrony)";
+    /// Progress: with one stable proposer.
+    pub PROGRESS_OF_LEADER = "once one proposer leads, it and all learners that are up learn",
+        title "A value is eventually learned (stable leader)";
+}
 
 /// The claims that apply under these parameters.
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
@@ -45,7 +52,7 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
         Property::holds(PROMISES_GROW, scoped::process_steps(All, promises_grow)),
         Property::holds(
-            "a value is learned",
+            LEARNED,
             scoped::views(Any, |_: &Model<P>, view| !view.chosen.is_empty()),
         ),
         progress(parameters),

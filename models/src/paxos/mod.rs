@@ -14,6 +14,7 @@ pub mod ballots;
 pub mod bounded_liveness;
 pub mod cost;
 pub mod entry;
+pub(crate) mod letters;
 pub mod liveness;
 pub mod mutants;
 mod other_ballots;

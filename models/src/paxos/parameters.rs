@@ -1,14 +1,14 @@
 //! The parameters of a Paxos model, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{ArgAction, Args};
 use quorate::paxos::{ConfigurationError, Quorums};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
+use crate::instances::Instances;
+use crate::refinable::{Refinement, Restarts};
 use crate::system::{Environment, NetworkKind, PROCESSES_MAX};
 
 /// How many proposers there may be where there is any number of ballots: see [`ballots`](super::ballots).
@@ -57,6 +57,23 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
+}
+
+/// The parameters that [`Parameters`] cannot gain.
+#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Added {
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub refinement: Refinement,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub restarts: Restarts,
+    /// Before stabilisation, retry only while fewer distinct ballots are stored or in flight (0: no limit)
+    #[arg(long, value_name = "COUNT")]
+    pub live_ballots: u8,
+    /// Additional ballots allowed after the system stabilises
+    #[arg(long, value_name = "COUNT")]
+    pub ballots_left: u8,
 }
 
 impl Default for Parameters {
@@ -194,9 +211,10 @@ impl Parameters {
     }
 }
 
-/// The named instances.
+pub(super) static INSTANCES: Instances<Parameters, Added> =
+    Instances::of(include_str!("instances.txt"));
+
+/// The named instances that need only these parameters and the full search.
 pub fn instances() -> Vec<Instance<Parameters>> {
-    static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-        LazyLock::new(|| read_instances(include_str!("instances.txt")));
-    INSTANCES.clone()
+    INSTANCES.released()
 }

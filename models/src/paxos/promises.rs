@@ -9,13 +9,21 @@ use quorate_checker::Claimed;
 use super::Model;
 use super::application::Value;
 use super::properties::AnyPaxos;
+use crate::presentation::properties;
 use crate::system::promises::{ProtocolStep, promise};
 
-const PREPARES: &str = "a Prepare has a ballot of its sender's own, which is never used again";
-const PROPOSES: &str = "an Accept has the highest vote that a quorum has reported";
-const RESPONDS: &str = "an acceptor's response states its promise and its vote";
-const FORCES: &str = "a ballot, promise or vote is forced before it is sent";
-const DECIDES: &str = "a decision rests on a quorum of equal votes";
+properties! {
+    PREPARES = "a Prepare has a ballot of its sender's own, which is never used again",
+        title "A proposer prepares only its own ballots, each once";
+    PROPOSES = "an Accept has the highest vote that a quorum has reported",
+        title "A proposer proposes the highest vote that a quorum has reported";
+    RESPONDS = "an acceptor's response states its promise and its vote",
+        title "An acceptor's response states its actual promise and vote";
+    FORCES = "a ballot, promise or vote is forced before it is sent",
+        title "A new ballot, promise or vote is forced to disk before it is sent";
+    DECIDES = "a decision rests on a quorum of equal votes",
+        title "A value is learned only from a quorum of equal votes, or a decision";
+}
 
 pub(super) fn add<P: AnyPaxos>(checked: &mut Claimed<Model<P>>) {
     let [first, second] = [(); 2].map(|()| checked.model.protocol().quorums().clone());

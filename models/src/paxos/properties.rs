@@ -12,6 +12,7 @@ use super::Model;
 use super::application::{Clients, Value, View};
 use super::parameters::Parameters;
 use crate::mutant::Like;
+use crate::presentation::properties;
 use crate::register::History;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Envelope, Interned, NetworkKind, Process, SystemState};
@@ -24,30 +25,48 @@ pub trait AnyPaxos: Like<Paxos<Value>> + 'static {
 
 pub(super) type ModelState<P> = SystemState<P, Clients>;
 
-/// All reports of a chosen value agree, from all processes and at all times.
-pub const AGREEMENT: &str = "agreement: one value is learned, by all and for ever";
-/// A value that is reported as chosen was proposed.
-pub const VALIDITY: &str = "validity: what is learned was proposed";
-/// P2: whatever is ever chosen is one value.
-pub const CHOSEN_ONCE: &str = "one value is chosen (P2)";
-/// P2b: if a value is chosen, every higher ballot proposes it.
-pub const HIGHER_BALLOTS: &str = "once a value is chosen every higher ballot proposes it (P2b)";
-/// A ballot proposes one value.
-pub const ONE_VALUE_A_BALLOT: &str = "a ballot proposes one value";
-/// An acceptor tells that it has promised, or accepted, only once that is on its disk.
-pub const ANSWERS_ARE_DURABLE: &str = "what an acceptor has answered is on its disk";
-/// Promises never decrease, also across a crash.
-pub const PROMISES_GROW: &str = "promises never decrease";
-/// A recovery finds what its process believed durable.
-pub const RECOVERY_READS_BACK: &str = "recovery reads back what was believed durable";
-/// A value that is reported as chosen was chosen.
-pub const LEARNED_IS_CHOSEN: &str = "what is learned is chosen";
-/// A proposer gives way to what others have chosen, or may have.
-pub const ADOPTS: &str = "a proposer proposes another's value";
-/// A decree is a register that is written once.
-pub const LINEARIZABLE: &str = "a register that is a decree is linearizable";
-/// Something is chosen.
-pub const CHOSEN: &str = "a value is chosen";
+properties! {
+    /// All reports of a chosen value agree, from all processes and at all times.
+    pub AGREEMENT = "agreement: one value is learned, by all and for ever",
+        title "Agreement: at most one value is ever learned";
+    /// A value that is reported as chosen was proposed.
+    pub VALIDITY = "validity: what is learned was proposed",
+        title "Validity: only a proposed value is learned";
+    /// P2: whatever is ever chosen is one value.
+    pub CHOSEN_ONCE = "one value is chosen (P2)",
+        title "At most one value is chosen (P2)";
+    /// P2b: if a value is chosen, every higher ballot proposes it.
+    pub HIGHER_BALLOTS = "once a value is chosen every higher ballot proposes it (P2b)",
+        title "Every higher ballot proposes the chosen value (P2b)";
+    /// A ballot proposes one value.
+    pub ONE_VALUE_A_BALLOT = "a ballot proposes one value",
+        title "Each ballot proposes at most one value";
+    /// An acceptor tells that it has promised, or accepted, only once that is on its disk.
+    pub ANSWERS_ARE_DURABLE = "what an acceptor has answered is on its disk",
+        title "An acceptor persists its state before it responds";
+    /// Promises never decrease, also across a crash.
+    pub PROMISES_GROW = "promises never decrease",
+        title "An acceptor's promised ballot never decreases";
+    /// A recovery finds what its process believed durable.
+    pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
+        title "Recovery restores exactly the durable state";
+    /// A value that is reported as chosen was chosen.
+    pub LEARNED_IS_CHOSEN = "what is learned is chosen",
+        title "Only a chosen value is learned";
+    /// A proposer gives way to what others have chosen, or may have.
+    pub ADOPTS = "a proposer proposes another's value",
+        title "A proposer adopts another proposer's value";
+    /// A decree is a register that is written once.
+    pub LINEARIZABLE = "a register that is a decree is linearizable",
+        title "A decree is a linearizable write-once register";
+    /// Something is chosen.
+    pub CHOSEN = "a value is chosen";
+    pub(super) LEARNED = "a value is learned";
+    REJECTED = "a proposer is rejected";
+    TWO_VALUES = "two ballots propose different values";
+    MID_BALLOT = "a proposer comes up again in mid-ballot",
+        title "A proposer restarts during a ballot";
+}
 
 /// The properties that apply under these parameters.
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
@@ -58,7 +77,7 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
         Property::holds(PROMISES_GROW, scoped::process_steps(All, promises_grow)),
         Property::holds(
-            "a value is learned",
+            LEARNED,
             scoped::views(Any, |_: &Model<P>, view| !view.chosen.is_empty()),
         ),
     ];
@@ -73,7 +92,7 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
     }
     if parameters.proposers > 1 {
         properties.push(Property::holds(
-            "a proposer is rejected",
+            REJECTED,
             scoped::processes(Any, is_rejected),
         ));
     }
@@ -107,16 +126,13 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
                     ADOPTS,
                     Condition::sometimes(adopts_anothers),
                 )),
-                Property::holds(
-                    "two ballots propose different values",
-                    scoped::recorded(Any, two_values),
-                ),
+                Property::holds(TWO_VALUES, scoped::recorded(Any, two_values)),
             ]);
         }
     }
     if environment.crashes > 0 && environment.recovery {
         properties.push(Property::holds(
-            "a proposer comes up again in mid-ballot",
+            MID_BALLOT,
             scoped::processes(Any, is_in_mid_ballot),
         ));
     }

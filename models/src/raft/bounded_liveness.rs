@@ -12,18 +12,28 @@ use super::Model;
 use super::parameters::Parameters;
 use super::predicates::leading;
 use super::properties::{AnyRaft, ModelState};
+use crate::presentation::properties;
 use crate::system::scoped::without_network;
 use crate::system::{Action, Disk, System};
 
-/// Progress: one leads, and goes on.
-pub const LEADS_FOR_GOOD: &str = "once faults end, all that are up come to follow one leader";
-/// Progress: of followers that lag, by what is in the log and by snapshots.
-pub const CATCHES_UP: &str = "once faults end, whoever is up comes to have what is committed";
-/// Progress: of logs.
-pub const COMMITS: &str = "once faults end, all commit what a leader takes, or it leads no more";
-/// Progress: of commands.
-pub const APPLIES: &str = "once faults end, what is asked again is applied by all that are up";
-const ANSWERS_READS: &str = "once faults end, a leader answers or rejects each read";
+properties! {
+    /// Progress: one leads, and goes on.
+    pub LEADS_FOR_GOOD = "once faults end, all that are up come to follow one leader",
+        title "Once faults end, all running servers follow one leader";
+    /// Progress: of followers that lag, by what is in the log and by snapshots.
+    pub CATCHES_UP = "once faults end, whoever is up comes to have what is committed",
+        title "Once faults end, every running server catches up";
+    /// Progress: of logs.
+    pub COMMITS = "once faults end, all commit what a leader takes, or it leads no more",
+        title "Once faults end, a leader commits its entries or steps down";
+    /// Progress: of commands.
+    pub APPLIES = "once faults end, what is asked again is applied by all that are up",
+        title "Once faults end, running servers apply every retried command";
+    ANSWERS_READS = "once faults end, a leader answers or rejects each read",
+        title "Once faults end, a leader eventually answers or rejects every read";
+    RETRIES = "each client asks each leader until it is answered",
+        title "client retries at each leader";
+}
 
 /// The claims that apply under these parameters: where those that stay up are a quorum.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
@@ -114,7 +124,7 @@ pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> 
     }
     if parameters.persistent {
         fairness.push(Fairness::weak(
-            "each client asks each leader until it is answered",
+            RETRIES,
             |_, action: &Action<P>| match action {
                 Action::Submit(server, request) => match &**request {
                     Request::Propose(_) => Some(u64::from(server.0)),

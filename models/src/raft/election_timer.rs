@@ -10,11 +10,15 @@ use quorate_checker::Property;
 use super::Model;
 use super::parameters::Parameters;
 use super::properties::AnyRaft;
+use crate::presentation::properties;
 use crate::system::Envelope;
 use crate::system::scoped::{self, All};
 
-pub(super) const RESTARTS: &str =
-    "only the leader, a granted vote or a campaign restarts the election timer";
+properties! {
+    pub(super) RESTARTS =
+        "only the leader, a granted vote or a campaign restarts the election timer",
+        title "The election timer restarts exactly when Figure 2 says so";
+}
 
 /// The property, for the instances with heartbeats. It tries every message in flight, which is too
 /// slow if obsolete ones stay in the network.

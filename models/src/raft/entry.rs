@@ -1,111 +1,40 @@
-//! Raft on the command line.
+//! The declaration of Raft: how it is built, checked and presented.
 
-use std::sync::LazyLock;
-
-use clap::{ArgAction, Args};
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::{Instance, read_instances};
-use quorate_checker::presentation::Presentation;
-use serde::Serialize;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
 
 use super::abstraction::Mapping;
 use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
 use super::events::LEADERSHIP_PASSES;
-use super::liveness::Unbounded;
+use super::liveness::SPLIT_VOTES;
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{Parameters, instances};
-use super::properties::{AnyRaft, ELECTION_SAFETY, LOG_TERMS_GROW};
+use super::parameters::{Added, INSTANCES, Parameters};
+use super::properties::{
+    ELECTION_SAFETY, LEADER_COMPLETENESS, LOG_TERMS_GROW, STATE_MACHINE_SAFETY,
+};
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
-use super::{Model, batches, model, unbounded_model};
-use crate::actor_mutants::{Exception, actor_mutants};
+use super::{batches, liveness, model, unbounded_model};
+use crate::actor_mutants::Exception;
+use crate::actors;
+use crate::declaration::{All, Built, Declaration};
 use crate::entry::{
-    in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, mutant, summaries,
+    find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
 };
 use crate::framework::Framework;
-use crate::refinable::{HasAbstraction, Refinable, Refinement, Restarts};
+use crate::instances::Instances;
+use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles};
 use crate::system::refinement::refine;
-
-const IN_ACTOR_MODEL: &[Exception] = &[
-    Exception::Buffered("vote-not-forced"),
-    Exception::Buffered("entries-not-forced"),
-    Exception::Buffered("counts-itself-at-once"),
-    Exception::Buffered("pre-vote-term-not-forced"),
-    Exception::Moved {
-        mutant: "transfer-compares-length",
-        instance: "transfer",
-        flags: "--servers 2 --commands 0 --snapshots 1 --drops 0",
-        breaks: SUCCEEDS,
-    },
-    Exception::Moved {
-        mutant: "does-not-count-itself",
-        instance: "actor-progress-ordered",
-        flags: "",
-        breaks: ELECTED,
-    },
-    Exception::Moved {
-        mutant: "wants-a-longer-log",
-        instance: "actor-progress-ordered",
-        flags: "",
-        breaks: ELECTED,
-    },
-    Exception::Moved {
-        mutant: "votes-in-odd-terms",
-        instance: "actor-progress-ordered",
-        flags: "",
-        breaks: ELECTED,
-    },
-    Exception::Moved {
-        mutant: "keeps-its-vote",
-        instance: "actor-crash",
-        flags: "",
-        breaks: LEADERSHIP_PASSES,
-    },
-    Exception::Moved {
-        mutant: "pre-candidates-refuse",
-        instance: "catches-up",
-        flags: "--pre-vote --commands 0 --drops 0 --terms 1 --terms-left 2",
-        breaks: LEADS_FOR_GOOD,
-    },
-    Exception::Moved {
-        mutant: "never-refuses",
-        instance: "catches-up",
-        flags: "--terms 1 --terms-left 2",
-        breaks: CATCHES_UP,
-    },
-    Exception::Moved {
-        mutant: "never-sends-snapshots",
-        instance: "catches-up-by-snapshot",
-        flags: "--terms 1 --terms-left 2",
-        breaks: CATCHES_UP,
-    },
-    Exception::Moved {
-        mutant: "counts-earlier-votes",
-        instance: "election",
-        flags: "--terms 2 --forgets-spent false",
-        breaks: ELECTION_SAFETY,
-    },
-    Exception::Moved {
-        mutant: "counts-refusals",
-        instance: "election",
-        flags: "--terms 2 --forgets-spent false",
-        breaks: ELECTION_SAFETY,
-    },
-    Exception::Moved {
-        mutant: "conflict-stays-behind-snapshot",
-        instance: "snapshot",
-        flags: "--drops 0",
-        breaks: LOG_TERMS_GROW,
-    },
-];
 
 /// The models of Raft.
 #[derive(Clone, Copy, Debug)]
 pub struct RaftEntry;
 
-impl Family for RaftEntry {
+impl Declaration for RaftEntry {
     type Parameters = Parameters;
+    type Added = Added;
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
     const FEATURES: &'static str = concat!(
@@ -114,77 +43,93 @@ impl Family for RaftEntry {
     );
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
-    const SWARM: &'static str = include_str!("swarm.txt");
-
-    fn presentation() -> Presentation {
-        crate::presentation::raft()
-    }
-
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        Self::refined_model(parameters.clone().into())
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Self::refined_mutant(parameters.clone().into(), name)
-    }
-}
-
-/// The parameters that [`Parameters`] cannot gain.
-#[derive(Args, Clone, Debug, Default, Serialize)]
-pub(crate) struct Added {
-    #[serde(flatten)]
-    #[command(flatten)]
-    refinement: Refinement,
-    #[serde(flatten)]
-    #[command(flatten)]
-    restarts: Restarts,
-    /// Let clients also propose all remaining commands, or request all remaining reads, at once
-    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
-    batches: bool,
-}
-
-impl HasAbstraction for RaftEntry {
-    type Added = Added;
-    const REFINED_FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt"),
-        include_str!("../refinable/features.txt"),
-        include_str!("added.txt")
-    );
-    const REFINED_SWARM: &'static str = concat!(
+    const SWARM: &'static str = concat!(
         include_str!("swarm.txt"),
         "sometimes: --refinement true | --refinement true --servers 7\n",
         "sometimes: --batches true\n",
         "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n"
     );
+    const RELEASED_SWARM: &'static str = include_str!("swarm.txt");
+    const RELEASED_COMBINATIONS: &'static str = "";
+    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
+        Exception::Buffered("vote-not-forced"),
+        Exception::Buffered("entries-not-forced"),
+        Exception::Buffered("counts-itself-at-once"),
+        Exception::Buffered("pre-vote-term-not-forced"),
+        Exception::Moved {
+            mutant: "transfer-compares-length",
+            instance: "transfer",
+            flags: "--servers 2 --commands 0 --snapshots 1 --drops 0",
+            breaks: SUCCEEDS,
+        },
+        Exception::Moved {
+            mutant: "does-not-count-itself",
+            instance: "actor-progress-ordered",
+            flags: "",
+            breaks: ELECTED,
+        },
+        Exception::Moved {
+            mutant: "wants-a-longer-log",
+            instance: "actor-progress-ordered",
+            flags: "",
+            breaks: ELECTED,
+        },
+        Exception::Moved {
+            mutant: "votes-in-odd-terms",
+            instance: "actor-progress-ordered",
+            flags: "",
+            breaks: ELECTED,
+        },
+        Exception::Moved {
+            mutant: "keeps-its-vote",
+            instance: "actor-crash",
+            flags: "",
+            breaks: LEADERSHIP_PASSES,
+        },
+        Exception::Moved {
+            mutant: "pre-candidates-refuse",
+            instance: "catches-up",
+            flags: "--pre-vote --commands 0 --drops 0 --terms 1 --terms-left 2",
+            breaks: LEADS_FOR_GOOD,
+        },
+        Exception::Moved {
+            mutant: "never-refuses",
+            instance: "catches-up",
+            flags: "--terms 1 --terms-left 2",
+            breaks: CATCHES_UP,
+        },
+        Exception::Moved {
+            mutant: "never-sends-snapshots",
+            instance: "catches-up-by-snapshot",
+            flags: "--terms 1 --terms-left 2",
+            breaks: CATCHES_UP,
+        },
+        Exception::Moved {
+            mutant: "counts-earlier-votes",
+            instance: "election",
+            flags: "--terms 2 --forgets-spent false",
+            breaks: ELECTION_SAFETY,
+        },
+        Exception::Moved {
+            mutant: "counts-refusals",
+            instance: "election",
+            flags: "--terms 2 --forgets-spent false",
+            breaks: ELECTION_SAFETY,
+        },
+        Exception::Moved {
+            mutant: "conflict-stays-behind-snapshot",
+            instance: "snapshot",
+            flags: "--drops 0",
+            breaks: LOG_TERMS_GROW,
+        },
+    ]);
 
-    fn refined_instances() -> Vec<Instance<Refinable<Self>>> {
-        static INSTANCES: LazyLock<Vec<Instance<Refinable<RaftEntry>>>> = LazyLock::new(|| {
-            read_instances(concat!(
-                include_str!("headlines.txt"),
-                include_str!("refinement.txt")
-            ))
-        });
-        INSTANCES.clone()
+    fn instances() -> &'static Instances<Parameters, Added> {
+        &INSTANCES
     }
 
-    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()?;
         let Added {
             refinement,
             restarts,
@@ -199,7 +144,41 @@ impl HasAbstraction for RaftEntry {
         refinement.validate_quorums(parameters.servers, parameters.is_unbounded())
     }
 
-    fn refined_assumptions(parameters: &Refinable<Self>) -> Vec<String> {
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let mutant = mutant.map(|name| find(name, MUTANTS));
+        let protocol = move |parameters: &Parameters| match mutant {
+            Some(mutant) => mutant.protocol(parameters),
+            None => unmutated(parameters),
+        };
+        if parameters.is_unbounded() {
+            return Ok(in_quotient(move || {
+                unbounded_model(&parameters, protocol(&parameters))
+            }));
+        }
+        if parameters.framework == Framework::ActorModel {
+            return Ok(in_actor_system(move || {
+                model(&parameters, protocol(&parameters))
+            }));
+        }
+        let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
+        Ok(in_system_or_orbits(interchangeable, move || {
+            let mut checked = model(&parameters, protocol(&parameters));
+            parameters.added.restarts.apply(&mut checked.model);
+            if parameters.added.batches {
+                batches::allow(&mut checked.model);
+            }
+            if parameters.added.refinement.refinement {
+                refine(&mut checked, Box::new(Mapping::new(&parameters)));
+            }
+            checked
+        }))
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, MUTANTS)
+    }
+
+    fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
         // Each server may campaign once in vain.
         let own = format!(
             "--terms-left {} --heartbeats true",
@@ -208,44 +187,103 @@ impl HasAbstraction for RaftEntry {
         liveness_choices(&parameters.environment, parameters.symmetry, &own)
     }
 
-    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
-        of(parameters, unmutated)
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::of(&[
+            super::properties::TITLES,
+            super::promises::TITLES,
+            super::local_rules::TITLES,
+            super::election_timer::TITLES,
+            super::events::TITLES,
+            super::liveness::TITLES,
+            super::bounded_liveness::TITLES,
+            super::sole_candidate::TITLES,
+            super::steadiness::TITLES,
+            super::transfers::TITLES,
+        ]);
+        let flags = [
+            (Group::Main, "servers terms commands crashes network"),
+            (Group::Processes, "absent hub first-lags"),
+            (
+                Group::Clients,
+                "proposals persistent stranger reads reads-last reads-at batches requests",
+            ),
+            (
+                Group::Protocol,
+                "heartbeats replicates pre-vote ignores-candidates check-quorum transfers \
+                 snapshots takes-first keeps-tail unmarked-max entries-max in-flight-max",
+            ),
+            (Group::Timing, "terms-left ahead-max"),
+        ];
+        let first =
+            "replication two-commands three-terms four-terms elected-recovering split-votes actors";
+        let mut shown = presentation::new(&TITLES, &flags, first);
+        shown.heading = Some("Raft");
+        shown.headlines = vec![
+            Headline::holds(ELECTION_SAFETY, "Election Safety").with_bounds_of("four-terms"),
+            Headline::holds(LEADER_COMPLETENESS, "Leader Completeness")
+                .with_bounds_of("three-terms"),
+            Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety")
+                .with_bounds_of("two-commands"),
+            Headline::holds(liveness::ELECTED, "an election under partial synchrony")
+                .with_bounds_of("elected-recovering"),
+            Headline::violated_in(
+                SPLIT_VOTES,
+                "split-votes",
+                "votes may split forever under asynchrony",
+            ),
+            actors::headline("State Machine Safety"),
+            actors::headline("all running servers commit one leader's log"),
+        ];
+        shown.shared = Some(presentation::refinement().with_bounds_of("refinement-three-terms"));
+        shown.actor_instance = Some("actor-three");
+        shown
     }
 
-    fn refined_mutant(
-        parameters: Refinable<Self>,
-        name: &str,
-    ) -> Result<Box<dyn AnyModel>, UsageError> {
-        let mutant = mutant(name, MUTANTS, parameters.framework)?;
-        Ok(of(parameters, |parameters| mutant.protocol(parameters)))
+    fn bounds(parameters: &Value) -> Bounds {
+        let mut sizes = with_workload(Sizes::of(parameters).main("servers", "server"))
+            .phrase("absent", "server", |it| it + " always down")
+            .left("terms_left", "term")
+            .when("terms", 0, "any number of terms");
+        if parameters["terms"] == 0 {
+            sizes = sizes.phrase("ahead_max", "term", |it| format!("a lead of at most {it}"));
+        }
+        sizes
+            .when("batches", true, "batches")
+            .when("replicates", false, "elections only")
+            .when("hub", true, "star topology")
+            .bounds()
+    }
+
+    fn free_play(_: &About, parameters: &Value) -> FreePlay {
+        let mut play = play(parameters);
+        play.processes = Play::sum(parameters, &["servers"]);
+        play.fixed += " --absent 0 --hub false --first-lags false --ahead-max 0 --replicates true";
+        play.in_environment(parameters)
     }
 }
 
-/// The model of a protocol, with a bound on terms or without.
-fn of<P: AnyRaft + Send + Sync>(
-    parameters: Refinable<RaftEntry>,
-    protocol: impl Fn(&Parameters) -> P + 'static,
-) -> Box<dyn AnyModel>
-where
-    Model<P>: Send + Sync,
-    Unbounded<P>: Send + Sync,
-{
-    if parameters.is_unbounded() {
-        return in_quotient(move || unbounded_model(&parameters, protocol(&parameters)));
+/// Adds the sizes that every model of Raft has.
+pub(crate) fn with_workload(sizes: Sizes<'_>) -> Sizes<'_> {
+    sizes
+        .main("terms", "term")
+        .main("commands", "command")
+        .other("reads", "read")
+        .other("snapshots", "snapshot")
+        .other("transfers", "transfer")
+}
+
+/// The free play that every model of Raft has.
+pub(crate) fn play(parameters: &Value) -> Play {
+    let commands = match parameters["proposals"] == 0 {
+        true => REQUESTS.into(),
+        false => OPERATIONS,
+    };
+    Play {
+        fixed: format!("--terms {TERMS} --heartbeats true --commands {commands}"),
+        limits: format!(
+            "The clients write {commands} commands. The parameters set the numbers of reads, \
+             snapshots and transfers."
+        ),
+        ..Play::default()
     }
-    if parameters.framework == Framework::ActorModel {
-        return in_actor_system(move || model(&parameters, protocol(&parameters)));
-    }
-    let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
-    in_system_or_orbits(interchangeable, move || {
-        let mut checked = model(&parameters, protocol(&parameters));
-        parameters.added.restarts.apply(&mut checked.model);
-        if parameters.added.batches {
-            batches::allow(&mut checked.model);
-        }
-        if parameters.added.refinement.refinement {
-            refine(&mut checked, Box::new(Mapping::new(&parameters)));
-        }
-        checked
-    })
 }

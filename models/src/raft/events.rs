@@ -16,10 +16,52 @@ use super::parameters::{Parameters, instances};
 use super::predicates::{both, leading};
 use super::properties::{AnyRaft, ModelState, leaders, logs};
 use crate::framework::Framework;
+use crate::presentation::properties;
 use crate::system::scoped::{self, Any, without_network};
 use crate::system::{Action, Envelope, NetworkKind, Process};
 
-pub(super) const LEADERSHIP_PASSES: &str = "different servers lead different terms";
+properties! {
+    pub(super) LEADERSHIP_PASSES = "different servers lead different terms";
+    GIVES_WAY = "a candidate gives way to the leader of its term (§5.2)",
+        title "A candidate yields to the leader of its term (§5.2)";
+    LONGER_LOG = "a log is longer than its leader's (Figure 7 c, d)",
+        title "A follower's log is longer than the leader's (Figure 7 c, d)";
+    CONFLICTING_LOG =
+        "a log lacks an entry of its leader's, and has another in its place (Figure 7 e, f)",
+        title "A follower's log conflicts with the leader's (Figure 7 e, f)";
+    PIPELINES = "an entry is sent before the one before it is acknowledged (thesis §10.2.2)",
+        title "A leader pipelines entries (thesis §10.2.2)";
+    COMMITS_EARLY =
+        "an entry is committed that its leader's disk does not have yet (thesis §10.2.1)",
+        title "A leader commits before its own disk write (thesis §10.2.1)";
+    LOSES_ENTRY = "a crash takes an entry that was not durable yet",
+        title "A crash loses an entry that is not yet durable";
+    FIGURE_8_C =
+        "an earlier term's entry is on a majority, and its leader does not commit it (Figure 8 c)",
+        title "An old-term entry on a majority is uncommitted (Figure 8 c)";
+    FIGURE_8_D = "an entry that a majority has is overwritten (Figure 8 d)",
+        title "An entry on a majority is overwritten (Figure 8 d)";
+    REPLACES_CONFLICT = "a snapshot takes the place of a log that conflicts with it (§7)",
+        title "A snapshot replaces a conflicting log (§7)";
+    REPLACES_PREFIX = "a snapshot takes the place of a log's beginning, and the rest stays (§7)",
+        title "A snapshot replaces only a prefix of a log (§7)";
+    KEEPS_NEWER_COMMITS =
+        "a snapshot replaces a log's beginning, and entries that were committed since it was taken stay (thesis §5.1)",
+        title "Compaction keeps commits newer than the snapshot (thesis §5.1)";
+    LOSES_CHUNKS = "a server crashes that has a part of a snapshot",
+        title "A server crashes while it receives a snapshot";
+    SENDS_OLDER_SNAPSHOT = "a leader takes another snapshot, and goes on sending the one before",
+        title "A leader takes a new snapshot while it sends an older one";
+    SENDS_TAIL = "a follower is sent entries that a snapshot of its leader covers",
+        title "A leader sends entries that its snapshot covers";
+    DEPOSED_READ = "a read waits at a leader that another has replaced (thesis §6.4)",
+        title "A read waits at a deposed leader (thesis §6.4)";
+    STALE_RESPONSE =
+        "a read waits at a server that leads again, and an answer to what it asked in its first term is on its way",
+        title "A re-elected leader with a pending read gets a stale response";
+    INSTALLS_SESSION = "a snapshot with a session is installed (§8)";
+    RESTORES_SESSION = "a server restarts from a snapshot with a session (§8)";
+}
 
 /// An event: what it is, and in which instances it happens.
 #[derive_where(Debug)]
@@ -65,7 +107,7 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
     };
     vec![
         event(
-            "a candidate gives way to the leader of its term (§5.2)",
+            GIVES_WAY,
             scoped::process_steps(Any, a_candidate_gives_way),
             &["overlap", "overlap-two"],
         ),
@@ -75,87 +117,87 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
             &["actor-crash", "overlap-two"],
         ),
         event(
-            "a log is longer than its leader's (Figure 7 c, d)",
+            LONGER_LOG,
             scoped::pairs(Any, a_log_is_longer_than_its_leaders),
             &["replication", "commands"],
         ),
         event(
-            "a log lacks an entry of its leader's, and has another in its place (Figure 7 e, f)",
+            CONFLICTING_LOG,
             scoped::pairs(Any, a_log_differs_from_its_leaders),
             &["commands", "figure-8"],
         ),
         event(
-            "an entry is sent before the one before it is acknowledged (thesis §10.2.2)",
+            PIPELINES,
             scoped::processes(Any, a_leader_sends_ahead),
             &["figure-8", "heartbeats"],
         ),
         event(
-            "an entry is committed that its leader's disk does not have yet (thesis §10.2.1)",
+            COMMITS_EARLY,
             scoped::processes(Any, a_leader_commits_before_its_disk),
             &["overlap", "overlap-two"],
         ),
         event(
-            "a crash takes an entry that was not durable yet",
+            LOSES_ENTRY,
             scoped::process_steps(Any, a_crash_takes_an_entry),
             &["overlap", "overlap-crash"],
         ),
         event(
-            "an earlier term's entry is on a majority, and its leader does not commit it (Figure 8 c)",
+            FIGURE_8_C,
             Condition::sometimes(a_majority_has_what_is_not_committed),
             &["figure-8"],
         ),
         event(
-            "an entry that a majority has is overwritten (Figure 8 d)",
+            FIGURE_8_D,
             Condition::some_step(what_a_majority_has_is_overwritten),
             &["figure-8"],
         ),
         event(
-            "a snapshot takes the place of a log that conflicts with it (§7)",
+            REPLACES_CONFLICT,
             scoped::process_steps(Any, a_snapshot_replaces_a_conflict),
             &["snapshot", "snapshot-three"],
         ),
         event(
-            "a snapshot takes the place of a log's beginning, and the rest stays (§7)",
+            REPLACES_PREFIX,
             scoped::process_steps(Any, a_snapshot_leaves_the_rest),
             &["snapshot"],
         ),
         event(
-            "a snapshot replaces a log's beginning, and entries that were committed since it was taken stay (thesis §5.1)",
+            KEEPS_NEWER_COMMITS,
             scoped::process_steps(Any, a_snapshot_was_taken_earlier),
             &["snapshot-first"],
         ),
         event(
-            "a server crashes that has a part of a snapshot",
+            LOSES_CHUNKS,
             scoped::process_steps(Any, a_crash_takes_a_part_of_a_snapshot),
             &["snapshot-cut-short"],
         ),
         event(
-            "a leader takes another snapshot, and goes on sending the one before",
+            SENDS_OLDER_SNAPSHOT,
             scoped::process_steps(Any, a_transfer_outlasts_a_compaction),
             &["snapshots", "catches-up-by-snapshots"],
         ),
         event(
-            "a follower is sent entries that a snapshot of its leader covers",
+            SENDS_TAIL,
             scoped::processes(Any, a_follower_is_sent_the_tail),
             &["snapshots", "catches-up-by-snapshots"],
         ),
         event(
-            "a read waits at a leader that another has replaced (thesis §6.4)",
+            DEPOSED_READ,
             scoped::processes_with_view(Any, a_read_waits_at_a_deposed_leader),
             &["reads"],
         ),
         event(
-            "a read waits at a server that leads again, and an answer to what it asked in its first term is on its way",
+            STALE_RESPONSE,
             scoped::messages(Any, an_earlier_answer_comes_to_a_read_that_waits),
             &["leads-again"],
         ),
         event(
-            "a snapshot with a session is installed (§8)",
+            INSTALLS_SESSION,
             scoped::process_steps(Any, a_snapshot_brings_a_session),
             &["snapshot-sessions"],
         ),
         event(
-            "a server restarts from a snapshot with a session (§8)",
+            RESTORES_SESSION,
             scoped::process_steps(Any, a_session_is_restored),
             &["snapshot-sessions-crash"],
         ),

@@ -7,8 +7,9 @@
 use super::Model;
 use super::application::somebody_has_led;
 use super::parameters::Parameters;
-use super::properties::{AnyRaft, ModelState, RECOVERY_READS_BACK};
+use super::properties::{AnyRaft, LEADS, ModelState, RECOVERY_READS_BACK};
 use super::terms::TermNumbering;
+use crate::presentation::properties;
 use crate::system::scoped::{self, on_classes, without_network};
 use crate::system::{Timers, renumbering};
 use quorate_checker::quotient::Quotient;
@@ -22,11 +23,18 @@ pub fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
     renumbering::quotient(model, &TermNumbering)
 }
 
-/// Progress without assumptions about time: votes may be split for ever (§5.2; FLP).
-pub const SPLIT_VOTES: &str =
-    "a leader is elected, whatever delays are (split votes: none need be)";
-/// Progress: with one campaign at a time.
-pub const ELECTED: &str = "once campaigns come one at a time, a leader is elected";
+properties! {
+    /// Progress without assumptions about time: votes may be split for ever (§5.2; FLP).
+    pub SPLIT_VOTES = "a leader is elected, whatever delays are (split votes: none need be)",
+        title "A leader is eventually elected (asynchrony)",
+        reason "Without an assumption on timing, servers can time out together and split the vote \
+                in every term (FLP).";
+    /// Progress: with one campaign at a time.
+    pub ELECTED = "once campaigns come one at a time, a leader is elected",
+        title "A leader is eventually elected (partial synchrony)",
+        reason "Too few servers stay up, or no server is connected to a majority that may vote \
+                for it.";
+}
 
 /// The claims that apply under these parameters.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
@@ -46,7 +54,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
             expected: 2 * (parameters.servers - parameters.absent) > parameters.servers
                 && parameters.has_voters(),
             ..Property::holds(
-                "a leader is elected",
+                LEADS,
                 Condition::sometimes(|_: &Model<P>, state: &ModelState<P>| somebody_has_led(state)),
             )
         },

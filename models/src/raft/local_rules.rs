@@ -13,13 +13,20 @@ use super::application::FORGED;
 use super::parameters::Parameters;
 use super::predicates::{both, leading};
 use super::properties::AnyRaft;
+use crate::presentation::properties;
 use crate::system::scoped::{self, All};
 use crate::system::{Envelope, Process};
 
-pub(crate) const ELECTION_RESTRICTION: &str = "a server votes only for a log that is up to date";
-pub(crate) const MARKS_COMMITTED: &str = "a server marks only committed entries as committed";
-pub(super) const APPLIES_THE_LOG: &str = "a server's state is that of the committed entries";
-pub(super) const FRESH_ROUNDS: &str = "a read waits for a round that begins after it";
+properties! {
+    pub(crate) ELECTION_RESTRICTION = "a server votes only for a log that is up to date",
+        title "A server votes only for a candidate whose log is up to date";
+    pub(crate) MARKS_COMMITTED = "a server marks only committed entries as committed",
+        title "A persisted commit index never exceeds the server's commit index";
+    pub(super) APPLIES_THE_LOG = "a server's state is that of the committed entries",
+        title "A server's state is the result of the committed entries";
+    pub(super) FRESH_ROUNDS = "a read waits for a round that begins after it",
+        title "Each read waits for a heartbeat round that begins after it";
+}
 
 /// The properties for the features that these parameters enable.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {

@@ -1,13 +1,13 @@
 //! The parameters of a Raft model, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
+use crate::instances::Instances;
+use crate::refinable::{Refinement, Restarts};
 use crate::system::{Environment, FullLinks, PROCESSES_MAX, Timers};
 
 /// The parameters of a model, each a flag on the command line.
@@ -116,6 +116,20 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
+}
+
+/// The parameters that [`Parameters`] cannot gain.
+#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Added {
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub refinement: Refinement,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub restarts: Restarts,
+    /// Let clients also propose all remaining commands, or request all remaining reads, at once
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub batches: bool,
 }
 
 impl Default for Parameters {
@@ -397,9 +411,10 @@ impl Parameters {
     }
 }
 
-/// The named instances.
+pub(super) static INSTANCES: Instances<Parameters, Added> =
+    Instances::of(include_str!("instances.txt"));
+
+/// The named instances that need only these parameters and the full search.
 pub fn instances() -> Vec<Instance<Parameters>> {
-    static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-        LazyLock::new(|| read_instances(include_str!("instances.txt")));
-    INSTANCES.clone()
+    INSTANCES.released()
 }

@@ -11,20 +11,34 @@ use quorate::raft::{
 use quorate_checker::Claimed;
 
 use super::predicates::{RaftOf, entries, indexed};
+use crate::presentation::properties;
 use crate::system::promises::{ProtocolStep, promise};
 use crate::system::{Application, System};
 
-const TERMS: &str = "a message carries its sender's term";
-const CAMPAIGNS: &str = "a request for votes states the candidate's log";
-const VOTES: &str = "a vote is the only one of its term, for a log that is up to date";
-const ELECTED: &str = "a server leads only with the votes of a quorum";
-const REPLICATES: &str = "a leader sends only what it has";
-const ACKNOWLEDGES: &str = "a response states how far the logs agree";
-const FORCES: &str = "a changed term, vote or log is forced before the response";
-const TRACKS: &str = "a leader records only what a follower has reported";
-const COMMITS: &str = "a commit index advances only over replicated entries";
-const READS: &str = "a read is answered only after a quorum of voters has confirmed its round";
-const REPLIES: &str = "a client is answered only when its entry is committed";
+properties! {
+    TERMS = "a message carries its sender's term",
+        title "Every message carries its sender's current term";
+    CAMPAIGNS = "a request for votes states the candidate's log",
+        title "A vote request states the candidate's last entry, in a new term";
+    VOTES = "a vote is the only one of its term, for a log that is up to date",
+        title "A granted vote is the only one in its term, and for an up-to-date log";
+    ELECTED = "a server leads only with the votes of a quorum",
+        title "A server leads only with a quorum of votes from its term";
+    REPLICATES = "a leader sends only what it has",
+        title "A leader sends only its own entries, snapshot and commit index";
+    ACKNOWLEDGES = "a response states how far the logs agree",
+        title "An acknowledgement implies that the logs agree up to its index";
+    FORCES = "a changed term, vote or log is forced before the response",
+        title "A new term, vote or entry is forced to disk before the response";
+    TRACKS = "a leader records only what a follower has reported",
+        title "A leader records only progress that a follower reported in its term";
+    COMMITS = "a commit index advances only over replicated entries",
+        title "A commit index advances only on a quorum, or on the leader's word";
+    READS = "a read is answered only after a quorum of voters has confirmed its round",
+        title "A read is answered only after a quorum of voters confirmed its round";
+    REPLIES = "a client is answered only when its entry is committed",
+        title "A client is answered only in the step that commits its entry";
+}
 
 /// Raft with the state machine `M`, by any rules.
 pub(crate) trait Server<M: StateMachine>:

@@ -17,6 +17,7 @@ use super::predicates::{
     terms_grow, two_lead,
 };
 use crate::mutant::Like;
+use crate::presentation::properties;
 use crate::register::History;
 use crate::system::scoped::{self, All, Any};
 use crate::system::{Disk, Envelope, NetworkKind, Process, SystemState, Timers};
@@ -27,44 +28,76 @@ impl<P: Like<Raft<Register>> + 'static> AnyRaft for P {}
 
 pub(super) type ModelState<P> = SystemState<P, Clients>;
 
-/// At most one leader is ever elected in a term (§5.2).
-pub const ELECTION_SAFETY: &str = "Election Safety: at most one server leads a term";
-/// A leader never overwrites or deletes entries of its log (§5.3): its log before a step is a prefix of its log after.
-pub const LEADER_APPEND_ONLY: &str = "Leader Append-Only: a leader only appends to its log";
-/// Logs with a common position are equal up to it (§5.3).
-pub const LOG_MATCHING: &str = "Log Matching: logs that share a position agree up to it";
-/// In a log terms only grow: what is more up to date is then what ends in a later term.
-pub const LOG_TERMS_GROW: &str = "terms never decrease along a log";
-/// An entry that is committed in a term is in the log of every leader of a higher term (§5.4).
-pub const LEADER_COMPLETENESS: &str =
-    "Leader Completeness: leaders of later terms have what is committed";
-/// An entry that was once committed at an index is the only one ever (§5.4.3).
-pub const STATE_MACHINE_SAFETY: &str = "State Machine Safety: one entry is committed at an index";
-/// Servers that have applied as much have the same state.
-pub const REPLICAS_AGREE: &str = "who has applied as much has the same state";
-/// Terms never decrease, also across a crash.
-pub const TERMS_GROW: &str = "terms never decrease";
-/// A commit index never decreases while its server is up.
-pub const COMMITS_GROW: &str = "a commit index never decreases while its server is up";
-/// A server sends a message of a term only once its disk has the term. Likewise it grants a vote, or acknowledges entries, only
-/// once its disk has them.
-pub const ANSWERS_ARE_DURABLE: &str = "what a server has answered is on its disk";
-/// A recovery finds what its process believed durable.
-pub const RECOVERY_READS_BACK: &str = "recovery reads back what was believed durable";
-/// Clients that write in sessions, and read, have a register.
-pub const LINEARIZABLE: &str = "a register on the log is linearizable";
-/// A server whose answer confirms a leader for a read (thesis §6.4) had reached the leader's term when it answered.
-pub const CONFIRMED_IN_TERM: &str = "who confirms a read has come to its leader's term";
-/// Read rounds are numbered anew in each term: a response confirms nothing that its leader has not asked in this one.
-pub const ROUNDS_BEGUN: &str = "no response names a read round that its leader has not begun";
-/// A session's command is applied once, however often it is sent.
-pub const APPLIED_ONCE: &str = "a session's command is applied once";
-/// A client's session is its own: nobody who guesses its index uses it.
-pub const NOT_FORGED: &str = "a stranger's command in a client's session is not applied";
-/// Somebody leads.
-pub const LEADS: &str = "a leader is elected";
-/// Something that a client proposed is committed.
-pub const COMMITS: &str = "a command is committed";
+properties! {
+    /// At most one leader is ever elected in a term (§5.2).
+    pub ELECTION_SAFETY = "Election Safety: at most one server leads a term",
+        title "Election Safety: at most one leader per term";
+    /// A leader never overwrites or deletes entries of its log (§5.3): its log before a step is a prefix of its log after.
+    pub LEADER_APPEND_ONLY = "Leader Append-Only: a leader only appends to its log";
+    /// Logs with a common position are equal up to it (§5.3).
+    pub LOG_MATCHING = "Log Matching: logs that share a position agree up to it",
+        title "Log Matching: same index and term imply the same prefix";
+    /// In a log terms only grow: what is more up to date is then what ends in a later term.
+    pub LOG_TERMS_GROW = "terms never decrease along a log";
+    /// An entry that is committed in a term is in the log of every leader of a higher term (§5.4).
+    pub LEADER_COMPLETENESS = "Leader Completeness: leaders of later terms have what is committed",
+        title "Leader Completeness: later leaders have committed entries";
+    /// An entry that was once committed at an index is the only one ever (§5.4.3).
+    pub STATE_MACHINE_SAFETY = "State Machine Safety: one entry is committed at an index",
+        title "State Machine Safety: at most one entry commits per index";
+    /// Servers that have applied as much have the same state.
+    pub REPLICAS_AGREE = "who has applied as much has the same state",
+        title "Servers at the same applied index have the same state";
+    /// Terms never decrease, also across a crash.
+    pub TERMS_GROW = "terms never decrease",
+        title "A server's term never decreases";
+    /// A commit index never decreases while its server is up.
+    pub COMMITS_GROW = "a commit index never decreases while its server is up",
+        title "A running server's commit index never decreases";
+    /// A server sends a message of a term only once its disk has the term. Likewise it grants a vote, or acknowledges entries, only
+    /// once its disk has them.
+    pub ANSWERS_ARE_DURABLE = "what a server has answered is on its disk",
+        title "A server persists its state before it responds";
+    /// A recovery finds what its process believed durable.
+    pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
+        title "Recovery restores exactly the durable state";
+    /// Clients that write in sessions, and read, have a register.
+    pub LINEARIZABLE = "a register on the log is linearizable",
+        title "The replicated register is linearizable";
+    /// A server whose answer confirms a leader for a read (thesis §6.4) had reached the leader's term when it answered.
+    pub CONFIRMED_IN_TERM = "who confirms a read has come to its leader's term",
+        title "Only servers that reached the leader's term confirm reads";
+    /// Read rounds are numbered anew in each term: a response confirms nothing that its leader has not asked in this one.
+    pub ROUNDS_BEGUN = "no response names a read round that its leader has not begun",
+        title "Responses confirm only read rounds that the leader began";
+    /// A session's command is applied once, however often it is sent.
+    pub APPLIED_ONCE = "a session's command is applied once",
+        title "A session's command is applied at most once";
+    /// A client's session is its own: nobody who guesses its index uses it.
+    pub NOT_FORGED = "a stranger's command in a client's session is not applied",
+        title "A forged command in a client's session is never applied";
+    /// Somebody leads.
+    pub LEADS = "a leader is elected",
+        reason "No server is connected to a majority that may vote for it.";
+    /// Something that a client proposed is committed.
+    pub COMMITS = "a command is committed";
+    SPLIT_VOTE = "a vote is split",
+        title "Two candidates compete in the same term";
+    TWO_LEAD = "two lead at once, in different terms",
+        title "Two leaders of different terms coexist";
+    FORGED_COMMITS = "a stranger's command is committed",
+        title "A forged command is committed";
+    WRITES = "a client is answered",
+        title "A write completes";
+    LOGGED_TWICE = "a command is in the log twice",
+        title "A retried command appears twice in a log";
+    READS = "a read is answered",
+        title "A read completes";
+    READ_WAITS = "a read has to wait",
+        title "A confirmed read waits for the leader's first commit";
+    OVERWRITES = "an entry is overwritten",
+        title "A log entry is overwritten";
+}
 
 /// The properties that apply under these parameters.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
@@ -99,15 +132,12 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         has_rivals && (environment.timers != Timers::Accurate || environment.partitions > 0);
     if parameters.servers > 1 && is_contested {
         properties.push(Property::holds(
-            "a vote is split",
+            SPLIT_VOTE,
             scoped::pairs(Any, is_vote_split),
         ));
     }
     if parameters.servers > 2 && parameters.terms > 1 && has_rivals {
-        properties.push(Property::holds(
-            "two lead at once, in different terms",
-            scoped::pairs(Any, two_lead),
-        ));
+        properties.push(Property::holds(TWO_LEAD, scoped::pairs(Any, two_lead)));
     }
     if parameters.replicates {
         properties.extend([
@@ -142,14 +172,14 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             properties.extend([
                 Property::holds(NOT_FORGED, scoped::processes(All, nothing_forged)),
                 Property::holds(
-                    "a stranger's command is committed",
+                    FORGED_COMMITS,
                     scoped::processes(Any, a_forged_command_is_committed),
                 ),
             ]);
         }
         if parameters.proposals > 0 && parameters.commands > 0 {
             properties.push(Property::holds(
-                "a client is answered",
+                WRITES,
                 scoped::views(Any, |model: &Model<P>, view| {
                     is_answered(view, 0..model.application().commands.into())
                 }),
@@ -157,7 +187,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         }
         if parameters.proposals > 1 {
             properties.push(Property::holds(
-                "a command is in the log twice",
+                LOGGED_TWICE,
                 scoped::processes(Any, is_in_log_twice),
             ));
         }
@@ -169,14 +199,14 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
                 ),
                 Property::holds(ROUNDS_BEGUN, scoped::messages(All, rounds_were_begun)),
                 Property::holds(
-                    "a read is answered",
+                    READS,
                     scoped::views(Any, |model: &Model<P>, view| {
                         let clients = model.application();
                         let first = u16::from(clients.commands);
                         is_answered(view, first..first + u16::from(clients.reads))
                     }),
                 ),
-                Property::holds("a read has to wait", scoped::processes(Any, a_read_waits)),
+                Property::holds(READ_WAITS, scoped::processes(Any, a_read_waits)),
             ]);
         }
         if parameters.commands > 0 {
@@ -187,7 +217,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         }
         if parameters.servers > 2 && parameters.terms > 1 && is_contested {
             properties.push(Property::holds(
-                "an entry is overwritten",
+                OVERWRITES,
                 scoped::process_steps(Any, an_entry_is_overwritten),
             ));
         }

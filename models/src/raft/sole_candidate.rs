@@ -11,12 +11,17 @@ use super::Model;
 use super::bounded_liveness::has_uncommitted;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, ModelState};
+use crate::presentation::properties;
 use crate::system::{NetworkKind, Timers};
 
 const CANDIDATE: ProcessId = ProcessId(0);
 
-pub(crate) const ELECTED: &str = "the only candidate is elected unless it crashes";
-pub(super) const COMMITTED: &str = "all servers commit the only leader's log unless it crashes";
+properties! {
+    pub(crate) ELECTED = "the only candidate is elected unless it crashes",
+        title "The only candidate is eventually elected, unless it crashes";
+    pub(super) COMMITTED = "all servers commit the only leader's log unless it crashes",
+        title "Every server eventually commits the log of a leader that stays up";
+}
 
 /// The properties that apply under these parameters.
 pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {

@@ -9,13 +9,20 @@ use super::Model;
 use super::bounded_liveness::is_out_of_terms;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, ModelState, leaders};
+use crate::presentation::properties;
 use crate::system::{Action, Timers};
 
-/// Progress despite a cut: a majority follows a leader that is connected with it in both directions.
-pub const LED_DESPITE_CUT: &str =
-    "once the network is cut for good, a majority comes to follow a leader that hears it";
-/// A server that was cut off, or receives no messages, does not depose the leader.
-pub const STAYS: &str = "a leader stays whom a majority follows, but for a cut: whoever campaigns";
+properties! {
+    /// Progress despite a cut: a majority follows a leader that is connected with it in both directions.
+    pub LED_DESPITE_CUT =
+        "once the network is cut for good, a majority comes to follow a leader that hears it",
+        title "A majority eventually has a leader (permanent partition)",
+        reason "Without CheckQuorum, a leader that receives nothing keeps sending heartbeats, so \
+                Pre-Vote prevents another election.";
+    /// A server that was cut off, or receives no messages, does not depose the leader.
+    pub STAYS = "a leader stays whom a majority follows, but for a cut: whoever campaigns",
+        title "No candidate deposes a leader that a majority follows";
+}
 
 /// The claim about fair runs. It requires parameters with a cut that does not heal, heartbeats, and pre-vote. With one-way cuts it holds only
 /// with check quorum.

@@ -6,15 +6,21 @@ use quorate_checker::{Condition, Property};
 use super::Model;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, ModelState, leaders};
+use crate::presentation::properties;
 use crate::system::{Action, Timers};
 
-/// A leader does not reject proposals for ever because of a transfer.
-pub const ENDS: &str = "a transfer ends: with another leader, or the leader takes proposals again";
-/// Without crashes and cuts, a transfer succeeds, also if a message is lost.
-pub const SUCCEEDS: &str =
-    "a leader hands over though messages are lost, and nobody waits for an election timeout";
-/// The target of a transfer campaigns.
-pub const HAPPENS: &str = "a server campaigns because its leader hands over";
+properties! {
+    /// A leader does not reject proposals for ever because of a transfer.
+    pub ENDS = "a transfer ends: with another leader, or the leader takes proposals again",
+        title "Every leadership transfer eventually ends (accurate timers)";
+    /// Without crashes and cuts, a transfer succeeds, also if a message is lost.
+    pub SUCCEEDS =
+        "a leader hands over though messages are lost, and nobody waits for an election timeout",
+        title "Leadership transfer succeeds despite message loss";
+    /// The target of a transfer campaigns.
+    pub HAPPENS = "a server campaigns because its leader hands over",
+        title "The target of a leadership transfer starts an election";
+}
 
 /// The claims about steps, if the parameters have transfers.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {

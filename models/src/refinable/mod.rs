@@ -10,10 +10,8 @@ use serde::Serialize;
 
 use crate::framework::Framework;
 
-mod family;
 mod restarts;
 
-pub(crate) use family::{HasAbstraction, Refinable, Refined};
 pub(crate) use restarts::Restarts;
 
 /// The evaluator enumerates quorums, and pairs of them for the axioms.

@@ -1,23 +1,26 @@
-//! Registers on the command line.
+//! The declaration of write-once registers: how it is built, checked and presented.
 
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
-use quorate_checker::instances::Instance;
-use quorate_checker::presentation::Presentation;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
 
 use super::mutants::MUTANTS;
-use super::parameters::{Parameters, instances};
-use super::{model, protocol};
-use crate::entry::{in_system, mutant, summaries};
-use crate::framework::Framework;
+use super::parameters::{INSTANCES, Parameters};
+use super::{LINEARIZABLE, model, protocol};
+use crate::declaration::{All, Built, Declaration};
+use crate::entry::{find, in_system, summaries};
+use crate::instances::{Instances, NothingAdded};
 use crate::mutant::Mutated;
+use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles};
 
 /// The models of registers.
 #[derive(Clone, Copy, Debug)]
 pub struct RegistersEntry;
 
-impl Family for RegistersEntry {
+impl Declaration for RegistersEntry {
     type Parameters = Parameters;
+    type Added = NothingAdded;
     const NAME: &'static str = "registers";
     const SUMMARY: &'static str = "write-once registers on Paxos";
     const FEATURES: &'static str = concat!(
@@ -26,33 +29,54 @@ impl Family for RegistersEntry {
     );
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
 
-    fn presentation() -> Presentation {
-        crate::presentation::registers()
+    fn instances() -> &'static Instances<Parameters> {
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        let parameters = parameters.clone();
-        // Of the type that mutants have: what is generic over the protocol is compiled once for both.
-        in_system(move || model(&parameters, Mutated::of(protocol(&parameters))))
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let mutant = mutant.map(|name| find(name, MUTANTS));
+        Ok(in_system(move || match mutant {
+            Some(mutant) => model(&parameters, mutant.protocol(&parameters)),
+            None => model(&parameters, Mutated::of(protocol(&parameters))),
+        }))
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
     }
 
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        let mutant = mutant(name, MUTANTS, Framework::System)?;
-        let parameters = parameters.clone();
-        Ok(in_system(move || {
-            model(&parameters, mutant.protocol(&parameters))
-        }))
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::of(&[super::TITLES]);
+        let flags = [
+            (Group::Main, "nodes writers readers rounds crashes"),
+            (Group::Clients, "asks-again"),
+            (Group::Protocol, "decisions reads-again"),
+        ];
+        let mut shown = presentation::new(&TITLES, &flags, "default read read-crash");
+        shown.headlines = vec![Headline::holds(LINEARIZABLE, "linearizable on Paxos")];
+        shown
+    }
+
+    fn bounds(parameters: &Value) -> Bounds {
+        Sizes::of(parameters)
+            .main("nodes", "node")
+            .other("writers", "writer")
+            .other("readers", "reader")
+            .other("rounds", "round")
+            .bounds()
+    }
+
+    fn free_play(_: &About, parameters: &Value) -> FreePlay {
+        let play = Play {
+            processes: Play::sum(parameters, &["nodes"]),
+            fixed: format!("--rounds {TERMS}"),
+            defaults: String::new(),
+            limits: "The register is written once, and each client makes one request.".into(),
+        };
+        play.in_environment(parameters)
     }
 }

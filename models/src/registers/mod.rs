@@ -11,6 +11,7 @@ use quorate_checker::shown::Fact;
 use quorate_checker::{Claimed, Condition, Property};
 
 use crate::mutant::Like;
+use crate::presentation::properties;
 use crate::register::{self, History, Operation, Value};
 use crate::replication::Key;
 use crate::replication::object::{Object, WriteOnceRegisters};
@@ -258,17 +259,25 @@ impl<P: AnyRegisters> Application<P> for Clients {
 /// The nodes in [`System`].
 pub type Model<P> = System<P, Clients>;
 
-/// The name of the claim that is the point of it.
-pub const LINEARIZABLE: &str = "what clients are told is linearizable";
-/// The name of the claim that nodes agree.
-pub const AGREEMENT: &str =
-    "no two nodes know, or have written down, that different values were chosen";
-/// The name of the claim that a disk has what its node believes.
-pub const READS_BACK: &str = "whoever comes up again finds what it believes durable";
-
-/// All nodes hold the same value at every moment. This is sometimes called strong consistency; a linearizable register does not
-/// need it.
-pub const SAME_EVERYWHERE: &str = "all nodes hold the same at every moment";
+properties! {
+    /// The name of the claim that is the point of it.
+    pub LINEARIZABLE = "what clients are told is linearizable",
+        title "The register is linearizable";
+    /// The name of the claim that nodes agree.
+    pub AGREEMENT = "no two nodes know, or have written down, that different values were chosen",
+        title "Agreement: no two nodes learn different values";
+    /// The name of the claim that a disk has what its node believes.
+    pub READS_BACK = "whoever comes up again finds what it believes durable",
+        title "Recovery restores exactly the durable state";
+    /// All nodes hold the same value at every moment. This is sometimes called strong consistency; a linearizable register does not
+    /// need it.
+    pub SAME_EVERYWHERE = "all nodes hold the same at every moment",
+        title "All running nodes hold the same value at all times",
+        reason "A chosen value reaches the nodes by messages, so one node learns it before \
+                another.";
+    ALL_ANSWERED = "all clients have an answer",
+        title "Every client receives a response";
+}
 
 /// The clients that these parameters describe: each at a node of its own, those that write first.
 pub fn clients(parameters: &Parameters) -> Clients {
@@ -312,7 +321,7 @@ pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<M
             }),
         ),
         Property::holds(
-            "all clients have an answer",
+            ALL_ANSWERED,
             scoped::views(Any, |model: &Model<P>, view| {
                 let clients = 0..model.application().operations.len() as u16;
                 let has_answer = |client| view.invoked(client) > 0 && !view.waits(client);

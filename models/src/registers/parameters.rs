@@ -1,12 +1,11 @@
 //! The parameters of a model of registers, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{ArgAction, Args};
 use quorate::registers::Registers;
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
+use crate::instances::Instances;
 use crate::register::Value;
 use crate::replication::Key;
 use crate::system::{Environment, PROCESSES_MAX};
@@ -97,9 +96,9 @@ impl Parameters {
     }
 }
 
+pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+
 /// The named instances.
 pub fn instances() -> Vec<Instance<Parameters>> {
-    static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-        LazyLock::new(|| read_instances(include_str!("instances.txt")));
-    INSTANCES.clone()
+    INSTANCES.released()
 }

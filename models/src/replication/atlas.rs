@@ -159,7 +159,7 @@ impl AddedCommand for AtlasCommand {
             for report in &reports {
                 if let Some(claim) = failed_premises(report).first() {
                     let (title, arguments) = (
-                        crate::presentation::title(claim),
+                        super::presented::plain().title(claim),
                         report.arguments().join(" "),
                     );
                     eprintln!(

@@ -10,14 +10,20 @@ use super::clients::Clients;
 use super::object::{Object, Registers};
 use super::promise::Promise;
 use super::scenario::Scenario;
+use crate::presentation::properties;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Disk, Process, System, SystemState, Timers};
 
 /// Replicated objects in an environment, with their clients.
 pub type Model<P, O = Registers> = System<P, Clients<O>>;
 
-/// The name of the claim that a disk has what its process believes.
-pub const READS_BACK: &str = "whoever comes up again finds what it believes durable";
+properties! {
+    /// The name of the claim that a disk has what its process believes.
+    pub READS_BACK = "whoever comes up again finds what it believes durable",
+        title "Recovery restores exactly the durable state";
+    COMPLETES = "the clients of some workload come to an end",
+        title "All operations of some workload complete";
+}
 
 /// The model of a protocol in a scenario, and what is claimed of it.
 pub fn model<O: Object, P: Replicated<O>>(
@@ -57,7 +63,7 @@ pub fn model<O: Object, P: Replicated<O>>(
     let others = [
         Property::holds(READS_BACK, scoped::recovery_reads_back()),
         Property::holds(
-            "the clients of some workload come to an end",
+            COMPLETES,
             scoped::views(Any, |model: &Model<P, O>, view| {
                 model.application().are_done(view)
             }),

@@ -4,7 +4,9 @@ use itertools::Itertools;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_flags};
-use quorate_checker::instances::{DEFAULT, Instance, instance, with_flags};
+use quorate_checker::instances::{
+    DEFAULT, Instance, Placement, instance, read_placements, with_flags,
+};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
@@ -94,11 +96,15 @@ impl<R: Replication> Family for ReplicationEntry<R> {
     const COMBINATIONS: &'static str = R::COMBINATIONS;
 
     fn presentation() -> Presentation {
-        crate::presentation::replication(R::NAME)
+        R::presentation()
     }
 
     fn instances() -> Vec<Instance<R::Parameters>> {
         R::Parameters::instances()
+    }
+
+    fn placements() -> Vec<Placement> {
+        read_placements(R::INSTANCES)
     }
 
     fn validate(parameters: &R::Parameters) -> Result<(), String> {

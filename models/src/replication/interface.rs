@@ -3,6 +3,7 @@
 use clap::Args;
 use quorate_checker::entry::{MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 use serde::Serialize;
 
 use super::Replicated;
@@ -47,6 +48,15 @@ pub trait Replication: Copy + Sync + 'static {
 
     /// Whether processes campaign: then the clients' model bounds the terms in which they do.
     const CAMPAIGNS: bool = false;
+
+    /// The text of the instances, for [`read_placements`](quorate_checker::instances::read_placements).
+    #[doc(hidden)]
+    const INSTANCES: &'static str = "";
+
+    /// See [`Family::presentation`](quorate_checker::entry::Family::presentation).
+    fn presentation() -> Presentation {
+        super::presented::plain()
+    }
 
     /// The mutants.
     fn mutants() -> Vec<MutantSummary>;

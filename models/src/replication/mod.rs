@@ -29,6 +29,7 @@ mod interface;
 pub mod log_based;
 pub mod object;
 pub mod operation_based;
+mod presented;
 pub mod primary_backup;
 pub mod promise;
 mod protocols;

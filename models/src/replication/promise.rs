@@ -8,6 +8,7 @@ use quorate_checker::entry::UsageError;
 use serde::{Serialize, Serializer};
 
 use super::object::Object;
+use crate::presentation::Title;
 
 /// A promise.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -23,6 +24,40 @@ pub enum Promise {
     /// All copies are equal at every moment.
     SameAtEveryMoment,
 }
+
+/// The title of each promise, by its [name](Promise::name).
+#[rustfmt::skip]
+pub(super) const TITLES: &[Title] = &[
+    Title::of("linearizable").title("Linearizability"),
+    Title::of("sequential").title("Sequential consistency"),
+    Title::of("causal").title("Causal consistency"),
+    Title::of("causal-convergence").title("Causal convergence"),
+    Title::of("causal-memory").title("Causal memory"),
+    Title::of("pram").title("PRAM consistency"),
+    Title::of("read-your-writes").title("Read your writes"),
+    Title::of("monotonic-reads").title("Monotonic reads"),
+    Title::of("monotonic-writes").title("Monotonic writes"),
+    Title::of("writes-follow-reads").title("Writes follow reads"),
+    Title::of("read-your-writes-in-one-order").title("Read your writes (one write order for all sessions)"),
+    Title::of("monotonic-reads-in-one-order").title("Monotonic reads (one write order for all sessions)"),
+    Title::of("regular-weak").title("Weak regularity"),
+    Title::of("regular-strong").title("Strong regularity"),
+    Title::of("safe-weak").title("Weakly safe register semantics"),
+    Title::of("safe-strong").title("Strongly safe register semantics"),
+    Title::of("available").title("Every request to a live process is eventually answered").reason(
+        "A request needs a process that is down or unreachable, and the protocol waits for it \
+         instead of answering (CAP).",
+    ),
+    Title::of("at-once").title("Requests are answered without waiting for network or disk").reason(
+        "A response waits for another process or for the disk.",
+    ),
+    Title::of("convergent").title("Replicas eventually converge").reason(
+        "A fault keeps an update from a replica, and nothing delivers the update later.",
+    ),
+    Title::of("same-at-every-moment").title("Replicas are always equal").reason(
+        "An update reaches the replicas by messages, so one replica has it before another.",
+    ),
+];
 
 impl Promise {
     /// All promises, but for [`Consistency::ConsistentPrefix`]: it asks nothing of reads of single registers.

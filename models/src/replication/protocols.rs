@@ -1,26 +1,31 @@
-//! The seven replication protocols on the command line: their names, mutants and constructors.
+//! The seven replication protocols on the command line: their names, mutants, constructors and
+//! presentations.
 
 use quorate::paxos;
 use quorate::protocol::Protocol;
 use quorate::replication as cores;
 use quorate_checker::entry::{MutantSummary, UsageError};
+use quorate_checker::presentation::{Headline, Presentation};
 
 use super::interface::{Replication, Visitor};
 use super::object::{Counters, Registers, Sets, WriteOnceRegisters};
 use super::{
-    log_based, operation_based, primary_backup, quorum, state_based, t_connected, write_once,
+    log_based, operation_based, presented, primary_backup, quorum, state_based, t_connected,
+    write_once,
 };
 use crate::entry::{mutant, right_or_wrong, summaries};
 use crate::framework::Framework;
 use crate::mutant::{Bug, Mutant, Mutated};
+use crate::presentation::{Group, Titles};
 
 /// Implements [`Replication`] from a module's `parameters` and `mutants`, and the given constants.
 ///
 /// A protocol with one kind of object names that kind and its published rules. A protocol whose
-/// parameters choose the kind names a function with the signature of [`Replication::show`].
+/// parameters choose the kind names a function with the signature of [`Replication::show`]. The
+/// `reason` says why the protocol violates consistency models.
 macro_rules! replication {
     ($type:ident in $module:ident, objects: $objects:expr, published: $published:expr;
-     $($constant:item)*) => {
+     $($rest:tt)*) => {
         replication! {
             $type in $module, show: |parameters: &Self::Parameters, name, visitor: V| {
                 let parameters = parameters.clone();
@@ -29,10 +34,12 @@ macro_rules! replication {
                 });
                 Ok(visitor.visit($objects, protocol))
             };
-            $($constant)*
+            $($rest)*
         }
     };
-    ($type:ident in $module:ident, show: $show:expr; $($constant:item)*) => {
+    ($type:ident in $module:ident, show: $show:expr;
+     flags: $flags:expr, first: $first:literal, headline: $headline:expr $(, reason: $reason:expr)?;
+     $($constant:item)*) => {
         impl Replication for $module::entry::$type {
             type Parameters = $module::parameters::Parameters;
             $($constant)*
@@ -43,6 +50,18 @@ macro_rules! replication {
             );
             const COMBINATIONS: &'static str =
                 include_str!(concat!(stringify!($module), "/combinations.txt"));
+            const INSTANCES: &'static str =
+                include_str!(concat!(stringify!($module), "/instances.txt"));
+
+            fn presentation() -> Presentation {
+                static TITLES: Titles = Titles::with_reasons(
+                    presented::TITLES,
+                    &[$((<$module::entry::$type as Replication>::NAME, $reason))?],
+                );
+                let mut shown = presented::new(&TITLES, &$flags, $first);
+                shown.headlines = vec![$headline];
+                shown
+            }
 
             fn mutants() -> Vec<MutantSummary> {
                 summaries(Self::NAME, $module::mutants::MUTANTS)
@@ -61,18 +80,36 @@ macro_rules! replication {
 
 replication! {
     PrimaryBackup in primary_backup, objects: Registers, published: cores::primary_backup::Published;
+    flags: [(Group::Main, "processes backups replication reads clients")],
+    first: "default reads-anywhere asynchronous cut",
+    headline: Headline::holds_in("linearizable", "default", "linearizable reads at the primary"),
+    reason: "A replica can answer a read before the latest write has reached it.";
     const NAME: &'static str = "primary-backup";
     const SUMMARY: &'static str = "primary-backup replication of registers";
 }
 
 replication! {
     TConnected in t_connected, objects: Registers, published: cores::t_connected::Published;
+    flags: [(Group::Main, "processes clients timers partitions crashes")],
+    first: "default timely cut",
+    headline: Headline::holds_in("linearizable", "timely", "linearizable if messages are timely"),
+    reason: "A process answers from its own copy after a timeout, so a slow or lost message \
+             makes a read stale.";
     const NAME: &'static str = "t-connected";
     const SUMMARY: &'static str = "available registers, linearizable on a timely network";
 }
 
 replication! {
     QuorumRegisters in quorum, objects: Registers, published: cores::quorum::Published;
+    flags: [
+        (Group::Main, "replicas read-quorum write-quorum clients partitions"),
+        (Group::Processes, "coordinators"),
+        (Group::Protocol, "tags read-repair hinted-handoff"),
+    ],
+    first: "default no-write-back last-writer-wins cut",
+    headline: Headline::holds_in("linearizable", "default", "ABD is linearizable"),
+    reason: "This configuration omits a rule of ABD: intersecting quorums, writes that read the \
+             version first, or reads that write back.";
     const NAME: &'static str = "quorum-registers";
     const SUMMARY: &'static str = "quorum registers: ABD and last-writer-wins";
     const TOURS: &'static str = include_str!("quorum/tours.txt");
@@ -80,6 +117,10 @@ replication! {
 
 replication! {
     LogBased in log_based, objects: Registers, published: cores::log_based::Published;
+    flags: [(Group::Main, "processes reads terms clients crashes")],
+    first: "default local-reads cut",
+    headline: Headline::holds_in("linearizable", "default", "linearizable on a Raft log"),
+    reason: "A replica answers a read from its own copy, which can lag behind the committed log.";
     const NAME: &'static str = "log-based";
     const SUMMARY: &'static str = "registers on a replicated log (Raft)";
     const CAMPAIGNS: bool = true;
@@ -87,6 +128,9 @@ replication! {
 
 replication! {
     WriteOnce in write_once, objects: WriteOnceRegisters, published: paxos::Published;
+    flags: [(Group::Main, "nodes terms clients crashes partitions")],
+    first: "default timely cut",
+    headline: Headline::holds_in("linearizable", "default", "linearizable on Paxos decrees");
     const NAME: &'static str = "write-once";
     const SUMMARY: &'static str = "consistency of write-once registers (Paxos)";
     const CAMPAIGNS: bool = true;
@@ -94,12 +138,22 @@ replication! {
 
 replication! {
     OperationBased in operation_based, show: show_operation_based;
+    flags: [(Group::Main, "processes objects clients crashes partitions")],
+    first: "default memory register",
+    headline: Headline::holds_in("convergent", "default", "CRDT sets converge"),
+    reason: "Each replica answers from its own copy, and applies concurrent updates in its own \
+             order.";
     const NAME: &'static str = "operation-based";
     const SUMMARY: &'static str = "operation-based CRDTs and causal memory";
 }
 
 replication! {
     StateBased in state_based, show: show_state_based;
+    flags: [(Group::Main, "processes objects clients crashes partitions")],
+    first: "default counter register",
+    headline: Headline::holds_in("convergent", "default", "CRDT sets converge"),
+    reason: "Each replica answers from its own copy, and merges the other replicas' states only \
+             later.";
     const NAME: &'static str = "state-based";
     const SUMMARY: &'static str = "state-based CRDTs: counters, registers and sets";
 }

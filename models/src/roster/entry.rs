@@ -1,63 +1,89 @@
-//! The roster model on the command line.
+//! The declaration of the roster model: how it is built, checked and presented.
 
 use quorate::raft::{self, Published};
 use quorate::roster::{Rules, Standard};
-use quorate_checker::check::{AnyModel, shown_model};
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
-use quorate_checker::instances::{Instance, read_instances};
-use quorate_checker::presentation::Presentation;
+use quorate_checker::check::shown_model;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
 
 use super::mutants::{self, Bug};
-use super::parameters::Parameters;
-use super::properties::claimed;
+use super::parameters::{Parameters, bounds};
+use super::properties::{self, NO_WRITE_LOST, claimed};
 use super::shown::InWords;
 use super::world::Cluster;
+use crate::declaration::{All, Built, Declaration};
+use crate::instances::{Instances, NothingAdded};
+use crate::presentation::{self, Bounds, Group, Sizes, Titles};
 
 /// The models of a cluster whose operators change its members.
 #[derive(Clone, Copy, Debug)]
 pub struct RosterEntry;
 
-fn of(
-    parameters: &Parameters,
-    raft_rules: &'static dyn raft::Rules,
-    rules: &'static dyn Rules,
-) -> Box<dyn AnyModel> {
-    let parameters = parameters.clone();
-    shown_model(
-        move || claimed(Cluster::new(&parameters, raft_rules, rules)),
-        InWords,
-    )
-}
-
-impl Family for RosterEntry {
+impl Declaration for RosterEntry {
     type Parameters = Parameters;
+    type Added = NothingAdded;
     const NAME: &'static str = "roster";
     const SUMMARY: &'static str = "Raft's members as nodes keep them: operators, addresses, disks";
 
-    fn presentation() -> Presentation {
-        crate::presentation::roster()
+    fn instances() -> &'static Instances<Parameters> {
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        read_instances(include_str!("instances.txt"))
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.scenario().map(drop)
     }
 
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        of(parameters, &Published, &Standard)
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let (raft_rules, rules): (&dyn raft::Rules, &dyn Rules) = match mutant.map(mutants::bug) {
+            None => (&Published, &Standard),
+            Some(Bug::Rule(_, rules)) => (&Published, rules),
+            Some(Bug::RaftRule(_, rules)) => (rules, &Standard),
+        };
+        let build = move || claimed(Cluster::new(&parameters, raft_rules, rules));
+        Ok(shown_model(build, InWords))
     }
 
     fn mutants() -> Vec<MutantSummary> {
         mutants::summaries(Self::NAME)
     }
 
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(match mutants::bug(name) {
-            Bug::Rule(_, rules) => of(parameters, &Published, rules),
-            Bug::RaftRule(_, rules) => of(parameters, rules, &Standard),
-        })
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::of(&[properties::TITLES]);
+        let flags = [
+            (Group::Main, "nodes operators commands crashes drops"),
+            (Group::Processes, "before down joins"),
+            (Group::Clients, "client-roster"),
+            (Group::Protocol, "snapshots slow roster-file"),
+            (Group::Faults, "returns wipes isolated forced relocates"),
+        ];
+        let mut shown =
+            presentation::new(&TITLES, &flags, "add replace remove-leader wiped-member");
+        let headline = Headline::holds(NO_WRITE_LOST, "operators lose no write");
+        shown.headlines = vec![headline.with_bounds_of("replace")];
+        shown
+    }
+
+    fn bounds(parameters: &Value) -> Bounds {
+        let sizes = Sizes::of(parameters)
+            .main("nodes", "node")
+            .main("commands", "command");
+        Bounds {
+            full: bounds(parameters),
+            ..sizes.bounds()
+        }
+    }
+
+    fn free_play(_: &About, _: &Value) -> FreePlay {
+        let mut play = FreePlay::default();
+        // This model has its own environment, and it adds both counters in one byte.
+        play.fixed = "--commands 6 --crashes 120 --drops 120 --recovery true".into();
+        play.limits = "The client makes 6 writes, and the operators make the changes in \
+                       --operators. Nodes crash up to 120 times, connections break up to 120 \
+                       times, and the network does not partition."
+            .into();
+        play
     }
 }

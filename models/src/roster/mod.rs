@@ -14,12 +14,10 @@ mod machine;
 pub mod mutants;
 mod network;
 mod node;
-mod parameters;
+pub(crate) mod parameters;
 mod properties;
 mod shown;
 mod steps;
 mod world;
 
 pub use parameters::Parameters;
-pub(crate) use parameters::bounds;
-pub(crate) use properties::NO_WRITE_LOST;

@@ -212,7 +212,7 @@ impl Parameters {
 const CHANGES_MAX: u16 = 8;
 
 /// The bounds of an instance in words.
-pub(crate) fn bounds(parameters: &Value) -> String {
+pub(super) fn bounds(parameters: &Value) -> String {
     let text = |name: &str, label: &str| {
         let text = parameters[name].as_str().filter(|text| *text != NONE)?;
         Some(format!("{label} {text}"))

@@ -10,18 +10,22 @@ use super::machine::{Machine, Written};
 use super::node::{Caller, Host};
 use super::parameters::{IDS, is_wrong};
 use super::world::{Cluster, World};
+use crate::presentation::properties;
 
-pub(crate) const NO_WRITE_LOST: &str = "no acknowledged write is lost";
-pub(super) const HAS_DATA: &str = "a new voter has the writes from before it was added";
-pub(super) const USABLE: &str = "a majority of the voters has usable addresses";
-pub(super) const KEEPS_MAJORITY: &str = "without a fault, no change takes the majority away";
-pub(super) const FEW_UPDATES: &str = "each change takes a bounded number of updates";
-pub(super) const HAS_LEADER: &str = "a reachable majority eventually has a leader";
-pub(super) const CHANGES_END: &str = "each change completes or can be cancelled";
-pub(super) const MEMBERS_START: &str = "a member that knows its address can be started";
-const IS_PREPARED: &str = "the first write and the earlier changes were accepted";
-const ACCEPTS: &str = "an operator's change is accepted";
-const ACKNOWLEDGES: &str = "a further write is acknowledged";
+properties! {
+    pub(super) NO_WRITE_LOST = "no acknowledged write is lost";
+    pub(super) HAS_DATA = "a new voter has the writes from before it was added";
+    pub(super) USABLE = "a majority of the voters has usable addresses";
+    pub(super) KEEPS_MAJORITY = "without a fault, no change takes the majority away";
+    pub(super) FEW_UPDATES = "each change takes a bounded number of updates";
+    pub(super) HAS_LEADER = "a reachable majority eventually has a leader";
+    pub(super) CHANGES_END = "each change completes or can be cancelled";
+    pub(super) MEMBERS_START = "a member that knows its address can be started";
+    IS_PREPARED = "the first write and the earlier changes were accepted",
+        title "The first write and the changes of --before were accepted";
+    ACCEPTS = "an operator's change is accepted";
+    ACKNOWLEDGES = "a further write is acknowledged";
+}
 
 /// An addition records the member, makes it a learner, binds its disk, and enters and leaves joint
 /// consensus.

@@ -1,44 +1,118 @@
-//! The sketches on the command line.
+//! The declaration of the sketches: how it is built, checked and presented.
 
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::Family;
-use quorate_checker::instances::Instance;
-use quorate_checker::presentation::Presentation;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
 
-use super::instances::instances;
+use super::instances::{REASONS, instances};
 use super::parameters::{Parameters, Which};
 use super::{paxos, raft, two_phase_commit};
+use crate::atomic_commit::AGREEMENT;
+use crate::declaration::{All, Built, Declaration};
 use crate::entry::in_system;
+use crate::instances::{Instances, NothingAdded, map};
+use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles};
 
 /// The models of the sketches.
 #[derive(Clone, Copy, Debug)]
 pub struct SketchesEntry;
 
-impl Family for SketchesEntry {
+impl Declaration for SketchesEntry {
     type Parameters = Parameters;
+    type Added = NothingAdded;
     const NAME: &'static str = "sketches";
     const SUMMARY: &'static str = "flawed textbook versions of 2PC, Raft and Paxos";
 
-    fn presentation() -> Presentation {
-        crate::presentation::sketches()
+    fn instances() -> &'static Instances<Parameters> {
+        static INSTANCES: Instances<Parameters> = Instances::by("", |_| {
+            instances()
+                .into_iter()
+                .map(|it| map(it, Into::into))
+                .collect()
+        });
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        let parameters = parameters.clone();
-        match parameters.sketch {
+    fn model(parameters: All<Self>, _: Option<&str>) -> Built {
+        Ok(match parameters.sketch {
             Which::TwoPhaseCommit(reading) => {
                 in_system(move || two_phase_commit::model(&parameters, reading))
             }
             Which::Raft(reading) => in_system(move || raft::model(&parameters, reading)),
             Which::Paxos(reading) => in_system(move || paxos::model(&parameters, reading)),
-        }
+        })
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        Vec::new()
+    }
+
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::with_reasons(
+            &[
+                two_phase_commit::TITLES,
+                raft::TITLES,
+                crate::atomic_commit::TITLES,
+                crate::two_phase_commit::properties::TITLES,
+                crate::two_phase_commit::liveness::TITLES,
+                crate::raft::properties::TITLES,
+                crate::paxos::properties::TITLES,
+                crate::paxos::bounded_liveness::TITLES,
+            ],
+            REASONS,
+        );
+        let flags = [
+            (Group::Main, "members rounds values crashes drops"),
+            (Group::Protocol, "gives-up"),
+        ];
+        let first = "2pc-empty 2pc-crash raft-all-3 paxos-accepted";
+        let mut shown = presentation::new(&TITLES, &flags, first);
+        let text = "textbook 2PC is unsafe in a crash";
+        shown.headlines = vec![Headline::violated_in(AGREEMENT, "2pc-crash", text)];
+        shown.free_play_instance = Some("2pc-crash");
+        shown
+    }
+
+    fn bounds(parameters: &Value) -> Bounds {
+        let [member, round, value] = match &parameters["sketch"] {
+            sketch if sketch.get("raft").is_some() => ["server", "term", "command"],
+            sketch if sketch.get("paxos").is_some() => ["acceptor", "round", "proposer"],
+            _ => ["participant", "attempt", "value"],
+        };
+        Sizes::of(parameters)
+            .main("members", member)
+            .other("rounds", round)
+            .other("values", value)
+            .bounds()
+    }
+
+    fn free_play(_: &About, parameters: &Value) -> FreePlay {
+        // The sketches offer an action for each round or value, so these remain few.
+        let (fixed, limits) = match &parameters["sketch"] {
+            sketch if sketch.get("raft").is_some() => (
+                format!("--rounds {REQUESTS} --values {OPERATIONS}"),
+                format!("The sketch has {REQUESTS} terms and {OPERATIONS} commands."),
+            ),
+            sketch if sketch.get("paxos").is_some() => (
+                format!("--rounds {OPERATIONS}"),
+                format!("The sketch chooses one value, in {OPERATIONS} rounds."),
+            ),
+            _ => (
+                format!("--rounds {OPERATIONS}"),
+                format!("The sketch has one transaction, and {OPERATIONS} attempts to commit it."),
+            ),
+        };
+        let play = Play {
+            processes: Play::sum(parameters, &["members"]),
+            fixed,
+            defaults: String::new(),
+            limits,
+        };
+        play.in_environment(parameters)
     }
 }

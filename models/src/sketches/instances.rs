@@ -5,7 +5,7 @@ use quorate_checker::instances::Instance;
 use super::parameters::{Compares, Parameters, Participants, Peers, Which};
 use super::raft::CAN_ELECT;
 use super::two_phase_commit::CAN_STILL_COMMIT;
-use crate::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, STABILITY};
+use crate::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, COMMITS as A_COMMIT, STABILITY};
 use crate::paxos::bounded_liveness::ALL_LEARN;
 use crate::paxos::properties::{
     AGREEMENT, ANSWERS_ARE_DURABLE as PAXOS_ANSWERS_ARE_DURABLE, CHOSEN, CHOSEN_ONCE,
@@ -18,6 +18,41 @@ use crate::raft::properties::{
 use crate::system::Environment;
 use crate::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
+
+const EMPTY: &str = "The participants' methods are empty, so no participant votes Yes.";
+const REPLACES: &str =
+    "Every node of the sketch, even a leader, replaces its log with any log that it receives.";
+const NO_PROMISE: &str =
+    "Acceptors of the sketch record no promise, and a proposer may ignore an accepted value.";
+const REJECTS: &str = "An acceptor of the sketch rejects the ballot that it has promised.";
+
+/// Why the sketches violate the properties of the real protocols.
+#[rustfmt::skip]
+pub(super) const REASONS: &[(&str, &str)] = &[
+    (A_COMMIT, EMPTY),
+    (NO_ABORT_WITHOUT_CAUSE, EMPTY),
+    (ALL_COMMIT, EMPTY),
+    (IN_DOUBT_DECIDES,
+     "The sketch has no timeout and no retry, so a participant never gets a lost decision."),
+    (ELECTION_SAFETY,
+     "The sketch counts votes wrongly, lets a node campaign after it has voted, and stores no \
+     vote."),
+    (CAN_ELECT, "A node of the sketch never resets its vote for a new term."),
+    (COMMITS, "The sketch has no rule that commits an entry."),
+    (LEADER_APPEND_ONLY, REPLACES),
+    (LOG_MATCHING, "The sketch elects two leaders in one term, and each appends its own entry."),
+    (LOG_TERMS_GROW, REPLACES),
+    (AGREEMENT, NO_PROMISE),
+    (CHOSEN_ONCE, NO_PROMISE),
+    (HIGHER_BALLOTS, NO_PROMISE),
+    (PROMISES_GROW,
+     "Acceptors of the sketch record no promise, so they answer a lower ballot after a higher \
+     one."),
+    (CHOSEN, REJECTS),
+    (ALL_LEARN, REJECTS),
+    ("sketches",
+     "The sketch writes nothing to disk, so a crash erases its votes, terms and decisions."),
+];
 
 /// The named instances, default ones first.
 pub fn instances() -> Vec<Instance<Parameters>> {
@@ -61,7 +96,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             "2pc-empty",
             "2PC with empty participant methods never commits",
             Parameters {
-                breaks: vec!["a commit", NO_ABORT_WITHOUT_CAUSE, ALL_COMMIT],
+                breaks: vec![A_COMMIT, NO_ABORT_WITHOUT_CAUSE, ALL_COMMIT],
                 ..Parameters::of(Which::TwoPhaseCommit(Participants::Empty), 2)
             },
         ),

@@ -4,6 +4,7 @@
 //!
 //! Rejections are not sent, since no rule of the sketch reacts to them.
 
+use std::any::Any;
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 
@@ -11,17 +12,20 @@ use itertools::Itertools;
 use quorate::paxos::Ballot;
 use quorate::protocol::{Effects, ProcessId};
 use quorate_checker::Claimed;
+use quorate_checker::shown::Fact;
+use quorate_checker::words::words;
 use quorate_checker::{Condition, Property};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Compares, Parameters};
-use super::{Sketch, Volatile, claimed};
+use super::{Sketch, Up, Volatile, claimed};
 use crate::paxos::bounded_liveness::ALL_LEARN;
+use crate::paxos::letters::Letter;
 use crate::paxos::properties::{
     AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN, CHOSEN_ONCE, HIGHER_BALLOTS, ONE_VALUE_A_BALLOT,
     PROMISES_GROW, VALIDITY,
 };
-use crate::system::{Action, Application, NetworkKind, System, SystemState};
+use crate::system::{Action, Application, NetworkKind, Process, System, SystemState};
 
 /// The sketch.
 #[derive(Clone, Copy, Debug)]
@@ -123,6 +127,54 @@ pub enum Request {
 /// A majority has accepted this value in the proposer's ballot.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Chosen(pub Value);
+
+/// A part of a run, with letters for its values.
+fn in_letters(part: &dyn Any) -> Option<String> {
+    let letter = |value: &Value| Letter((*value).into());
+    let letters =
+        |values: &BTreeSet<Value>| format!("{{{:?}}}", values.iter().map(letter).format(", "));
+    if let Some(message) = part.downcast_ref() {
+        return Some(match message {
+            Message::Prepare(_) => return None,
+            Message::Promise(ballot, it) => {
+                format!("Promise({ballot:?}, {:?})", it.as_ref().map(letter))
+            }
+            Message::Accept(ballot, it) => format!("Accept({ballot:?}, {:?})", letter(it)),
+            Message::Accepted(ballot, it) => format!("Accepted({ballot:?}, {:?})", letter(it)),
+        });
+    }
+    if let Some(Request::Propose(value)) = part.downcast_ref() {
+        return Some(format!("Propose({:?})", letter(value)));
+    }
+    if let Some(Chosen(value)) = part.downcast_ref() {
+        return Some(format!("Chosen({:?})", letter(value)));
+    }
+    part.downcast_ref().map(letters).or_else(|| {
+        Some(match &part.downcast_ref::<Up<State>>()?.knows {
+            State::Proposer(Proposer::Preparing {
+                ballot,
+                promises,
+                returned,
+            }) => format!(
+                "preparing {ballot:?}, promises {promises:?}, returned {}",
+                letters(returned)
+            ),
+            State::Proposer(Proposer::Accepting {
+                ballot,
+                value,
+                accepted,
+            }) => format!(
+                "proposing {:?} in {ballot:?}, accepted by {accepted:?}",
+                letter(value)
+            ),
+            State::Acceptor(Acceptor {
+                number: Some(ballot),
+                accepted: Some(value),
+            }) => format!("ballot {ballot:?}, accepted {:?}", letter(value)),
+            _ => return None,
+        })
+    })
+}
 
 type Outside<'a> = &'a mut dyn Effects<Volatile<Paxos>>;
 
@@ -283,6 +335,20 @@ type Processes = Volatile<Paxos>;
 
 impl Application<Processes> for Clients {
     type View = View;
+
+    fn facts(
+        &self,
+        _: &Volatile<Paxos>,
+        _: &Process<Volatile<Paxos>>,
+        up: &Up<State>,
+    ) -> Vec<Fact> {
+        vec![Fact::new("", in_letters(up).unwrap_or_else(|| words(up)))]
+    }
+
+    fn shown(value: &dyn Any) -> Option<Box<dyn Debug>> {
+        let text = in_letters(value)?;
+        Some(Box::new(fmt::from_fn(move |f| f.write_str(&text))))
+    }
 
     fn initial(&self) -> View {
         View::new()

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::parameters::{Parameters, Peers};
 use super::{CallId, Sketch, Up, Volatile, claimed};
+use crate::presentation::properties;
 use crate::raft::properties::{
     ANSWERS_ARE_DURABLE, COMMITS, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADS, LOG_MATCHING,
     LOG_TERMS_GROW, TERMS_GROW,
@@ -365,8 +366,11 @@ impl Application<Nodes> for Clients {
 pub type Model = System<Nodes, Clients>;
 type ModelState = SystemState<Nodes, Clients>;
 
-/// In Raft a vote is for one term (§5.2), so that each term may have a leader.
-pub const CAN_ELECT: &str = "if no server leads, some server can still get a vote of another";
+properties! {
+    /// In Raft a vote is for one term (§5.2), so that each term may have a leader.
+    pub CAN_ELECT = "if no server leads, some server can still get a vote of another",
+        title "If there is no leader, a candidate can still get a vote";
+}
 
 /// The model under these parameters, and what is claimed of it, as if the sketch were the protocol.
 pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {

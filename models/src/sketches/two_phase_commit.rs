@@ -16,6 +16,7 @@ use crate::atomic_commit::application::{Told, View};
 use crate::atomic_commit::{
     AGREEMENT, ALL_COMMIT, STABILITY, VALIDITY, agreement, commits, stability, validity,
 };
+use crate::presentation::properties;
 use crate::system::{Application, System, SystemState};
 use crate::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
@@ -349,8 +350,11 @@ fn told(view: &View) -> Told {
 pub type Model = System<Processes, Caller>;
 type ModelState = SystemState<Processes, Caller>;
 
-/// A vote of Yes is a promise, and survives a crash (Bernstein, Hadzilacos, Goodman 1987, §7.4).
-pub const CAN_STILL_COMMIT: &str = "whoever has promised can still commit";
+properties! {
+    /// A vote of Yes is a promise, and survives a crash (Bernstein, Hadzilacos, Goodman 1987, §7.4).
+    pub CAN_STILL_COMMIT = "whoever has promised can still commit",
+        title "A participant that has voted Yes can still commit";
+}
 
 /// The participant of a case.
 fn participant(case: usize) -> ProcessId {
@@ -389,7 +393,7 @@ pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
             Condition::always(committed_never_prepared),
         ),
         Property::holds(
-            "a commit",
+            crate::atomic_commit::COMMITS,
             Condition::sometimes(|_, state: &ModelState| commits(&state.view)),
         ),
     ];

@@ -1,41 +1,40 @@
-//! Three-phase commit on the command line.
+//! The declaration of three-phase commit: how it is built, checked and presented.
 
 use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_checker::Options;
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::Instance;
-use quorate_checker::presentation::Presentation;
-use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_checker::report::AddedTable;
+use serde_json::Value;
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
-use super::parameters::{OnFailure, Parameters, instances};
-use super::properties::AnyThreePhaseCommit;
-use super::{model, protocol};
-use crate::actor_mutants::{Exception, actor_mutants};
+use super::parameters::{INSTANCES, OnFailure, Parameters};
+use super::properties::{AGREEMENT_PARTED, NON_BLOCKING};
+use super::{model, properties, protocol};
+use crate::actor_mutants::Exception;
+use crate::atomic_commit::AGREEMENT;
 use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::cost;
-use crate::entry::{ACCURATE, in_actor_system, in_system, mutant, summaries};
+use crate::declaration::{All, Built, Declaration};
+use crate::entry::{ACCURATE, find, in_actor_system, in_system, summaries};
 use crate::framework::Framework;
+use crate::instances::{Instances, NothingAdded};
 use crate::mutant::Mutated;
+use crate::presentation::{self, Bounds, Group, Titles};
+use crate::{atomic_commit, cost};
 
 /// The published rules, of the type that mutants have: what is generic over the protocol is compiled once for both.
 const PUBLISHED: &dyn Rules = &Published;
-
-const IN_ACTOR_MODEL: &[Exception] = &[
-    Exception::Buffered("promise-not-forced"),
-    Exception::Buffered("own-abort-not-forced"),
-    Exception::Buffered("epoch-not-forced"),
-];
 
 /// The models of three-phase commit.
 #[derive(Clone, Copy, Debug)]
 pub struct ThreePhaseCommitEntry;
 
-impl Family for ThreePhaseCommitEntry {
+impl Declaration for ThreePhaseCommitEntry {
     type Parameters = Parameters;
+    type Added = NothingAdded;
     const NAME: &'static str = "three-phase-commit";
     const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
     const FEATURES: &'static str = concat!(
@@ -43,30 +42,47 @@ impl Family for ThreePhaseCommitEntry {
         include_str!("features.txt")
     );
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
+        Exception::Buffered("promise-not-forced"),
+        Exception::Buffered("own-abort-not-forced"),
+        Exception::Buffered("epoch-not-forced"),
+    ]);
 
-    fn presentation() -> Presentation {
-        crate::presentation::three_phase_commit()
+    fn instances() -> &'static Instances<Parameters> {
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        let rules = match parameters.on_failure {
-            OnFailure::Terminate => PUBLISHED,
-            OnFailure::DecideAlone => &TimeoutsAlone,
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let (mutant, framework) = (mutant.map(|name| find(name, MUTANTS)), parameters.framework);
+        let build = move || {
+            let protocol = match (mutant, parameters.on_failure) {
+                (Some(mutant), _) => mutant.protocol(&parameters),
+                (None, OnFailure::Terminate) => Mutated::of(protocol(&parameters, PUBLISHED)),
+                (None, OnFailure::DecideAlone) => {
+                    Mutated::of(protocol(&parameters, &TimeoutsAlone as _))
+                }
+            };
+            model(&parameters, protocol)
         };
-        of(parameters.clone(), move |parameters| {
-            Mutated::of(protocol(parameters, rules))
+        Ok(match framework {
+            Framework::System => in_system(build),
+            Framework::ActorModel => in_actor_system(build),
         })
     }
 
-    fn tables(_: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, MUTANTS)
+    }
+
+    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+        vec![ACCURATE.to_owned()]
+    }
+
+    fn tables(options: &Options<'_>) -> Vec<AddedTable> {
         let participants = usize::from(PARTICIPANTS);
         let two = || {
             let rules: &dyn two_phase_commit::Rules = &two_phase_commit::Published;
@@ -89,35 +105,47 @@ impl Family for ThreePhaseCommitEntry {
         vec![cost::table(&costs(Self::NAME, three)), comparison.table()]
     }
 
-    fn liveness_assumptions(_: &Parameters) -> Vec<String> {
-        vec![ACCURATE.to_owned()]
+    fn presentation() -> Presentation {
+        const SUSPECTED: &str = "A process that is wrongly suspected keeps running, so two coordinators can decide \
+             differently.";
+        static TITLES: Titles = Titles::with_reasons(
+            &[atomic_commit::TITLES, properties::TITLES],
+            &[(AGREEMENT, SUSPECTED)],
+        );
+        let flags = [
+            (
+                Group::Main,
+                "participants transactions on-failure crashes partitions",
+            ),
+            (Group::Clients, "aborts requests"),
+        ];
+        let mut shown = presentation::new(&TITLES, &flags, "default three partition");
+        (shown.heading, shown.alias) = (Some("Three-phase commit"), Some("3pc"));
+        shown.headlines = vec![
+            Headline::holds(AGREEMENT, "agreement with accurate timeouts").with_bounds_of("three"),
+            Headline::holds(NON_BLOCKING, "non-blocking with accurate timeouts")
+                .with_bounds_of("three"),
+            Headline::violated_in(
+                AGREEMENT_PARTED,
+                "partition",
+                "a network partition breaks agreement",
+            ),
+        ];
+        shown.actor_instance = Some("actor-crash");
+        shown
     }
 
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
+    fn bounds(parameters: &Value) -> Bounds {
+        atomic_commit::bounds(parameters)
     }
 
-    fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        let mutant = mutant(name, MUTANTS, parameters.framework)?;
-        Ok(of(parameters.clone(), |parameters| {
-            mutant.protocol(parameters)
-        }))
-    }
-}
-
-/// The model of a protocol in the framework that the parameters name.
-fn of<P: AnyThreePhaseCommit + Send + Sync>(
-    parameters: Parameters,
-    protocol: impl Fn(&Parameters) -> P + 'static,
-) -> Box<dyn AnyModel> {
-    let framework = parameters.framework;
-    let build = move || model(&parameters, protocol(&parameters));
-    match framework {
-        Framework::System => in_system(build),
-        Framework::ActorModel => in_actor_system(build),
+    fn free_play(about: &About, parameters: &Value) -> FreePlay {
+        let mut play = atomic_commit::play(parameters);
+        if about.mutant.is_some() && parameters["timers"] == "accurate" {
+            play.fixed += " --timers accurate --partitions 0";
+            play.limits += " This mutant has accurate timeouts and no partitions, because otherwise \
+                            even the correct protocol violates agreement.";
+        }
+        play.in_environment(parameters)
     }
 }

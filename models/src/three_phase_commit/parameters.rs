@@ -1,13 +1,12 @@
 //! The parameters of a three-phase-commit model, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{ArgAction, Args, ValueEnum};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::framework::Framework;
 use crate::framework::RequestOrder;
+use crate::instances::Instances;
 use crate::system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 
 /// How an undecided participant proceeds after its coordinator has failed.
@@ -93,9 +92,9 @@ impl Parameters {
     }
 }
 
+pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+
 /// The named instances.
 pub fn instances() -> Vec<Instance<Parameters>> {
-    static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-        LazyLock::new(|| read_instances(include_str!("instances.txt")));
-    INSTANCES.clone()
+    INSTANCES.released()
 }

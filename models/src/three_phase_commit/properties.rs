@@ -15,11 +15,12 @@ use super::parameters::{OnFailure, Parameters};
 use crate::atomic_commit::application::Clients;
 use crate::atomic_commit::cases::{epochs, process, transaction};
 use crate::atomic_commit::{
-    AGREEMENT, ALL_COMMIT, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK, RECOVERY_READS_BACK, STABILITY,
-    VALIDITY, aborts, agreement, commits, stability, validity,
+    ABORTS, AGREEMENT, ALL_COMMIT, COMMITS, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK,
+    RECOVERY_READS_BACK, STABILITY, VALIDITY, aborts, agreement, commits, stability, validity,
 };
 use crate::framework::{Framework, RequestOrder};
 use crate::mutant::Like;
+use crate::presentation::properties;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
@@ -29,18 +30,35 @@ impl<P: Like<ThreePhaseCommit> + 'static> AnyThreePhaseCommit for P {}
 
 type ModelState<P> = SystemState<P, Clients>;
 
-/// Agreement, which a partition breaks: the sides suspect each other, and each decides alone.
-pub const AGREEMENT_PARTED: &str = "agreement, though the network parts";
-/// Agreement, which wrong timers break in the same way.
-pub const AGREEMENT_ERRING: &str = "agreement, though timers err";
-/// Agreement, which three phases do not give without the termination protocol.
-pub const AGREEMENT_ALONE: &str = "agreement without the termination protocol";
-/// Non-blocking, its safety half: no process is committed while an operational one is uncertain.
-pub const NONE_UNCERTAIN: &str = "nobody commits while an operational process is uncertain (NB)";
-/// Non-blocking: whoever takes part and does not fail decides, whoever else has failed.
-pub const NON_BLOCKING: &str = "whoever does not fail decides: non-blocking";
-/// Recovery: whoever has failed and come back decides (AC5).
-pub const RECOVERED_LEARN: &str = "whoever has failed and come back learns the outcome (AC5)";
+properties! {
+    /// Agreement, which a partition breaks: the sides suspect each other, and each decides alone.
+    pub AGREEMENT_PARTED = "agreement, though the network parts",
+        title "Agreement despite a network partition",
+        reason "Each side of a partition takes the other for crashed, and terminates the \
+                transaction alone.";
+    /// Agreement, which wrong timers break in the same way.
+    pub AGREEMENT_ERRING = "agreement, though timers err",
+        title "Agreement despite inaccurate timeouts",
+        reason "A process that is wrongly suspected keeps running, so two coordinators can decide \
+                differently.";
+    /// Agreement, which three phases do not give without the termination protocol.
+    pub AGREEMENT_ALONE = "agreement without the termination protocol",
+        reason "Each participant decides alone after a timeout, and only some may have received \
+                PreCommit.";
+    /// Non-blocking, its safety half: no process is committed while an operational one is uncertain.
+    pub NONE_UNCERTAIN = "nobody commits while an operational process is uncertain (NB)",
+        title "No process commits while an operational one is uncertain";
+    /// Non-blocking: whoever takes part and does not fail decides, whoever else has failed.
+    pub NON_BLOCKING = "whoever does not fail decides: non-blocking",
+        title "Every operational process eventually decides (non-blocking)";
+    /// Recovery: whoever has failed and come back decides (AC5).
+    pub RECOVERED_LEARN = "whoever has failed and come back learns the outcome (AC5)",
+        title "Every recovered process eventually learns the outcome (AC5)",
+        reason "If all processes crash while they are undecided, none of them knows the outcome \
+                afterwards.";
+    TAKES_OVER = "a coordinator fails, and another terminates the transaction",
+        title "A participant takes over as coordinator";
+}
 
 /// The properties that apply under these parameters, with what is expected of each.
 pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
@@ -64,7 +82,7 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
             scoped::process_steps(All, promise_needs_work),
         ),
         Property::holds(
-            "a commit",
+            COMMITS,
             scoped::views(Any, |_: &Model<P>, view| commits(view)),
         ),
     ];
@@ -91,7 +109,7 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
     let suspects = crashes || !is_synchronous(parameters);
     if (environment.timers != Timers::Never && suspects) || parameters.aborts {
         properties.push(Property::holds(
-            "an abort",
+            ABORTS,
             scoped::views(Any, |_: &Model<P>, view| aborts(view)),
         ));
     }
@@ -99,7 +117,7 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
         parameters.on_failure == OnFailure::Terminate && parameters.participants > 1;
     if terminates_together && environment.timers != Timers::Never && suspects {
         properties.push(Property::holds(
-            "a coordinator fails, and another terminates the transaction",
+            TAKES_OVER,
             Condition::sometimes(terminates),
         ));
     }

@@ -1,43 +1,38 @@
-//! Two-phase commit on the command line.
-
-use std::sync::LazyLock;
+//! The declaration of two-phase commit: how it is built, checked and presented.
 
 use quorate::two_phase_commit::{Published, Rules, TwoPhaseCommit};
 use quorate_checker::Options;
-use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
-use quorate_checker::instances::{Instance, read_instances};
-use quorate_checker::presentation::Presentation;
-use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_checker::report::AddedTable;
+use serde_json::Value;
 
 use super::abstraction::Mapping;
+use super::liveness::{BLOCKS, IN_DOUBT_DECIDES, NON_BLOCKING};
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{Parameters, instances};
-use super::properties::AnyTwoPhaseCommit;
-use super::{Model, model};
-use crate::actor_mutants::{Exception, actor_mutants};
+use super::parameters::{INSTANCES, Parameters};
+use super::{liveness, model, promises, properties};
+use crate::actor_mutants::Exception;
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::cost;
-use crate::entry::{in_actor_system, in_system_or_orbits, mutant, summaries};
+use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
+use crate::declaration::{All, Built, Declaration};
+use crate::entry::{find, in_actor_system, in_system_or_orbits, summaries};
 use crate::framework::Framework;
+use crate::instances::Instances;
 use crate::mutant::Mutated;
-use crate::refinable::{HasAbstraction, Refinable, Refinement};
+use crate::presentation::{self, Bounds, Group, Titles};
+use crate::refinable::Refinement;
 use crate::system::refinement::refine;
-
-const IN_ACTOR_MODEL: &[Exception] = &[
-    Exception::Buffered("commit-sent-before-logged"),
-    Exception::Buffered("own-abort-not-forced"),
-    Exception::Buffered("epoch-not-forced"),
-    Exception::Buffered("promise-not-forced"),
-    Exception::Buffered("commit-not-forced"),
-];
+use crate::{actors, atomic_commit, cost};
 
 /// The models of two-phase commit.
 #[derive(Clone, Copy, Debug)]
 pub struct TwoPhaseCommitEntry;
 
-impl Family for TwoPhaseCommitEntry {
+impl Declaration for TwoPhaseCommitEntry {
     type Parameters = Parameters;
+    type Added = Refinement;
     const NAME: &'static str = "two-phase-commit";
     const SUMMARY: &'static str = "atomic commit with presumed abort";
     const FEATURES: &'static str = concat!(
@@ -46,24 +41,57 @@ impl Family for TwoPhaseCommitEntry {
     );
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
+    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
+        Exception::Buffered("commit-sent-before-logged"),
+        Exception::Buffered("own-abort-not-forced"),
+        Exception::Buffered("epoch-not-forced"),
+        Exception::Buffered("promise-not-forced"),
+        Exception::Buffered("commit-not-forced"),
+    ]);
 
-    fn presentation() -> Presentation {
-        crate::presentation::two_phase_commit()
+    fn instances() -> &'static Instances<Parameters, Refinement> {
+        &INSTANCES
     }
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.released.validate()?;
+        parameters
+            .added
+            .validate(parameters.framework, parameters.symmetry)
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let mutant = mutant.map(|name| find(name, MUTANTS));
+        let protocol = move |parameters: &Parameters| match mutant {
+            Some(mutant) => mutant.protocol(parameters),
+            None => unmutated(parameters),
+        };
+        if parameters.framework == Framework::ActorModel {
+            return Ok(in_actor_system(move || {
+                model(&parameters, protocol(&parameters))
+            }));
+        }
+        let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
+        Ok(in_system_or_orbits(interchangeable, move || {
+            let mut checked = model(&parameters, protocol(&parameters));
+            if parameters.added.refinement {
+                let mapping = Mapping::new(parameters.participants, parameters.transactions);
+                refine(&mut checked, Box::new(mapping));
+            }
+            checked
+        }))
     }
 
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        Self::refined_model(parameters.clone().into())
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, MUTANTS)
     }
 
-    fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
+    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+        let choices = ["--symmetry false", "--symmetry false --timers asynchronous"];
+        choices.map(str::to_owned).into()
+    }
+
+    fn tables(_: &Options<'_>) -> Vec<AddedTable> {
         let participants = usize::from(PARTICIPANTS);
         let protocol = || {
             let published = TwoPhaseCommit::with_rules(participants, &Published as &dyn Rules);
@@ -72,81 +100,50 @@ impl Family for TwoPhaseCommitEntry {
         vec![cost::table(&costs(Self::NAME, protocol))]
     }
 
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::with_reasons(
+            &[
+                atomic_commit::TITLES,
+                properties::TITLES,
+                promises::TITLES,
+                liveness::TITLES,
+            ],
+            &[("nobody blocks if the coordinator stays down", BLOCKS)],
+        );
+        let flags = [
+            (
+                Group::Main,
+                "participants transactions cooperative crashes network",
+            ),
+            (Group::Clients, "aborts requests"),
+        ];
+        let first = "default five buffered-disk gone-for-good actors";
+        let mut shown = presentation::new(&TITLES, &flags, first);
+        (shown.heading, shown.alias) = (Some("Two-phase commit"), Some("2pc"));
+        shown.headlines = vec![
+            Headline::holds(AGREEMENT, "agreement").with_bounds_of("five"),
+            Headline::holds(VALIDITY, "validity").with_bounds_of("five"),
+            Headline::holds(STABILITY, "stability").with_bounds_of("five"),
+            Headline::holds(IN_DOUBT_DECIDES, "the prepared decide if all recover")
+                .with_bounds_of("buffered-disk"),
+            Headline::violated_in(
+                NON_BLOCKING,
+                "gone-for-good",
+                "blocks if the coordinator never recovers",
+            ),
+            actors::headline("agreement"),
+            actors::headline("nobody stays in doubt"),
+        ];
+        shown.shared = Some(presentation::refinement());
+        shown.actor_instance = Some("actor-three");
+        shown
     }
 
-    fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(<Self as Family>::mutants(), IN_ACTOR_MODEL)
+    fn bounds(parameters: &Value) -> Bounds {
+        atomic_commit::bounds(parameters)
     }
 
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Self::refined_mutant(parameters.clone().into(), name)
+    fn free_play(_: &About, parameters: &Value) -> FreePlay {
+        atomic_commit::play(parameters).in_environment(parameters)
     }
-}
-
-impl HasAbstraction for TwoPhaseCommitEntry {
-    type Added = Refinement;
-    const REFINED_FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt"),
-        include_str!("../refinable/features.txt"),
-        include_str!("added.txt")
-    );
-
-    fn refined_instances() -> Vec<Instance<Refinable<Self>>> {
-        static INSTANCES: LazyLock<Vec<Instance<Refinable<TwoPhaseCommitEntry>>>> =
-            LazyLock::new(|| {
-                read_instances(concat!(
-                    include_str!("headlines.txt"),
-                    include_str!("refinement.txt")
-                ))
-            });
-        INSTANCES.clone()
-    }
-
-    fn validate_added(parameters: &Refinable<Self>) -> Result<(), String> {
-        parameters
-            .added
-            .validate(parameters.framework, parameters.symmetry)
-    }
-
-    fn refined_assumptions(_: &Refinable<Self>) -> Vec<String> {
-        let choices = ["--symmetry false", "--symmetry false --timers asynchronous"];
-        choices.map(str::to_owned).into()
-    }
-
-    fn refined_model(parameters: Refinable<Self>) -> Box<dyn AnyModel> {
-        of(parameters, unmutated)
-    }
-
-    fn refined_mutant(
-        parameters: Refinable<Self>,
-        name: &str,
-    ) -> Result<Box<dyn AnyModel>, UsageError> {
-        let mutant = mutant(name, MUTANTS, parameters.framework)?;
-        Ok(of(parameters, |parameters| mutant.protocol(parameters)))
-    }
-}
-
-/// The model of a protocol.
-fn of<P: AnyTwoPhaseCommit + Send + Sync>(
-    parameters: Refinable<TwoPhaseCommitEntry>,
-    protocol: impl Fn(&Parameters) -> P + 'static,
-) -> Box<dyn AnyModel>
-where
-    Model<P>: Send + Sync,
-{
-    if parameters.framework == Framework::ActorModel {
-        return in_actor_system(move || model(&parameters, protocol(&parameters)));
-    }
-    let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
-    in_system_or_orbits(interchangeable, move || {
-        let mut checked = model(&parameters, protocol(&parameters));
-        if parameters.added.refinement {
-            let mapping = Mapping::new(parameters.participants, parameters.transactions);
-            refine(&mut checked, Box::new(mapping));
-        }
-        checked
-    })
 }

@@ -12,19 +12,35 @@ use super::properties::{AnyTwoPhaseCommit, Model, ModelState};
 use crate::atomic_commit::ALL_COMMIT;
 use crate::atomic_commit::cases::{epochs, participant, process, transaction};
 use crate::framework::RequestOrder;
+use crate::presentation::properties;
 use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, System, Timers};
 
-/// AC5: if failures are repaired, whoever has promised decides: it tells an outcome, and has it on disk.
-pub const IN_DOUBT_DECIDES: &str = "whoever is in doubt decides (AC5)";
-/// Presumed abort: a commit need not be remembered for ever.
-pub const COMMIT_FORGOTTEN: &str = "a commit is forgotten when all have acknowledged it";
-/// Non-blocking: no participant that has promised waits for a process that is down. Two-phase commit does not have this property.
-pub const NON_BLOCKING: &str = "nobody in doubt waits for a process that is down for good";
-/// Cooperative termination: if one participant knows the outcome and stays up, each one in doubt that stays up learns it.
-pub const ONE_KNOWS_ALL_LEARN: &str = "if one participant knows, whoever is in doubt learns";
-/// Every participant that has promised decides, and so does the coordinator. Presumed abort gives this up.
-pub const EVERYBODY_DECIDES: &str = "everybody who took part decides";
+pub(super) const BLOCKS: &str = "A prepared participant may neither commit nor abort alone, so it \
+                                 blocks while the coordinator is down.";
+
+properties! {
+    /// AC5: if failures are repaired, whoever has promised decides: it tells an outcome, and has it on disk.
+    pub IN_DOUBT_DECIDES = "whoever is in doubt decides (AC5)",
+        title "Every prepared participant eventually decides (AC5)";
+    /// Presumed abort: a commit need not be remembered for ever.
+    pub COMMIT_FORGOTTEN = "a commit is forgotten when all have acknowledged it",
+        title "The coordinator eventually forgets every commit";
+    /// Non-blocking: no participant that has promised waits for a process that is down. Two-phase commit does not have this property.
+    pub NON_BLOCKING = "nobody in doubt waits for a process that is down for good",
+        title "Prepared participants decide despite a permanent crash",
+        reason BLOCKS;
+    /// Cooperative termination: if one participant knows the outcome and stays up, each one in doubt that stays up learns it.
+    pub ONE_KNOWS_ALL_LEARN = "if one participant knows, whoever is in doubt learns",
+        title "If a live participant has decided, its peers decide too",
+        reason "A prepared participant learns from its peers only with --cooperative, and only if \
+                it can reach them.";
+    /// Every participant that has promised decides, and so does the coordinator. Presumed abort gives this up.
+    pub EVERYBODY_DECIDES = "everybody who took part decides",
+        title "The coordinator, too, decides every prepared transaction",
+        reason "Under presumed abort, a coordinator that crashes before it commits forgets the \
+                transaction and never decides it; prepared participants still ask, and abort.";
+}
 
 /// All claims, as if each were a theorem.
 pub fn claims<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {

@@ -1,13 +1,13 @@
 //! The parameters of a two-phase-commit model, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
+use crate::instances::Instances;
+use crate::refinable::Refinement;
 use crate::system::{Environment, PROCESSES_MAX};
 
 /// The parameters of a model, each a flag on the command line.
@@ -96,9 +96,10 @@ impl Parameters {
     }
 }
 
-/// The named instances.
+pub(super) static INSTANCES: Instances<Parameters, Refinement> =
+    Instances::of(include_str!("instances.txt"));
+
+/// The named instances that need only these parameters and the full search.
 pub fn instances() -> Vec<Instance<Parameters>> {
-    static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-        LazyLock::new(|| read_instances(include_str!("instances.txt")));
-    INSTANCES.clone()
+    INSTANCES.released()
 }

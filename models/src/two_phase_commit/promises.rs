@@ -9,14 +9,23 @@ use quorate::two_phase_commit::{
 use quorate_checker::Claimed;
 
 use super::properties::{AnyTwoPhaseCommit, Model};
+use crate::presentation::properties;
 use crate::system::promises::{ProtocolStep, promise};
 
-const PREPARES: &str = "a Prepare retires only finished transactions";
-const COMMITS: &str = "a coordinator commits only when all have voted yes";
-const FORGETS: &str = "a coordinator forgets a commit only when all have acknowledged it";
-const STATES: &str = "a vote, decision, acknowledgement or inquiry states its sender's status";
-const OBEYS: &str = "a prepared participant finishes only as it is told";
-const FORCES: &str = "a new promise or commit is forced before it is sent";
+properties! {
+    PREPARES = "a Prepare retires only finished transactions",
+        title "A Prepare goes to a participant, and retires only finished transactions";
+    COMMITS = "a coordinator commits only when all have voted yes",
+        title "The coordinator commits only after every participant has voted yes";
+    FORGETS = "a coordinator forgets a commit only when all have acknowledged it",
+        title "The coordinator forgets a commit only after every acknowledgement";
+    STATES = "a vote, decision, acknowledgement or inquiry states its sender's status",
+        title "Each vote, decision, acknowledgement and inquiry is true of its sender";
+    OBEYS = "a prepared participant finishes only as it is told",
+        title "A prepared participant finishes only on receiving that decision";
+    FORCES = "a new promise or commit is forced before it is sent",
+        title "A new promise or commit is forced to disk before it is sent";
+}
 
 pub(super) fn add<P: AnyTwoPhaseCommit>(checked: &mut Claimed<Model<P>>) {
     promise(checked, PREPARES, prepares_correctly);

@@ -12,11 +12,12 @@ use quorate_checker::{Condition, Property};
 use super::parameters::Parameters;
 use crate::atomic_commit::application::Clients;
 use crate::atomic_commit::{
-    AGREEMENT, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK, RECOVERY_READS_BACK, STABILITY, VALIDITY,
-    aborts, agreement, commits, stability, validity,
+    ABORTS, AGREEMENT, COMMITS, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK, RECOVERY_READS_BACK,
+    STABILITY, VALIDITY, aborts, agreement, commits, stability, validity,
 };
 use crate::framework::RequestOrder;
 use crate::mutant::Like;
+use crate::presentation::properties;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Action, Envelope, Process, System, SystemState, Timers};
 
@@ -27,12 +28,24 @@ impl<P: Like<TwoPhaseCommit> + 'static> AnyTwoPhaseCommit for P {}
 pub(super) type Model<P> = System<P, Clients>;
 pub(super) type ModelState<P> = SystemState<P, Clients>;
 
-/// AC4, its safety half: without failure, time-out or abort by the application, nothing aborts.
-pub const NO_ABORT_WITHOUT_CAUSE: &str = "no abort without cause (AC4)";
-/// The coordinator does not go back on a decision while it is up.
-pub const DECISION_NEVER_UNDONE: &str = "a coordinator's decision is never undone";
-/// A participant that has told commit never promises again.
-pub const COMMITTED_NEVER_PREPARED: &str = "a committed transaction is never prepared again";
+properties! {
+    /// AC4, its safety half: without failure, time-out or abort by the application, nothing aborts.
+    pub NO_ABORT_WITHOUT_CAUSE = "no abort without cause (AC4)",
+        title "No transaction aborts without a cause (AC4)";
+    /// The coordinator does not go back on a decision while it is up.
+    pub DECISION_NEVER_UNDONE = "a coordinator's decision is never undone",
+        title "A running coordinator never reverses a decision";
+    /// A participant that has told commit never promises again.
+    pub COMMITTED_NEVER_PREPARED = "a committed transaction is never prepared again";
+    IN_DOUBT = "a participant in doubt",
+        title "A participant is in doubt";
+    RECOVERS_DECISION = "a recovery that finds a decision",
+        title "A recovering process finds a decision on its disk";
+    PRESUMES_ABORT = "a presumed abort",
+        title "The coordinator presumes an abort";
+    LEARNS_FROM_PEER = "a decision learnt from a peer",
+        title "A participant learns the decision from a peer";
+}
 
 /// The properties that apply under these parameters.
 pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
@@ -71,10 +84,10 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             scoped::process_steps(All, promise_needs_work),
         ),
         Property::holds(
-            "a commit",
+            COMMITS,
             scoped::views(Any, |_: &Model<P>, view| commits(view)),
         ),
-        Property::holds("a participant in doubt", Condition::sometimes(in_doubt)),
+        Property::holds(IN_DOUBT, Condition::sometimes(in_doubt)),
     ];
     // A time-out (the application can be late for any timer), an abort by the application, work lost in a
     // crash, or a commit asked for before there is work.
@@ -84,14 +97,14 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         || parameters.requests == RequestOrder::Any;
     properties.push(if cause {
         let condition = scoped::views(Any, |_: &Model<P>, view| aborts(view));
-        Property::holds("an abort", condition)
+        Property::holds(ABORTS, condition)
     } else {
         let condition = scoped::views(All, |_: &Model<P>, view| !aborts(view));
         Property::holds(NO_ABORT_WITHOUT_CAUSE, condition)
     });
     if crashes && environment.recovery {
         properties.push(Property::holds(
-            "a recovery that finds a decision",
+            RECOVERS_DECISION,
             Condition::some_step(recovery_finds_decision),
         ));
     }
@@ -100,13 +113,13 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
     // Otherwise the coordinator says no more than it has said when it decided.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
-            "a presumed abort",
+            PRESUMES_ABORT,
             Condition::some_step(presumed_abort),
         ));
     }
     if timeouts && parameters.cooperative && parameters.participants > 1 {
         properties.push(Property::holds(
-            "a decision learnt from a peer",
+            LEARNS_FROM_PEER,
             Condition::some_step(learnt_from_peer),
         ));
     }

@@ -20,8 +20,9 @@
 //! view and the number of faults so far. The running timers are derived from the processes' states.
 //!
 //! Every step is an [`Action`], such as a delivery, a timeout or a crash. Every bound is a guard
-//! that disables actions, so the search never generates a state beyond a bound. An action that
-//! leaves the state unchanged is not a step: `Model::next_state` returns `None` for it.
+//! that disables actions, so the search never generates a state beyond a bound. For an action
+//! that leaves the state unchanged, `Model::next_state` returns `None`. [`explore`] and the command
+//! line still show it to promises and step properties, so a run may end with it.
 //!
 //! [`System`] is the typed interface to an engine that works on interned ids and look-up tables.
 //! The engine runs the protocol's code once for each distinct step of a process, and caches the

@@ -8,7 +8,8 @@ use console::style;
 use itertools::Itertools;
 use quorate_actors::catalogue::{INSTANCE, Model};
 use quorate_checker::cli::{Format, Watch, json, paragraph, print, search_line};
-use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport};
+use quorate_checker::report::{Engine, Outcome, PropertyReport};
+use quorate_checker::request::Report;
 use quorate_checker::{Progress, Settings};
 
 /// The column at which the names of properties begin.
@@ -56,7 +57,7 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         let report = check(model, search)?;
         outcome = outcome.max(report.outcome());
         match search.format {
-            Format::Json => json(&report),
+            Format::Json => json(&report.check),
             Format::Table => print_report(model, &report, models.len() == 1),
         }
     }
@@ -79,7 +80,7 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     Ok(outcome)
 }
 
-fn check(model: &Model, search: &Search) -> Result<CheckReport, String> {
+fn check(model: &Model, search: &Search) -> Result<Report, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
     let check = model.check().map_err(|error| error.0)?;
     if let Some(mutant) = mutant.as_ref().filter(|_| search.engine != Engine::Quorate)
@@ -110,7 +111,7 @@ fn check(model: &Model, search: &Search) -> Result<CheckReport, String> {
         INSTANCE.to_owned(),
         model.parameters(),
     );
-    let report = check.check_with(named, search.engine, &settings);
+    let report = check.report(named, search.engine, &settings);
     watch.finish();
     Ok(report)
 }
@@ -137,7 +138,7 @@ fn detail(text: &str) {
     lines(text).for_each(|line| paragraph(&format!("{:INDENT$}{line}", "")));
 }
 
-fn print_report(model: &Model, report: &CheckReport, is_alone: bool) {
+fn print_report(model: &Model, report: &Report, is_alone: bool) {
     let has_failed = report.outcome() == Outcome::NotAsExpected;
     // The search stops at a violation, and the other verdicts would only distract from it.
     let is_shown =
@@ -181,7 +182,7 @@ fn print_report(model: &Model, report: &CheckReport, is_alone: bool) {
 
 fn print_verdict(
     model: &Model,
-    report: &CheckReport,
+    report: &Report,
     property: &PropertyReport,
     names: &str,
     is_alone: bool,

@@ -12,8 +12,10 @@ use crate::families::assumptions::FlagList;
 use crate::families::entry::{Subject, no_flags};
 use crate::families::features::Declaration;
 use crate::families::instances::DEFAULT;
+use crate::families::request::Report;
 use crate::properties::{End, Progress};
-use crate::reports::report::{AT_STATES_MAX, CheckReport, Engine};
+use crate::reports::ending::Stop;
+use crate::reports::report::Engine;
 use crate::search::Settings;
 use crate::search::memory_limit::MemoryLimit;
 
@@ -28,7 +30,7 @@ pub struct Undecided<'a> {
     pub line: &'a CommandLine,
     pub matches: &'a ArgMatches,
     pub planned: &'a Planned<'a>,
-    pub report: &'a CheckReport,
+    pub report: &'a Report,
     /// Whether the run has no other instance.
     pub is_alone: bool,
     pub samples: &'a [Progress],
@@ -55,7 +57,7 @@ impl Undecided<'_> {
         let growth = growth(report.states.unique, report.seconds, self.samples);
         paragraph(&format!("\nThe search{name} {growth}"));
         let limit = MemoryLimit::of_system(arguments::memory_max(self.matches));
-        if let Some(limit) = limit.filter(|_| report.stopped == End::Memory.stopped()) {
+        if let Some(limit) = limit.filter(|_| report.stop == Some(Stop::Search(End::Memory))) {
             paragraph(&format!("This process may use only {limit}."));
         }
         let choices = [
@@ -107,18 +109,17 @@ impl Undecided<'_> {
     }
 
     fn with_higher_limit(&self) -> Option<String> {
-        let stopped = self.report.stopped.clone();
-        let flag = if stopped == End::Time.stopped() {
-            format!("--time {}", self.report.seconds.ceil() as usize * MORE)
-        } else if stopped == End::Memory.stopped() {
-            let bytes = arguments::memory_max(self.matches).saturating_mul(2);
-            MemoryLimit::of_system(bytes)
-                .is_none()
-                .then(|| format!("--memory {}", bytes >> 20))?
-        } else if stopped.as_deref() == Some(AT_STATES_MAX) {
-            format!("--stop-at-states {}", self.report.states.unique * MORE)
-        } else {
-            return None;
+        let flag = match self.report.stop? {
+            Stop::Search(End::Time) => {
+                format!("--time {}", self.report.seconds.ceil() as usize * MORE)
+            }
+            Stop::Search(End::Memory) => {
+                let bytes = arguments::memory_max(self.matches).saturating_mul(2);
+                let fits = MemoryLimit::of_system(bytes).is_none();
+                fits.then(|| format!("--memory {}", bytes >> 20))?
+            }
+            Stop::States => format!("--stop-at-states {}", self.report.states.unique * MORE),
+            _ => return None,
         };
         let search = arguments::search(self.matches).to_possible_value()?;
         let engine = self.report.engine.to_possible_value()?;

@@ -3,6 +3,7 @@
 use std::num::{NonZeroU16, NonZeroU32, NonZeroU64, NonZeroUsize};
 use std::time::Duration;
 
+use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 use itertools::Itertools;
@@ -13,7 +14,9 @@ use super::syntax::{
     ALLOWED_HOSTS, DEEP, FAIL_FAST, LIVENESS, SEARCH, SHARD, STATERIGHT, STATES_MAX,
     STATES_MAX_FLAG, SWARM, command, has_flag, is_refused, search_flags,
 };
+use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find};
+use crate::families::instances::DEFAULT;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Engine;
 use crate::search::limits::Limits;
@@ -202,7 +205,7 @@ pub fn last_given<'a, T: Clone + Send + Sync + 'static>(
 ) -> Option<&'a T> {
     let after = check.subcommand();
     let after = after.and_then(|(_, flags)| given(flags, flag));
-    after.or_else(|| check.get_one(flag))
+    after.or_else(|| given(check, flag))
 }
 
 /// The values of `--property`, before and after the model's name.
@@ -266,7 +269,65 @@ pub fn opened<'a>(
 ) -> Result<(&'static dyn Entry, Subject<'a>, &'a ArgMatches), UsageError> {
     let (name, flags) = command.subcommand().expect("the parser demands a model");
     let entry = find(line.models, name)?;
-    let named = |argument| flags.get_one::<String>(argument).map(String::as_str);
+    let named = |argument| last_given::<String>(command, argument).map(String::as_str);
     let subject = Subject::named(named("instance"), named("mutant"));
     Ok((entry, subject, flags))
+}
+
+/// The flags with which a command opens a model: the user's, and those that `--liveness` adds.
+pub fn parameters(
+    command: &ArgMatches,
+    entry: &dyn Entry,
+    subject: Subject<'_>,
+    flags: &ArgMatches,
+) -> Result<ArgMatches, UsageError> {
+    if !wants_liveness(command) {
+        return Ok(flags.clone());
+    }
+    let instance = match subject {
+        Subject::Instance(instance) => instance,
+        Subject::Mutant { name, instance } => {
+            let own = entry.mutants().into_iter().find(|it| it.mutant == name);
+            instance.or(own.map(|it| it.instance)).unwrap_or(DEFAULT)
+        }
+    };
+    let added = for_liveness(entry, instance, flags)?;
+    if !added.0.is_empty() {
+        eprintln!("--liveness adds {}", added.words().join(" "));
+    }
+    FlagList::given(entry, flags).with(&added).parsed(entry)
+}
+
+/// Refuses a flag of `explore` that is about one model, if the program has several.
+pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<(), UsageError> {
+    let flag = match () {
+        () if line.models.len() == 1 => return Ok(()),
+        () if wants_liveness(explore) => "liveness",
+        () if given::<String>(explore, "instance").is_some() => "instance",
+        () if !properties(explore).is_empty() => "property",
+        () => return Ok(()),
+    };
+    Err(UsageError(format!(
+        "--{flag} needs a model: `list` prints their names"
+    )))
+}
+
+/// Keeps the parser from suggesting `--deep`, which takes hours, for an unknown flag.
+pub fn without_deep_tip(mut error: clap::Error) -> clap::Error {
+    let is = |error: &clap::Error, kind, flag: &str| {
+        error.get(kind) == Some(&ContextValue::String(flag.to_owned()))
+    };
+    if is(&error, ContextKind::SuggestedArg, "--deep") {
+        error.remove(ContextKind::SuggestedArg);
+        error.remove(ContextKind::Usage);
+    }
+    if is(&error, ContextKind::InvalidArg, "--depth") {
+        let tip = "this command has no bound on depth: lower a parameter of the model, or limit \
+                   the search with '--time'";
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
+    }
+    error
 }

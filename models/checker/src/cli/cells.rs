@@ -16,8 +16,9 @@ use super::output::Printer;
 use super::plan::Planned;
 use super::progress::{self, Watch};
 use super::{json, lanes, syntax};
+use crate::families::request::Report;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{CheckReport, Engine, Outcome};
+use crate::reports::report::{Engine, Outcome};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{FingerprintBits, Settings};
 
@@ -43,7 +44,7 @@ enum Checked {
     /// The line of JSON of a search in another process, which found no violation.
     Passed(String, Size),
     /// The report of a search in this process.
-    Here(Box<CheckReport>),
+    Here(Box<Report>),
 }
 
 /// The results of cells.

@@ -22,7 +22,10 @@ use crate::search::Options;
 pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> {
     let command = all.subcommand_matches(EXPORT).expect("it is the command");
     let (entry, subject, flags) = arguments::opened(line, command)?;
-    let opened = entry.open(subject, flags)?;
+    let opened = entry.open(
+        subject,
+        &arguments::parameters(command, entry, subject, flags)?,
+    )?;
     let property = arguments::given::<String>(flags, "exported-property");
     let numbers = match (
         arguments::given::<RunNumbers>(flags, "exported-run"),

@@ -6,12 +6,12 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::layout::print;
-use super::output::why_expected;
+use super::verdict::why_expected;
+use crate::families::request::Report;
 use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{
-    CheckReport, Engine, FairnessReport, MutantReport, PanicReport, PropertyReport, States,
-    json_line,
+    Engine, FairnessReport, MutantReport, PanicReport, PropertyReport, States, json_line,
 };
 
 /// Prints an object on a line.
@@ -35,7 +35,7 @@ struct Titled<'a, T> {
     why_expected: Option<String>,
 }
 
-/// The fields of [`CheckReport`] in their order, and those that were added.
+/// The fields of a `CheckReport` in their order, and those that were added.
 #[derive(Serialize)]
 struct Check<'a> {
     model: &'a str,
@@ -62,23 +62,19 @@ struct Check<'a> {
     seeds: Option<Seeds>,
 }
 
-pub fn check(presentation: &Presentation, report: &CheckReport, seeds: Option<Seeds>) {
+pub fn check(presentation: &Presentation, report: &Report, seeds: Option<Seeds>) {
     json(&titled(presentation, report, seeds));
 }
 
 /// The report is nested, so that programs do not take it for that of an exhaustive search.
-pub fn swarm(presentation: &Presentation, report: &CheckReport, seeds: Seeds) {
+pub fn swarm(presentation: &Presentation, report: &Report, seeds: Seeds) {
     json(&BTreeMap::from([(
         "swarm",
         titled(presentation, report, Some(seeds)),
     )]));
 }
 
-fn titled<'a>(
-    presentation: &Presentation,
-    report: &'a CheckReport,
-    seeds: Option<Seeds>,
-) -> Check<'a> {
+fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<Seeds>) -> Check<'a> {
     let fairness = report.fairness.iter().map(|named| Titled {
         named,
         title: presentation.title(named.name),

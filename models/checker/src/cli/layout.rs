@@ -23,6 +23,10 @@ pub(super) fn width() -> usize {
 
 /// Prints a line on standard output. A closed pipe is not an error.
 pub fn print(text: &str) {
+    // The test harness captures only the macro's output.
+    if cfg!(test) {
+        return println!("{text}");
+    }
     let _ = writeln!(std::io::stdout(), "{text}");
 }
 

@@ -3,7 +3,8 @@
 use super::layout::{count, counted};
 use super::plan::{Plan, Planned};
 use crate::families::assumptions::for_liveness;
-use crate::reports::report::{CheckReport, Engine};
+use crate::families::request::Report;
+use crate::reports::report::Engine;
 
 /// The line for so many instances, of which `decided` have a verdict on liveness.
 pub fn counted_line(decided: usize, instances: usize) -> String {
@@ -19,13 +20,13 @@ pub fn counted_line(decided: usize, instances: usize) -> String {
 }
 
 /// The line for reports. If none has a liveness property, it says why.
-pub fn line<'a>(reports: impl IntoIterator<Item = &'a CheckReport>) -> String {
+pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
     let reports = Vec::from_iter(reports);
-    let any = |is_true: fn(&CheckReport) -> bool| reports.iter().any(|it| is_true(it));
+    let any = |is_true: fn(&Report) -> bool| reports.iter().any(|it| is_true(it));
     let decided = reports.iter().filter(|it| it.decides_liveness()).count();
     let text = if decided > 0 {
         return counted_line(decided, reports.len());
-    } else if any(CheckReport::has_liveness) {
+    } else if any(|it| it.has_liveness()) {
         "Liveness is undecided."
     } else if any(|report| report.engine != Engine::Quorate) {
         "Liveness was not checked by this engine, and neither were steps or reductions."
@@ -38,10 +39,10 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a CheckReport>) -> String {
 }
 
 /// [`line()`] for a run, with the flag that would check liveness if there is one.
-pub fn of_run(plan: &Plan<'_>, reports: &[CheckReport]) -> String {
+pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     let next = match (&plan.instances[..], reports) {
         (_, [report, ..]) if report.engine != Engine::Quorate => "",
-        _ if reports.iter().any(CheckReport::has_liveness) => "",
+        _ if reports.iter().any(|it| it.has_liveness()) => "",
         ([first, ..], _) if first.properties.is_some() => " --property selects no such property.",
         ([only], _) => match can_add_liveness(only) {
             true => " Add --liveness to check it.",

@@ -9,22 +9,18 @@ use std::process::ExitCode;
 
 use clap::ArgMatches;
 
-use crate::explorer::server::{Front, ServerSettings};
-use crate::explorer::{ServeError, Site};
-use crate::families::entry::{Subject, find, no_flags};
-use crate::families::instances::DEFAULT;
-use crate::families::selection::Selection;
+use crate::families::entry::find;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
 use crate::reports::report::{Engine, Outcome};
 use crate::reports::shown::Colours;
-use crate::search::limits::Limits;
 
 mod advice;
 mod arguments;
 mod cells;
 mod completions;
 mod coverage;
+mod explore;
 mod export;
 mod interrupt;
 mod json;
@@ -51,6 +47,7 @@ mod syntax;
 #[cfg(test)]
 mod tests;
 mod verdict;
+mod violations;
 
 pub use json::json;
 pub use layout::{Table, paragraph, print};
@@ -70,7 +67,8 @@ impl CommandLine {
         let arguments: Vec<OsString> = arguments.into_iter().collect();
         let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
         // Wrong usage that the parser finds itself ends with exit code 2 here.
-        let matches = syntax::command(self).get_matches_from(arguments);
+        let matches = syntax::command(self).try_get_matches_from(arguments);
+        let matches = matches.unwrap_or_else(|error| arguments::without_deep_tip(error).exit());
         let outcome = match matches.subcommand_name() {
             Some(syntax::COMPLETIONS) if !self.adds(syntax::COMPLETIONS) => {
                 completions::run(self, &program, &matches)
@@ -129,7 +127,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
             let (entry, subject, flags) = arguments::opened(line, simulate)?;
             session.simulate(entry, subject, flags)
         }
-        Some(("explore", flags)) => explore(line, flags, arguments::limits(matches)),
+        Some(("explore", flags)) => explore::run(line, flags, arguments::limits(matches)),
         Some(("draw", matches)) => draw(line, matches).map(|()| Outcome::AsExpected),
         Some((syntax::MERGE, flags)) if !line.adds(syntax::MERGE) => merge::run(flags, format),
         Some((syntax::EXPORT, _)) if !line.adds(syntax::EXPORT) => export::run(line, matches),
@@ -149,51 +147,6 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
     }
 }
 
-/// Serves the Explorer until the program is ended.
-fn explore(
-    line: &CommandLine,
-    matches: &ArgMatches,
-    limits: Limits,
-) -> Result<Outcome, UsageError> {
-    let alone;
-    let (entry, mut subject, flags) = match (matches.subcommand(), line.models) {
-        // The page has all models.
-        (None, [first, ..]) => {
-            alone = no_flags(*first);
-            (*first, Subject::Instance(DEFAULT), &alone)
-        }
-        _ => arguments::opened(line, matches)?,
-    };
-    let wants_stateright = arguments::wants_stateright(matches);
-    let is_named = matches!(flags.try_get_one::<String>("instance"), Ok(Some(_)));
-    if let (Subject::Instance(_), true, false) = (subject, wants_stateright, is_named) {
-        let fixed = entry
-            .fixed_instance()
-            .filter(|_| !arguments::has_parameters(entry, flags));
-        let name = fixed
-            .map(|it| it.listed.instance)
-            .or(entry.presentation().actor_instance);
-        subject = Subject::Instance(name.unwrap_or(DEFAULT));
-    }
-    let address: &String = matches.get_one("address").expect("it has a default");
-    let opened = entry.open(subject, flags)?;
-    let cannot_serve = |error: ServeError| UsageError(error.to_string());
-    let site = Site::claim(address).map_err(cannot_serve)?;
-    eprintln!("{}, {subject}; Ctrl-C stops the Explorer", entry.name());
-    site.announce().map_err(cannot_serve)?;
-    let settings = ServerSettings {
-        front: match matches.subcommand() {
-            _ if wants_stateright => Front::Stateright,
-            None => Front::Cards,
-            Some(_) => Front::Model,
-        },
-        limits,
-        allowed_hosts: arguments::allowed_hosts(matches),
-        first: Some(Selection::of_matches(entry, subject, flags)),
-    };
-    site.serve_with(opened, line.models, settings)
-}
-
 /// Writes a sequence diagram of a run to a file or to standard output.
 fn draw(line: &CommandLine, matches: &ArgMatches) -> Result<(), UsageError> {
     let (entry, subject, flags) = arguments::opened(line, matches)?;
@@ -203,8 +156,9 @@ fn draw(line: &CommandLine, matches: &ArgMatches) -> Result<(), UsageError> {
         true => Colours::Light,
         false => Colours::Dark,
     };
+    let parameters = arguments::parameters(matches, entry, subject, flags)?;
     let diagram = entry
-        .open(subject, flags)?
+        .open(subject, &parameters)?
         .exhibit
         .diagram(run, width, colours);
     let diagram = diagram.map_err(|error| UsageError(error.to_string()))?;

@@ -5,19 +5,18 @@ use itertools::Itertools;
 use super::json::Seeds;
 use super::layout::{Table, count, counted, paragraph, print};
 use super::line::CommandLine;
-use super::verdict::{NOTHING_CHECKED, Shown, kind, rank};
+use super::verdict::{NOTHING_CHECKED, Shown, kind, rank, why_expected};
 use crate::families::entry::Entry;
+use crate::families::request::Report;
 use crate::families::selection::Selection;
 use crate::families::swarm;
 use crate::properties::Strength;
 use crate::reports::facts;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{
-    AddedTable, Cell, CheckReport, MutantReport, Outcome, PropertyReport,
-};
+use crate::reports::report::{AddedTable, Cell, MutantReport, Outcome, PropertyReport};
 
 /// The size of a search, and why it stopped early if it did.
-pub fn search_line(report: &CheckReport) -> String {
+pub fn search_line(report: &Report) -> String {
     let states = &report.states;
     let represented = states.in_orbits.map(count);
     let represented = represented.map(|all| format!(" ({all} without symmetry)"));
@@ -41,6 +40,15 @@ pub fn search_line(report: &CheckReport) -> String {
     )
 }
 
+/// The verdict on an instance, in a word.
+pub fn result(report: &Report) -> &'static str {
+    match report.outcome() {
+        Outcome::AsExpected => "passed",
+        Outcome::NotExhausted => "UNDECIDED",
+        Outcome::NotAsExpected => "FAILED",
+    }
+}
+
 /// Prints the reports of one model.
 pub struct Printer<'a> {
     line: &'a CommandLine,
@@ -57,13 +65,13 @@ impl<'a> Printer<'a> {
         }
     }
 
-    fn bounds(&self, report: &CheckReport) {
+    fn bounds(&self, report: &Report) {
         let bounds = (self.presentation.bounds)(&report.parameters);
         paragraph(&format!("{} {}: {bounds}.", report.model, report.instance));
     }
 
     /// One instance: its bounds, its verdicts, its fairness and all counterexamples.
-    pub fn instance(&self, report: &CheckReport) {
+    pub fn instance(&self, report: &Report) {
         self.bounds(report);
         // An instance with changed parameters has another name, and its summary may not apply.
         let mut listed = self.entry.instances().into_iter();
@@ -93,28 +101,23 @@ impl<'a> Printer<'a> {
     }
 
     /// A row for each instance.
-    pub fn searches(&self, reports: &[CheckReport]) {
+    pub fn searches(&self, reports: &[Report]) {
         let mut table = Table::new(["instance", "states", "generated", "verdicts", "s", "result"]);
         for report in reports {
-            let result = match report.outcome() {
-                Outcome::AsExpected => "passed",
-                Outcome::NotExhausted => "UNDECIDED",
-                Outcome::NotAsExpected => "FAILED",
-            };
             table.row([
                 report.instance.clone(),
                 count(report.states.unique),
                 count(report.states.generated),
                 count(report.properties.len()),
                 format!("{:.1}", report.seconds),
-                result.to_owned(),
+                result(report).to_owned(),
             ]);
         }
         print(&format!("Instances of {}:\n{table}\n", self.entry.name()));
     }
 
     /// A row for each property and verdict, with the instances that have this verdict.
-    pub fn properties(&self, reports: &[CheckReport]) {
+    pub fn properties(&self, reports: &[Report]) {
         let all = || {
             let reports = reports.iter();
             reports.flat_map(|r| r.properties.iter().map(move |p| (r, p, Shown::of(r, p))))
@@ -144,7 +147,7 @@ impl<'a> Printer<'a> {
     }
 
     /// The fairness assumptions of the liveness properties.
-    pub fn fairness(&self, reports: &[CheckReport]) {
+    pub fn fairness(&self, reports: &[Report]) {
         let live = || reports.iter().filter(|report| report.has_liveness());
         let sets = live().map(|report| &report.fairness).unique();
         for set in sets.filter(|set| !set.is_empty()) {
@@ -168,7 +171,7 @@ impl<'a> Printer<'a> {
 
     /// Every unexpected verdict. If `with_expected`, also the shortest counterexample of each
     /// expected violation.
-    pub fn counterexamples(&self, reports: &[CheckReport], with_expected: bool) {
+    pub fn counterexamples(&self, reports: &[Report], with_expected: bool) {
         for report in reports {
             let is_wanted = |property: &PropertyReport| {
                 property.holds.is_none()
@@ -190,7 +193,7 @@ impl<'a> Printer<'a> {
     }
 
     /// A panic, every unexpected verdict, and the expected violations that `is_wanted` selects.
-    fn findings(&self, report: &CheckReport, is_wanted: impl Fn(&PropertyReport) -> bool) {
+    fn findings(&self, report: &Report, is_wanted: impl Fn(&PropertyReport) -> bool) {
         if let Some(panic) = &report.panic {
             paragraph(&format!("The model panicked: {}", panic.message));
             indented(&panic.lines());
@@ -205,7 +208,7 @@ impl<'a> Printer<'a> {
         }
     }
 
-    fn finding(&self, report: &CheckReport, property: &PropertyReport) {
+    fn finding(&self, report: &Report, property: &PropertyReport) {
         let title = self.presentation.title(property.name);
         let verdict = Shown::of(report, property).words();
         paragraph(&format!("{title}: {verdict}"));
@@ -230,13 +233,13 @@ impl<'a> Printer<'a> {
     }
 
     /// The bounds of an instance, and its unexpected verdicts.
-    pub fn violations(&self, report: &CheckReport) {
+    pub fn violations(&self, report: &Report) {
         self.bounds(report);
         self.findings(report, |_| false);
     }
 
     /// The result of random walks.
-    pub fn simulated(&self, report: &CheckReport, seeds: Option<Seeds>) {
+    pub fn simulated(&self, report: &Report, seeds: Option<Seeds>) {
         let steps = report.states.generated;
         match report.instance == swarm::NAME && report.parameters == serde_json::json!({}) {
             true => paragraph(&format!(
@@ -321,18 +324,6 @@ pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
     }
 }
 
-/// The sentence on why a property is violated, if that is expected.
-pub fn why_expected(
-    presentation: &Presentation,
-    report: &CheckReport,
-    property: &PropertyReport,
-) -> Option<String> {
-    (Shown::of(report, property) == Shown::ViolatedAsExpected).then(|| {
-        let reason = presentation.reason(report.model, property.name);
-        reason.unwrap_or_else(|| "The model declares that this property fails.".to_owned())
-    })
-}
-
 /// The counterexample of a property, and the reason for its verdict.
 pub fn evidence(property: &PropertyReport) -> Vec<String> {
     let mut lines = match &property.counterexample {
@@ -350,7 +341,7 @@ pub fn evidence(property: &PropertyReport) -> Vec<String> {
 }
 
 /// Why a check did not pass, with its counterexamples. `None` if it passed.
-pub fn failure(report: &CheckReport) -> Option<String> {
+pub fn failure(report: &Report) -> Option<String> {
     if report.outcome() == Outcome::AsExpected {
         return None;
     }
@@ -399,11 +390,7 @@ fn explanation(property: &PropertyReport) -> &'static str {
 }
 
 /// Whether no other instance has a shorter counterexample for the same property.
-fn has_shortest_run(
-    reports: &[CheckReport],
-    report: &CheckReport,
-    property: &PropertyReport,
-) -> bool {
+fn has_shortest_run(reports: &[Report], report: &Report, property: &PropertyReport) -> bool {
     let runs = reports.iter().filter_map(|other| {
         let same = other.properties.iter().find(|p| p.name == property.name)?;
         Some((other, same.counterexample.as_ref()?.steps.len()))

@@ -11,8 +11,9 @@ use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find, no_flags};
 use crate::families::features::{Matrix, declared};
 use crate::families::instances::DEFAULT;
+use crate::families::request::Report;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{CheckReport, Engine};
+use crate::reports::report::Engine;
 use crate::search::Settings;
 
 /// An instance to check.
@@ -196,12 +197,12 @@ impl<'a> Plan<'a> {
 type NameAndTitle = (&'static str, &'static str);
 
 impl Planned<'_> {
-    pub fn check(&self, engine: Engine, settings: Settings<'_>) -> Result<CheckReport, UsageError> {
+    pub fn check(&self, engine: Engine, settings: Settings<'_>) -> Result<Report, UsageError> {
         let settings = Settings {
             properties: self.properties.as_deref(),
             ..settings
         };
-        let mut report = (self.entry).check_with(&self.instance, &self.flags, engine, &settings)?;
+        let mut report = (self.entry).report(&self.instance, &self.flags, engine, &settings)?;
         report.note_states_max(settings.states_max);
         Ok(report)
     }

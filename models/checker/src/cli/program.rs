@@ -17,6 +17,7 @@ use crate::families::entry::{Entry, Subject};
 use crate::families::instances::{
     DEFAULT, Instance, instance, json, named, parameter_flags, with_flags,
 };
+use crate::families::request::Report;
 use crate::reports::listed::{InstanceSummary, MutantSummary, Named, UsageError};
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
@@ -74,6 +75,11 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     /// If the parameters are invalid.
     #[track_caller]
     pub fn check(&self) -> CheckReport {
+        self.checked().check
+    }
+
+    #[track_caller]
+    fn checked(&self) -> Report {
         let model = match (self.build)(&self.parameters) {
             Ok(model) => model,
             Err(why) => panic!("{why}"),
@@ -83,7 +89,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
             search: Search::Automatic,
             ..Settings::default()
         };
-        model.check_with(named, Engine::Quorate, &settings)
+        model.report(named, Engine::Quorate, &settings)
     }
 
     /// Like [`check`](Self::check), for a test.
@@ -93,11 +99,11 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     /// With the counterexamples, if the check does not pass.
     #[track_caller]
     pub fn assert_properties(&self) -> CheckReport {
-        let report = self.check();
+        let report = self.checked();
         if let Some(failure) = failure(&report) {
             panic!("{failure}");
         }
-        report
+        report.check
     }
 
     fn instance(&self) -> Instance<P> {
@@ -191,8 +197,18 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
         engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<CheckReport, UsageError> {
+        Ok(self.report(instance, flags, engine, settings)?.check)
+    }
+
+    fn report(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<Report, UsageError> {
         let (named, model) = self.model(instance, flags)?;
-        Ok(model.check_with(named, engine, settings))
+        Ok(model.report(named, engine, settings))
     }
 
     fn tables(&self, _: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {

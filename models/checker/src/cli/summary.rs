@@ -11,8 +11,10 @@ use super::line::CommandLine;
 use super::shard::Shard;
 use super::verdict::{NOTHING_CHECKED, Shown, kind};
 use crate::families::entry::Entry;
+use crate::families::request::Report;
+use crate::reports::ending::Stop;
 use crate::reports::presentation::{Headline, Presentation};
-use crate::reports::report::{CheckReport, Outcome, WHEN_DECIDED};
+use crate::reports::report::Outcome;
 
 /// The summary is laid out for this many columns, also on a wider terminal.
 const WIDTH_MAX: usize = 80;
@@ -23,13 +25,13 @@ pub struct Judged<'a> {
     pub kind: &'static str,
     pub shown: Shown,
     /// If the property holds: an exhausted instance in which it does.
-    example: Option<&'a CheckReport>,
+    example: Option<&'a Report>,
 }
 
 impl<'a> Judged<'a> {
     /// `None` if the run did not check the property.
-    pub fn of(headline: Headline, reports: &'a [CheckReport]) -> Option<Self> {
-        let is_named = |report: &&CheckReport| {
+    pub fn of(headline: Headline, reports: &'a [Report]) -> Option<Self> {
+        let is_named = |report: &&Report| {
             (headline.instance).is_none_or(|instance| instance == report.instance)
         };
         let mut verdicts = Vec::new();
@@ -86,12 +88,12 @@ impl<'a> Judged<'a> {
     }
 }
 
-fn states(reports: &[CheckReport]) -> usize {
+fn states(reports: &[Report]) -> usize {
     reports.iter().map(|report| report.states.unique).sum()
 }
 
 /// Prints a line that ends with the number of states, at the right margin.
-fn print_with_states(text: &str, reports: &[CheckReport]) {
+fn print_with_states(text: &str, reports: &[Report]) {
     let states = match states(reports) {
         few @ ..100_000 => counted(few, "state"),
         many => format!("{:.1}M states", many as f64 / 1e6),
@@ -101,7 +103,7 @@ fn print_with_states(text: &str, reports: &[CheckReport]) {
     paragraph(&format!("{text}{}{states}", " ".repeat(gap)));
 }
 
-type Checked<'a> = (&'a dyn Entry, &'a [CheckReport]);
+type Checked<'a> = (&'a dyn Entry, &'a [Report]);
 
 fn is_brief(entry: &dyn Entry) -> bool {
     entry.presentation().headlines.len() < 2
@@ -166,7 +168,7 @@ fn shared_line(line: &CommandLine, checked: &[Checked<'_>]) -> Option<String> {
     Some(format!("{} {text}{bounds}", judged.shown.mark()))
 }
 
-fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[CheckReport]) {
+fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[Report]) {
     let presentation = entry.presentation();
     let heading = style(presentation.heading.unwrap_or(entry.name())).bold();
     let instances = counted(reports.len(), "instance");
@@ -199,7 +201,7 @@ fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[CheckReport]) {
     }
 }
 
-fn in_a_line(presentation: &Presentation, reports: &[CheckReport]) -> String {
+fn in_a_line(presentation: &Presentation, reports: &[Report]) -> String {
     if let Some(trouble) = trouble(reports) {
         return trouble;
     }
@@ -215,7 +217,7 @@ fn in_a_line(presentation: &Presentation, reports: &[CheckReport]) -> String {
 }
 
 /// Counts the instances that had an unexpected verdict or were left undecided, if there are any.
-fn trouble(reports: &[CheckReport]) -> Option<String> {
+fn trouble(reports: &[Report]) -> Option<String> {
     let counts = reports.iter().counts_by(|r| r.outcome().exit_code());
     let instances = |outcome: Outcome| {
         let number = counts.get(&outcome.exit_code())?;
@@ -232,7 +234,7 @@ fn trouble(reports: &[CheckReport]) -> Option<String> {
 /// Prints the last lines of a run: the totals and the result.
 /// `walked` is the outcome of the swarms.
 pub fn totals(
-    reports: &[CheckReport],
+    reports: &[Report],
     walked: Outcome,
     cells: &Cells,
     elapsed: Duration,
@@ -275,11 +277,8 @@ pub fn totals(
         let passed = shard.map_or("Passed".to_owned(), |shard| format!("Shard {shard} passed"));
         let other = if cells.cut_short > 0 { " other" } else { "" };
         let stopped = reports.iter().filter(|report| !report.exhausted);
-        let text = match stopped
-            .filter_map(|report| report.stopped.as_deref())
-            .next()
-        {
-            Some(WHEN_DECIDED) => format!("{passed}: the search stopped {WHEN_DECIDED}"),
+        let text = match { stopped }.find_map(|report| report.stop) {
+            Some(why @ Stop::Decided) => format!("{passed}: the search stopped {why}"),
             Some(why) => format!(
                 "{passed} within a bound: the search stopped {why}, and checked no longer run"
             ),
@@ -301,9 +300,9 @@ pub fn totals(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reports::report::{Engine, PropertyReport, States};
+    use crate::reports::report::{CheckReport, Engine, PropertyReport, States};
 
-    fn report(instance: &str, verdicts: &[(&'static str, bool, Option<bool>)]) -> CheckReport {
+    fn report(instance: &str, verdicts: &[(&'static str, bool, Option<bool>)]) -> Report {
         let property = |&(name, expected, holds)| PropertyReport {
             name,
             kind: "always",
@@ -314,7 +313,7 @@ mod tests {
             reason: Vec::new(),
             address: None,
         };
-        CheckReport {
+        Report::from(CheckReport {
             model: "model",
             instance: instance.to_owned(),
             parameters: serde_json::Value::Null,
@@ -333,7 +332,7 @@ mod tests {
             seconds: 0.0,
             properties: verdicts.iter().map(property).collect(),
             unchecked: Vec::new(),
-        }
+        })
     }
 
     #[test]

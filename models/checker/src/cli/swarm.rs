@@ -7,9 +7,10 @@ use super::layout::{count, paragraph, print};
 use super::line::CommandLine;
 use super::output::Printer;
 use crate::families::entry::Entry;
+use crate::families::request::Report;
 use crate::families::swarm;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{CheckReport, Outcome};
+use crate::reports::report::Outcome;
 use crate::search::{Settings, Walks};
 
 const WALKS: Walks = Walks {
@@ -23,7 +24,7 @@ const DEEP_COUNT: u64 = 10_000;
 /// The result of one model's swarm.
 pub struct ShortSwarm<'a> {
     entry: &'a dyn Entry,
-    report: CheckReport,
+    report: Report,
     seeds: Seeds,
     is_finished: bool,
 }
@@ -42,7 +43,7 @@ impl<'a> ShortSwarm<'a> {
         };
         Ok(Self {
             entry,
-            report,
+            report: report.into(),
             seeds,
             is_finished: taken == count,
         })
@@ -202,7 +203,7 @@ mod tests {
             let mut settings = Settings::default();
             settings.options.threads = threads;
             let swarm = ShortSwarm::run(&Counters::<4>, false, &settings).expect("valid flags");
-            (swarm.seeds.last_seed, swarm.report.instance)
+            (swarm.seeds.last_seed, swarm.report.check.instance)
         });
         assert_eq!(one, four);
         assert_eq!(one.1, "default extra=3 fast=true");

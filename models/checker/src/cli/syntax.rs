@@ -329,7 +329,11 @@ fn explore(line: &CommandLine) -> Command {
         .global(true);
     let added = [stateright, allowed_hosts].into_iter();
     let added = added.filter(|flag| !is_taken(line, flag));
-    with_models(line, explore.arg(address).args(added), &[])
+    // These are the flags of `check`, which may come before or after the model's name.
+    let unused = [property_argument(), engine_argument()].map(|flag| flag.hide(true));
+    let flags = [&[liveness_argument()][..], &unused].concat();
+    let explore = explore.arg(address).args(added).arg(instance_argument());
+    with_models(line, explore.args(&flags), &flags)
 }
 
 fn draw(line: &CommandLine) -> Command {
@@ -359,6 +363,7 @@ fn draw(line: &CommandLine) -> Command {
             .long("light")
             .help("Use a light background")
             .action(ArgAction::SetTrue),
+        liveness_argument(),
     ];
     with_models(line, draw, &arguments)
 }
@@ -476,6 +481,7 @@ fn export(line: &CommandLine) -> Command {
             .value_name("FILE")
             .help("Write the trace to this file [default: standard output]")
             .value_parser(value_parser!(PathBuf)),
+        liveness_argument(),
     ];
     with_models(line, export, &arguments)
 }

@@ -10,7 +10,7 @@ use super::*;
 use crate::families::check::{AnyModel, any_model};
 use crate::families::entry::{ActorMutant, Entry};
 use crate::families::family::Family;
-use crate::families::instances::Instance;
+use crate::families::instances::{DEFAULT, Instance};
 use crate::properties::{Claimed, Condition, Property};
 use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::{MutantSummary, Named};

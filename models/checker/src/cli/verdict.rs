@@ -2,8 +2,10 @@
 
 use console::{Style, StyledObject};
 
+use crate::families::request::Report;
 use crate::properties::SAME_STEPS;
-use crate::reports::report::{CheckReport, PropertyReport};
+use crate::reports::presentation::Presentation;
+use crate::reports::report::PropertyReport;
 
 pub const NOTHING_CHECKED: &str =
     "No property was checked. Add one to the model; a wrapper must forward `Model::properties`.";
@@ -42,7 +44,7 @@ pub enum Shown {
 
 impl Shown {
     /// An unfinished search shows "holds" only for a reachability property that has its witness.
-    pub fn of(report: &CheckReport, property: &PropertyReport) -> Self {
+    pub fn of(report: &Report, property: &PropertyReport) -> Self {
         match (property.holds, property.expected) {
             (Some(false), true) => Self::Violated,
             (Some(false), false) => Self::ViolatedAsExpected,
@@ -50,7 +52,7 @@ impl Shown {
             (Some(true), _) if !report.is_complete() && kind(property) != "reachability" => {
                 Self::Undecided
             }
-            (Some(true), _) if property.vacuous => Self::Vacuous,
+            (Some(true), _) if property.is_worthless() => Self::Vacuous,
             (Some(true), true) => Self::Holds,
             (Some(true), false) => Self::HoldsUnexpectedly,
         }
@@ -83,4 +85,16 @@ impl Shown {
             Self::HoldsUnexpectedly | Self::Violated | Self::Vacuous => Style::new().red(),
         }
     }
+}
+
+/// The sentence on why a property is violated, if that is expected.
+pub fn why_expected(
+    presentation: &Presentation,
+    report: &Report,
+    property: &PropertyReport,
+) -> Option<String> {
+    (Shown::of(report, property) == Shown::ViolatedAsExpected).then(|| {
+        let reason = presentation.reason(report.model, property.name);
+        reason.unwrap_or_else(|| "The model declares that this property fails.".to_owned())
+    })
 }

@@ -3,6 +3,7 @@
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
 use itertools::Itertools;
+use serde_json::Value;
 
 use super::entry::{Entry, Subject};
 use crate::reports::listed::UsageError;
@@ -68,6 +69,32 @@ impl FlagList {
         let parsed = parser.try_get_matches_from(self.words());
         parsed.map_err(|error| UsageError(error.to_string()))
     }
+}
+
+/// The error for flags that a model refuses in an instance with these parameters. If the reason
+/// names flags that were not given, the error first states their values and their source.
+pub(super) fn conflict(
+    entry: &dyn Entry,
+    (instance, parameters): (&str, Value),
+    flags: &ArgMatches,
+    why: String,
+) -> UsageError {
+    let given = FlagList::given(entry, flags);
+    let words = why.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+    let named = words.filter_map(|word| word.strip_prefix("--")).unique();
+    let inherited = named.filter(|name| !given.has(name)).filter_map(|name| {
+        Some(match parameters.get(name.replace('-', "_"))? {
+            Value::String(text) => format!("--{name} {text}"),
+            Value::Array(_) => format!("its own --{name}"),
+            value => format!("--{name} {value}"),
+        })
+    });
+    UsageError(match { inherited }.join(", ") {
+        none if none.is_empty() || given.0.is_empty() => why,
+        inherited => format!(
+            "these flags do not fit the instance '{instance}', which has {inherited}:\n{why}"
+        ),
+    })
 }
 
 /// The flags to add so that an instance has a liveness property. They never replace a given flag.

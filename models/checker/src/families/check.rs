@@ -27,6 +27,12 @@ pub trait AnyModel {
         self.check(named, engine, &settings.options)
     }
 
+    /// Like [`check_with`](Self::check_with), with the facts that a [`CheckReport`] has no field for.
+    #[doc(hidden)]
+    fn report(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> Report {
+        self.check_with(named, engine, settings).into()
+    }
+
     /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only their
     /// options.
     fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
@@ -75,8 +81,11 @@ impl<R: Runner> AnyModel for R {
     }
 
     fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
+        self.report(named, engine, settings).check
+    }
+
+    fn report(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> Report {
         self.run(&Request::instance(named, engine, settings.clone()))
-            .check
     }
 
     fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport {

@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use super::check::AnyModel;
 use super::fixed::FixedInstance;
-use super::instances::DEFAULT;
+use super::instances::{DEFAULT, Placement};
+use super::request::Report;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
@@ -55,6 +56,12 @@ pub trait Entry: Sync {
     #[doc(hidden)]
     fn fixed_instance(&self) -> Option<FixedInstance> {
         None
+    }
+
+    /// See [`Family::placements`](crate::entry::Family::placements).
+    #[doc(hidden)]
+    fn placements(&self) -> Vec<Placement> {
+        Vec::new()
     }
 
     /// The mutants.
@@ -124,6 +131,18 @@ pub trait Entry: Sync {
         settings: &Settings<'_>,
     ) -> Result<CheckReport, UsageError> {
         self.check(instance, flags, engine, &settings.options)
+    }
+
+    /// Like [`check_with`](Self::check_with), with the facts that a [`CheckReport`] has no field for.
+    #[doc(hidden)]
+    fn report(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<Report, UsageError> {
+        Ok(self.check_with(instance, flags, engine, settings)?.into())
     }
 
     /// Tables beside the checks: see [`Family::tables`](crate::entry::Family::tables).

@@ -5,11 +5,15 @@ use itertools::Itertools;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::assumptions::conflict;
 use super::check::AnyModel;
 use super::entry::{ActorMutant, Entry, Subject, parsed_flags};
 use super::features::{Declaration, Generated};
 use super::fixed::FixedInstance;
-use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
+use super::instances::{
+    DEFAULT, Instance, Placement, instance, json, named, parameter_flags, with_flags,
+};
+use super::request::Report;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
@@ -30,6 +34,12 @@ pub trait Family: Sync {
 
     /// The named instances. If a user gives parameters and no name, they are put in place of those of `default`, or of the first.
     fn instances() -> Vec<Instance<Self::Parameters>>;
+
+    /// The tiers and the searches of the instances: see [`read_placements`](crate::instances::read_placements).
+    #[doc(hidden)]
+    fn placements() -> Vec<Placement> {
+        Vec::new()
+    }
 
     /// An instance that has a model of its own, which no parameter changes. `explore --stateright`
     /// opens it by default.
@@ -146,6 +156,18 @@ fn choose<F: Family>(
 ) -> Result<Chosen<F::Parameters>, UsageError> {
     let chosen = choose_unvalidated(family, name, flags)?;
     F::validate(&chosen.parameters).map_err(UsageError)?;
+    Ok(chosen)
+}
+
+/// [`choose`] with a user's flags. An error says which of its flags come from the instance.
+fn choose_for_user<F: Family>(
+    family: &F,
+    name: &str,
+    flags: &ArgMatches,
+) -> Result<Chosen<F::Parameters>, UsageError> {
+    let chosen = choose_unvalidated(family, name, flags)?;
+    let instance = (chosen.instance.name, json(&chosen.parameters));
+    F::validate(&chosen.parameters).map_err(|why| conflict(family, instance, flags, why))?;
     Ok(chosen)
 }
 
@@ -285,6 +307,10 @@ impl<F: Family> Entry for F {
         instances
     }
 
+    fn placements(&self) -> Vec<Placement> {
+        F::placements()
+    }
+
     fn fixed_instance(&self) -> Option<FixedInstance> {
         F::fixed_instance()
     }
@@ -339,10 +365,20 @@ impl<F: Family> Entry for F {
         engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<CheckReport, UsageError> {
+        Ok(self.report(instance, flags, engine, settings)?.check)
+    }
+
+    fn report(
+        &self,
+        instance: &str,
+        flags: &ArgMatches,
+        engine: Engine,
+        settings: &Settings<'_>,
+    ) -> Result<Report, UsageError> {
         if let Some(fixed) = FixedInstance::chosen(self, instance, flags)? {
             return Ok(fixed.check(engine, settings));
         }
-        let mut chosen = choose(self, instance, flags)?;
+        let mut chosen = choose_for_user(self, instance, flags)?;
         let mut settings = settings.clone();
         let is_automatic = settings.search == Search::Automatic;
         settings.search = search_of(self, &chosen, settings.search);
@@ -355,7 +391,7 @@ impl<F: Family> Entry for F {
         );
         let model = F::model(&chosen.parameters);
         Ok(match chosen.generated {
-            None => model.check_with(named, engine, settings),
+            None => model.report(named, engine, settings),
             Some(generated) => generated.check(&*model, named, engine, settings),
         })
     }
@@ -411,7 +447,7 @@ impl<F: Family> Entry for F {
             instance,
             parameters,
             ..
-        } = choose(self, name, flags)?;
+        } = choose_for_user(self, name, flags)?;
         let model = match &mutant {
             None => F::model(&parameters),
             Some(mutant) => F::mutant(&parameters, mutant.mutant)?,

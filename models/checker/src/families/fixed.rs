@@ -7,9 +7,10 @@ use clap::ArgMatches;
 use super::assumptions::FlagList;
 use super::check::AnyModel;
 use super::entry::Entry;
+use super::request::Report;
 use crate::reports::listed::{InstanceSummary, UsageError};
 use crate::reports::opened::{About, Opened};
-use crate::reports::report::{CheckReport, Engine};
+use crate::reports::report::Engine;
 use crate::search::Settings;
 
 /// This type is public for `quorate-models`, and may change in any release.
@@ -47,13 +48,13 @@ impl FixedInstance {
         ))
     }
 
-    pub(super) fn check(self, engine: Engine, settings: &Settings<'_>) -> CheckReport {
+    pub(super) fn check(self, engine: Engine, settings: &Settings<'_>) -> Report {
         let named = (
             self.listed.model,
             self.listed.instance.to_owned(),
             self.listed.parameters,
         );
-        (self.model)().check_with(named, engine, settings)
+        (self.model)().report(named, engine, settings)
     }
 
     pub(super) fn open(self, is_mutant: bool) -> Result<Opened, UsageError> {

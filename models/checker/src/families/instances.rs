@@ -9,6 +9,7 @@ use serde::Serialize;
 
 pub use crate::reports::listed::Named;
 use crate::reports::listed::{InstanceSummary, UsageError};
+use crate::search::Search;
 
 /// A named instance.
 #[derive(Clone, Debug)]
@@ -134,7 +135,7 @@ fn with_optional_true(flag: Arg) -> Arg {
 
 /// Reads instances that are written as a user would type them: a name, a colon and the instance's purpose; below, indented, its
 /// flags in place of the default parameters. A star behind the name says that the instance is checked by request only. A line that
-/// begins with `#` is a comment.
+/// begins with `#` is a comment. Words in parentheses after a name are ignored.
 ///
 /// ```text
 /// # Elections alone
@@ -149,15 +150,14 @@ fn with_optional_true(flag: Arg) -> Arg {
 /// If a line is wrong: the text is a part of the program.
 pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Instance<P>> {
     let mut instances: Vec<Instance<P>> = Vec::new();
-    let lines = text.lines().filter(|line| !line.starts_with('#'));
-    for line in lines.filter(|line| !line.trim().is_empty()) {
+    for line in lines(text) {
         if line.starts_with(' ') {
             let instance = instances.last_mut().expect("flags stand below a name");
             let space = if instance.flags.is_empty() { "" } else { " " };
             instance.flags = format!("{}{space}{}", instance.flags, line.trim());
             continue;
         }
-        let (name, summary) = line.split_once(": ").expect("a name, a colon, the purpose");
+        let (name, _, summary) = heading(line);
         let by_default = !name.ends_with('*');
         instances.push(Instance {
             by_default,
@@ -173,6 +173,58 @@ pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Inst
         updated.unwrap_or_else(|error| panic!("instance {}: {error}", instance.name));
     }
     instances
+}
+
+fn lines(text: &'static str) -> impl Iterator<Item = &'static str> {
+    (text.lines()).filter(|line| !line.starts_with('#') && !line.trim().is_empty())
+}
+
+/// The name, the words in parentheses and the purpose in the first line of an instance.
+fn heading(line: &'static str) -> (&'static str, &'static str, &'static str) {
+    let (head, summary) = line.split_once(": ").expect("a name, a colon, the purpose");
+    let marked = head.strip_suffix(')').and_then(|it| it.split_once(" ("));
+    let (name, words) = marked.unwrap_or((head, ""));
+    (name, words, summary)
+}
+
+/// The tier and the search of a written instance.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Placement {
+    pub instance: &'static str,
+    /// Whether `--deep` adds the instance.
+    pub is_deep: bool,
+    /// `None` for the full search.
+    pub search: Option<Search>,
+}
+
+/// Reads `deep`, `subsumption` and `merging` in the text of [`read_instances`], as in
+/// `large* (deep, merging): five servers`.
+///
+/// # Panics
+///
+/// If a word is unknown, because the text is a part of the program.
+#[doc(hidden)]
+pub fn read_placements(text: &'static str) -> Vec<Placement> {
+    let placement = |(name, words, _): (&'static str, &str, _)| {
+        let mut placed = Placement {
+            instance: name.trim_end_matches('*'),
+            is_deep: false,
+            search: None,
+        };
+        for word in words.split_terminator(", ") {
+            match word {
+                "deep" => placed.is_deep = true,
+                "subsumption" => placed.search = Some(Search::Subsumption),
+                "merging" => placed.search = Some(Search::Merging),
+                _ => panic!("instance {name}: '{word}' is not deep, subsumption or merging"),
+            }
+        }
+        placed
+    };
+    let headings = lines(text).filter(|line| !line.starts_with(' '));
+    headings.map(heading).map(placement).collect()
 }
 
 /// The name of the instance that is meant if none is named. It is the first one's, too, if no instance is called so.

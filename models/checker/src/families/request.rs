@@ -4,14 +4,18 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use stateright::Model;
 
 use crate::properties::{Checkable, Claimed, End, Exploration, Parts, Property, Run};
+use crate::reports::ending::{Stop, Subsumption};
 use crate::reports::listed::{MutantSummary, Named};
-use crate::reports::report::{CheckReport, Engine, MutantReport, RunReport, report_of_parts};
+use crate::reports::report::{
+    CheckReport, Engine, MutantReport, Outcome, RunReport, report_of_parts,
+};
 use crate::search::Settings;
 use crate::search::erased::check_erased;
 use crate::search::model_stepper::explore_model;
@@ -66,12 +70,14 @@ impl<'a> Request<'a> {
 }
 
 /// The answer to a [`Request`]. The released reports and counters are all derived from it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Report {
     /// The verdicts and counts.
     pub check: CheckReport,
-    end: End,
+    /// `None` if the search was exhausted.
+    pub(crate) stop: Option<Stop>,
+    subsumption: Option<Subsumption>,
     /// The length of the counterexample to the target.
     steps: Option<usize>,
     walks_taken: Option<u64>,
@@ -88,10 +94,48 @@ impl Report {
         let run = (request.target).and_then(|name| exploration.verdict(name)?.counterexample());
         Self {
             check: report_of_parts(named, engine, parts, exploration, request.target, describe),
-            end: exploration.end,
+            stop: (!exploration.exhausted()).then_some(Stop::Search(exploration.end)),
+            subsumption: None,
             steps: run.map(|run| run.steps.len()),
             walks_taken: None,
         }
+    }
+
+    /// Records a search by subsumption.
+    pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
+        self.subsumption = Some(Subsumption { tuples, is_merged });
+        self.check.note_subsumption(tuples, is_merged);
+    }
+
+    pub(crate) fn note_stop(&mut self, stop: Stop) {
+        (self.stop, self.check.stopped) = (Some(stop), Some(stop.to_string()));
+    }
+
+    /// Names the limit on states as the reason for stopping, which a search reports as memory.
+    pub(crate) fn note_states_max(&mut self, states_max: usize) {
+        if self.states.unique > states_max && self.stop == Some(Stop::Search(End::Memory)) {
+            self.note_stop(Stop::States);
+        }
+    }
+
+    /// See [`CheckReport::tuples`].
+    pub fn tuples(&self) -> Option<usize> {
+        self.subsumption.map(|it| it.tuples)
+    }
+
+    /// See [`CheckReport::is_merged`].
+    pub fn is_merged(&self) -> bool {
+        self.subsumption.is_some_and(|it| it.is_merged)
+    }
+
+    /// Whether the search exhausted the states, or stopped where the user asked it to.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.exhausted || self.stop.is_some_and(Stop::is_requested)
+    }
+
+    /// See [`CheckReport::outcome`].
+    pub fn outcome(&self) -> Outcome {
+        self.outcome_if(self.is_complete())
     }
 
     fn fill_counters(&self, request: &Request<'_>) {
@@ -122,10 +166,34 @@ impl Report {
             steps: self.steps.or(described_steps),
             seconds: self.check.seconds,
             summary: mutant.summary,
-            complete: matches!(self.end, End::Exhausted | End::Found),
+            complete: matches!(
+                self.stop,
+                None | Some(Stop::Search(End::Found) | Stop::Decided)
+            ),
             counterexample,
             reason,
             address,
+        }
+    }
+}
+
+impl Deref for Report {
+    type Target = CheckReport;
+
+    fn deref(&self) -> &CheckReport {
+        &self.check
+    }
+}
+
+/// For a model or an entry that implements only the released methods.
+impl From<CheckReport> for Report {
+    fn from(check: CheckReport) -> Self {
+        Self {
+            stop: check.stop(),
+            subsumption: check.subsumption(),
+            check,
+            steps: None,
+            walks_taken: None,
         }
     }
 }

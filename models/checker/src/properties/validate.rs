@@ -12,7 +12,8 @@ use super::{Condition, Fairness, Property, Run, Strength, class_of};
 
 type ClassName = (usize, u64);
 
-/// Whether a run of the model shows what a witness of the property must show.
+/// Whether a run of the model shows what a witness of the property must show. The witness of a step
+/// property may end with a stuttering step, by an action that the model lists without a next state.
 ///
 /// # Errors
 ///
@@ -32,7 +33,9 @@ where
         return Err("the run does not begin in an initial state".into());
     }
     for (number, (from, _, to)) in (1..).zip(steps(run)) {
-        if !leads_to(model, from, to) {
+        let is_last = number == run.steps.len();
+        let stutters = || from == to && stuttering_witness(model, property, from).is_some();
+        if !(leads_to(model, from, to) || is_last && stutters()) {
             return Err(format!("step {number} is not a transition of the model"));
         }
     }
@@ -55,6 +58,20 @@ where
         true => Ok(()),
         false => Err("the run does not end in an example or a violation".into()),
     }
+}
+
+/// An action without a next state that, as a stuttering step, is a witness of a step property.
+pub(crate) fn stuttering_witness<M: Model<Action: Clone>>(
+    model: &M,
+    property: &Property<M>,
+    state: &M::State,
+) -> Option<M::Action> {
+    let mut actions = Vec::new();
+    model.actions(state, &mut actions);
+    actions.into_iter().find(|action| {
+        model.next_state(state, action.clone()).is_none()
+            && (property.condition).is_shown_by_step(model, state, action, state)
+    })
 }
 
 /// The steps of a run: from where, by what, to where.

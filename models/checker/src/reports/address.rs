@@ -58,11 +58,8 @@ impl RunNumbers {
             .expect("a run begins in an initial state");
         let mut at = &run.initial;
         let actions = run.steps.iter().map(|(taken, next)| {
-            let mut offered = numbered(model, std::mem::replace(&mut at, next));
-            let number = offered.find_map(|(action, leads)| match leads {
-                Leads::On(number) if action == *taken => Some(number),
-                _ => None,
-            });
+            let mut offered = addressed(model, std::mem::replace(&mut at, next));
+            let number = offered.find_map(|(action, number)| (action == *taken).then_some(number));
             number.expect("a run takes steps that the model has")
         });
         Self {
@@ -80,19 +77,19 @@ impl RunNumbers {
     /// The run of these numbers.
     pub(crate) fn follow<M>(&self, model: &M) -> Result<Run<M>, NoSuchRun>
     where
-        M: Model<State: PartialEq, Action: Clone>,
+        M: Model<State: Clone + PartialEq, Action: Clone>,
     {
         let mut initials = model.init_states();
         if self.initial >= initials.len() {
             return Err(NoSuchRun::Initial(self.initial, initials.len()));
         }
-        let mut run = Run::of(initials.swap_remove(self.initial));
+        let mut run = Run::<M>::of(initials.swap_remove(self.initial));
         for (step, &wanted) in (1..).zip(&self.actions) {
-            let action = numbered(model, run.last()).find(|(_, leads)| *leads == Leads::On(wanted));
+            let action = addressed(model, run.last()).find(|(_, number)| *number == wanted);
             let (action, _) = action.ok_or(NoSuchRun::Step(step, wanted))?;
             let next = model.next_state(run.last(), action.clone());
-            run.steps
-                .push((action, next.expect("it changes something")));
+            let next = next.unwrap_or_else(|| run.last().clone());
+            run.steps.push((action, next));
         }
         run.cycle = self.cycle;
         let closes = |begins: usize| {
@@ -105,6 +102,15 @@ impl RunNumbers {
         match self.cycle {
             Some(begins) if !closes(begins) => Err(NoSuchRun::Cycle(begins)),
             _ => Ok(run),
+        }
+    }
+
+    /// The finite run that Stateright's Explorer can open, which has no stuttering step.
+    pub(crate) fn for_stateright(mut self) -> Self {
+        self.actions.retain(|number| *number < STUTTERING);
+        Self {
+            cycle: None,
+            ..self
         }
     }
 }
@@ -173,6 +179,23 @@ pub(crate) enum Leads {
     Nowhere,
     /// To a panic of the model's own code, with this message.
     ToPanic(String),
+}
+
+/// The number of a stuttering step is this plus the position of its action. The numbers of the other
+/// steps do not count it.
+const STUTTERING: usize = 1_000_000;
+
+/// The actions of a state that an address can name, with their numbers.
+fn addressed<M>(model: &M, state: &M::State) -> impl Iterator<Item = (M::Action, usize)>
+where
+    M: Model<Action: Clone>,
+{
+    let actions = numbered(model, state).enumerate();
+    actions.filter_map(|(position, (action, leads))| match leads {
+        Leads::On(number) => Some((action, number)),
+        Leads::Nowhere => Some((action, STUTTERING + position)),
+        Leads::ToPanic(_) => None,
+    })
 }
 
 /// The actions of a state, and where each leads.

@@ -5,7 +5,8 @@
 use itertools::Itertools;
 use stateright::Model;
 
-use super::report::RunReport;
+use super::run::RunReport;
+pub use super::run::listed;
 use crate::properties::{Condition, Run};
 
 /// The heading of the messages in flight, in a state's lines.
@@ -14,13 +15,6 @@ const NETWORK: &str = "network ";
 /// Splits a state into its parts, such as processes. An indented line continues a part.
 pub fn parts(state: &[String]) -> impl Iterator<Item = &[String]> {
     state.chunk_by(|_, next| next.starts_with(' '))
-}
-
-/// A heading, and below it these parts of a state.
-pub fn listed<'a>(heading: &str, parts: impl IntoIterator<Item = &'a [String]>) -> Vec<String> {
-    let lines = parts.into_iter().flatten();
-    let lines = lines.map(|line| format!("     {line}"));
-    std::iter::once(heading.to_owned()).chain(lines).collect()
 }
 
 fn without_network(state: &[String]) -> impl Iterator<Item = &[String]> {

@@ -8,29 +8,13 @@ use serde_json::Value;
 use stateright::Model;
 
 use super::address::{DEFAULT_ADDRESS, address_of_run};
-use super::changes::changed_fields;
+use super::ending::{Stop, Subsumption};
 use super::facts;
 use super::listed::Named;
-use super::words::words;
-use crate::properties::validate::steps;
-use crate::properties::{Answer, Claimed, End, Exploration, Panic, Parts, Run, Strength, Verdict};
-
-/// The end of an event in which a full link loses a message.
-#[doc(hidden)]
-pub const LINK_IS_FULL: &str = "the link is full";
+pub use super::run::{LINK_IS_FULL, RunReport, StepReport};
+use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strength, Verdict};
 
 const TO_BOUND: &str = "This run uses up a bound of the model before it reaches the goal:";
-
-/// The verdicts that mark a search by subsumption, without and with merging.
-const SUBSUMED: &str = "no guard or invariant depends on a message's absence";
-const MERGED: &str = "merged states only prove invariants";
-const TUPLES: &str = " tuples";
-
-/// The two reasons for stopping that the user asks for. The second is followed by the bound.
-pub(crate) const WHEN_DECIDED: &str = "when every property was decided";
-pub(crate) const AT_DEPTH: &str = "at the depth bound of ";
-
-pub(crate) const AT_STATES_MAX: &str = "at the limit on states";
 
 /// Whether a [`PropertyReport::kind`] is one of fair runs.
 pub(crate) fn is_liveness(kind: &str) -> bool {
@@ -114,104 +98,6 @@ pub struct FairnessReport {
     pub strength: Strength,
 }
 
-/// A run: a state, and how one step after the other leads on from it.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
-pub struct RunReport {
-    /// The state in which it begins, line by line.
-    pub initial: Vec<String>,
-    /// Its steps.
-    pub steps: Vec<StepReport>,
-    /// Of a run that goes on for ever: after how many of the steps its cycle begins. The steps from there on are repeated; if
-    /// there are none, nothing happens any more.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub cycle: Option<usize>,
-}
-
-/// A step of a run.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
-pub struct StepReport {
-    /// The action, in words.
-    pub action: String,
-    /// The events on the way to the next state, if the model reports them.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub events: Vec<String>,
-    /// The next state, line by line.
-    pub state: Vec<String>,
-}
-
-impl RunReport {
-    /// A run of any model: its actions as the model formats them, the fields that each changes, and
-    /// its states in words.
-    pub fn of<M: Model<State: Debug, Action: Debug>>(model: &M, run: &Run<M>) -> Self {
-        let steps = steps(run).map(|(before, action, state)| StepReport {
-            action: model.format_action(action),
-            events: changed_fields(before, state).unwrap_or_default(),
-            state: vec![words(state)],
-        });
-        Self {
-            initial: vec![words(&run.initial)],
-            steps: steps.collect(),
-            cycle: run.cycle,
-        }
-    }
-
-    /// The actions, each in a line with its number.
-    pub fn actions(&self) -> Vec<String> {
-        self.lines(false)
-    }
-
-    /// The run for people, line by line: the actions, what came of each, and the state at the end.
-    pub fn narrated(&self) -> Vec<String> {
-        let mut lines = self.lines(true);
-        lines.extend(facts::listed("Final state:", [self.final_state()]));
-        lines
-    }
-
-    /// The state after so many steps.
-    pub(crate) fn state(&self, steps: usize) -> &[String] {
-        let last = steps.checked_sub(1);
-        last.map_or(&self.initial, |last| &self.steps[last].state)
-    }
-
-    pub(crate) fn final_state(&self) -> &[String] {
-        self.state(self.steps.len())
-    }
-
-    fn lines(&self, with_events: bool) -> Vec<String> {
-        let mut lines = Vec::new();
-        for (at, step) in self.steps.iter().enumerate() {
-            if self.cycle == Some(at) {
-                lines.push("     The following steps repeat forever:".to_owned());
-            }
-            lines.push(format!("{:>3}. {}", at + 1, step.action));
-            // No action causes the loss on a full link, so the run would be puzzling without it.
-            let events =
-                (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
-            lines.extend(events.map(|event| format!("       {event}")));
-        }
-        lines.extend(
-            self.cycle
-                .map(|begins| format!("     {}", self.end(begins))),
-        );
-        lines
-    }
-
-    /// The end of an infinite run, whose cycle begins after so many steps.
-    fn end(&self, begins: usize) -> String {
-        let start = match begins {
-            _ if begins >= self.steps.len() => {
-                return "The run stutters forever: no fair action is enabled.".to_owned();
-            }
-            0 => "the initial state".to_owned(),
-            _ => format!("the state after step {begins}"),
-        };
-        match self.state(begins) == self.final_state() {
-            true => format!("The run is back in {start}."),
-            false => format!("The run is back in {start}, up to renumbering or symmetry."),
-        }
-    }
-}
-
 /// A panic of the model's own code.
 #[derive(Clone, Debug, Serialize)]
 pub struct PanicReport {
@@ -286,7 +172,13 @@ pub struct PropertyReport {
 
 impl PropertyReport {
     pub(crate) fn is_of_subsumption(&self) -> bool {
-        [SUBSUMED, MERGED].contains(&self.name)
+        Subsumption::NAMES.contains(&self.name)
+    }
+
+    /// Whether it proves nothing because it is vacuous. A reduction that has nothing to remove is
+    /// vacuous too, but then the other verdicts do not depend on it.
+    pub(crate) fn is_worthless(&self) -> bool {
+        self.vacuous && self.kind != "reduction"
     }
 }
 
@@ -389,32 +281,40 @@ impl Outcome {
 }
 
 impl CheckReport {
-    /// Records a search by subsumption. This struct cannot gain a field, so the verdict on that
-    /// reduction carries the number of tuples.
+    /// Adds the verdict of a search by subsumption, which states the number of tuples.
     #[doc(hidden)]
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
+        let (name, reason) = Subsumption { tuples, is_merged }.verdict();
         self.properties.push(PropertyReport {
-            name: if is_merged { MERGED } else { SUBSUMED },
+            name,
             kind: "reduction",
             expected: true,
             holds: self.exhausted.then_some(true),
             vacuous: false,
             counterexample: None,
-            reason: vec![format!("{tuples}{TUPLES}")],
+            reason: vec![reason],
             address: None,
         });
+    }
+
+    pub(crate) fn subsumption(&self) -> Option<Subsumption> {
+        let mut verdicts = self.properties.iter();
+        verdicts.find_map(|it| Subsumption::of_released(it.name, &it.reason))
+    }
+
+    pub(crate) fn stop(&self) -> Option<Stop> {
+        Stop::of_released(self.stopped.as_deref()?)
     }
 
     /// If the search used subsumption, the number of tuples: of states that differ in more than
     /// their messages. [`States::unique`] then counts the maximal states.
     pub fn tuples(&self) -> Option<usize> {
-        let verdict = self.properties.iter().find(|it| it.is_of_subsumption())?;
-        verdict.reason.first()?.strip_suffix(TUPLES)?.parse().ok()
+        self.subsumption().map(|it| it.tuples)
     }
 
     /// Whether the search used merging, so that not all of its states are reachable.
     pub fn is_merged(&self) -> bool {
-        self.properties.iter().any(|verdict| verdict.name == MERGED)
+        self.subsumption().is_some_and(|it| it.is_merged)
     }
 
     pub(crate) fn has_liveness(&self) -> bool {
@@ -427,28 +327,15 @@ impl CheckReport {
         self.has_liveness() && !self.properties.iter().any(is_open)
     }
 
-    /// Whether the search did all that was asked: it exhausted the states, reached its depth bound,
-    /// or decided every property.
-    pub(crate) fn is_complete(&self) -> bool {
-        let stopped = self.stopped.as_deref();
-        self.exhausted
-            || stopped.is_some_and(|why| why == WHEN_DECIDED || why.starts_with(AT_DEPTH))
-    }
-
-    /// Names the limit on states as the reason for stopping, which a search reports as memory.
-    pub(crate) fn note_states_max(&mut self, states_max: usize) {
-        if self.states.unique > states_max && self.stopped == End::Memory.stopped() {
-            self.stopped = Some(AT_STATES_MAX.to_owned());
-        }
-    }
-
     /// How it came out. A check without a verdict never passes.
     pub fn outcome(&self) -> Outcome {
+        self.outcome_if(self.exhausted || self.stop().is_some_and(Stop::is_requested))
+    }
+
+    /// `is_complete` says whether the search did all that was asked.
+    pub(crate) fn outcome_if(&self, is_complete: bool) -> Outcome {
         let properties = self.properties.iter().map(|p| self.outcome_of(p));
-        let least = match (
-            &self.panic,
-            self.is_complete() && !self.properties.is_empty(),
-        ) {
+        let least = match (&self.panic, is_complete && !self.properties.is_empty()) {
             (Some(_), _) => Outcome::NotAsExpected,
             (None, true) => Outcome::AsExpected,
             (None, false) => Outcome::NotExhausted,
@@ -482,7 +369,9 @@ impl CheckReport {
     pub fn outcome_of(&self, property: &PropertyReport) -> Outcome {
         match property.holds {
             None => Outcome::NotExhausted,
-            Some(holds) if holds == property.expected && !property.vacuous => Outcome::AsExpected,
+            Some(holds) if holds == property.expected && !property.is_worthless() => {
+                Outcome::AsExpected
+            }
             Some(_) => Outcome::NotAsExpected,
         }
     }

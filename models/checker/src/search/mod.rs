@@ -38,4 +38,5 @@ pub(crate) mod together;
 mod visited;
 
 pub use options::{FingerprintBits, Options, Walks};
+pub(crate) use settings::Listener;
 pub use settings::{Search, Settings};

@@ -1,5 +1,6 @@
 //! The extensible settings of a search.
 
+use std::fmt::{self, Debug};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use stateright::Model;
@@ -78,6 +79,21 @@ pub struct Settings<'a> {
     /// Whether a step with several results gets a verdict. Otherwise the search panics.
     pub(crate) names_nondeterminism: bool,
     pub(crate) comparison: Comparison,
+    /// Whether random walks show the step properties each action that has no next state, as a
+    /// stuttering step.
+    pub(crate) judges_stuttering: bool,
+    pub(crate) violations: Option<Listener<'a>>,
+}
+
+/// Receives the name of a violated safety property, and whether the property was expected to hold.
+/// One check may report a property several times.
+#[derive(Clone, Copy)]
+pub(crate) struct Listener<'a>(pub &'a (dyn Fn(&'static str, bool) + Sync));
+
+impl Debug for Listener<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Listener")
+    }
 }
 
 impl Settings<'_> {
@@ -87,6 +103,23 @@ impl Settings<'_> {
     pub fn with_states_max(self, states_max: usize) -> Self {
         let states_max = states_max.min(self.states_max);
         Self { states_max, ..self }
+    }
+
+    /// The same settings for a model whose step properties can tell a stuttering step from a
+    /// disabled action.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_stuttering(mut self) -> Self {
+        self.judges_stuttering = true;
+        self
+    }
+
+    /// Reports that a safety property is violated, while the search goes on.
+    #[doc(hidden)]
+    pub fn announce(&self, property: &'static str, is_expected_to_hold: bool) {
+        if let Some(Listener(listener)) = self.violations {
+            listener(property, is_expected_to_hold);
+        }
     }
 
     /// Notes that the full search takes the place of subsumption.
@@ -126,6 +159,8 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             stops_when_decided: false,
             names_nondeterminism: false,
             comparison: Comparison::WhileMemoryLasts,
+            judges_stuttering: false,
+            violations: None,
         }
     }
 }

@@ -91,6 +91,7 @@ where
     let options = &settings.options;
     let simulation = Simulation {
         first_seed: settings.first_seed,
+        judges_stuttering: settings.judges_stuttering,
         model,
         properties,
         walks,
@@ -190,6 +191,7 @@ struct Simulation<'a, M: Model> {
     walks: Walks,
     /// All other seeds here are offsets from this one.
     first_seed: u64,
+    judges_stuttering: bool,
     options: &'a Options<'a>,
     /// Of each property, the walk with the lowest seed that shows it, or refutes it.
     shown: Vec<Shown<M>>,
@@ -343,6 +345,11 @@ where
             walk.actions.push(action.clone());
             walk.is_trying = true;
             let next = self.model.next_state(state, action.clone());
+            if next.is_none() && self.judges_stuttering {
+                self.judge(walk, |property| {
+                    (property.condition).is_shown_by_step(self.model, state, &action, state)
+                });
+            }
             if let Some(next) = next.filter(|next| self.model.within_boundary(next)) {
                 let fingerprint = fingerprint(&next);
                 let is_new = branches.visited.insert(fingerprint);
@@ -517,7 +524,7 @@ where
         actions: &[M::Action],
         is_last: impl Fn(&M, &M::State, &M::Action, &M::State) -> bool,
     ) -> (Run<M>, bool) {
-        let mut run = Run::of(initial.clone());
+        let mut run = Run::<M>::of(initial.clone());
         let mut possible = Vec::new();
         for action in actions {
             possible.clear();
@@ -526,6 +533,7 @@ where
                 continue;
             }
             let next = self.model.next_state(run.last(), action.clone());
+            let next = next.or_else(|| self.judges_stuttering.then(|| run.last().clone()));
             let Some(next) = next.filter(|next| self.model.within_boundary(next)) else {
                 continue;
             };

@@ -5,7 +5,7 @@ use quorate_checker::facts::{listed, parts};
 
 use crate::ids::Id;
 use crate::ids::model::{IdRun, Kind, Subject, outlines};
-use crate::ids::scope::{Reads, scope_of};
+use crate::ids::scope::Reads;
 use crate::ids::state::{self, State};
 
 const HEADING: &str = "These facts break the property:";
@@ -22,7 +22,7 @@ pub(super) fn of_invariant(subject: &dyn Subject, name: &str, state: &[Id]) -> V
         groups.find(|group| subject.is_witness_among(index, state, group))
     };
     let mut shown = State::from_slice(state);
-    let (processes, others): (_, &[&str]) = match scope_of(outline.goal).reads {
+    let (processes, others): (_, &[&str]) = match outline.goal.reads {
         Reads::View => (Some(Vec::new()), &["application "]),
         Reads::Recorded => (Some(Vec::new()), &["network ", "application "]),
         Reads::EachProcess => (offenders(1), &[]),

@@ -5,6 +5,7 @@ pub mod adversary;
 pub mod cost;
 pub mod entry;
 mod facts;
+mod outlines;
 pub(crate) mod protocol_check;
 pub(crate) mod subject;
 mod subsumed;

@@ -12,6 +12,7 @@ use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
 use super::TITLES;
 use super::entry::in_system;
 use crate::environment::{Disk, Environment, FullLinks, Timers};
+use crate::ids::scope::{Reads, scoped};
 use crate::model::script::Script;
 use crate::model::{Application, System, SystemState, scoped};
 use crate::processes::Action;
@@ -199,9 +200,11 @@ where
         for property in &mut self.properties {
             if is_bounded && property.condition.is_liveness() {
                 let own = property.bound.take();
-                property.bound = Some(Arc::new(move |system, state| {
-                    is_at_bound(system, state) || own.as_ref().is_some_and(|own| own(system, state))
-                }));
+                property.bound = Some(scoped!(
+                    |system: &Model<P>, state: &ProtocolState<P>| is_at_bound(system, state)
+                        || own.as_ref().is_some_and(|own| own(system, state)),
+                    Reads::Everything.into()
+                ));
             }
         }
         if self.properties.iter().any(|p| p.condition.is_liveness()) {

@@ -8,10 +8,11 @@ use quorate_checker::report::RunReport;
 use quorate_checker::stepper::{is_witness, is_witness_step};
 use quorate_checker::{Exploration, Fairness, Options, Panic, Property, Run, Settings, Verdict};
 
+use super::outlines::outlines;
 use crate::ids::inquiry::Violation;
 use crate::ids::model::{
     Assumption, Class, ClassStep, IdModel, IdRun, Network, Outline, Predicate, Reduction, Subject,
-    claimed, outline,
+    claimed,
 };
 use crate::ids::renumbering::NumberCode;
 use crate::ids::scope::address;
@@ -74,7 +75,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
     }
 }
 
-/// [`quorate_checker::explore()`] for systems. It has the same results, and is several times as fast.
+/// [`quorate_checker::explore()`] for systems, which is several times as fast. It has the same
+/// results, except that its step properties also see the actions that change no state.
 ///
 /// # Panics
 ///
@@ -129,15 +131,22 @@ pub(crate) struct Typed<'a, M: Searchable> {
     model: &'a M,
     properties: &'a [Property<M>],
     fairness: &'a [Fairness<M>],
+    outlines: Vec<Outline>,
 }
 
 impl<'a, M: Searchable> Typed<'a, M> {
     pub fn new(model: &'a M, properties: &'a [Property<M>], fairness: &'a [Fairness<M>]) -> Self {
-        Self {
+        let mut typed = Self {
             model,
             properties,
             fairness,
-        }
+            outlines: Vec::new(),
+        };
+        typed.outlines = outlines(model, properties, &|state| {
+            let canonical = state;
+            typed.state(Class { state, canonical }, Network::Shown)
+        });
+        typed
     }
 
     fn state(&self, class: Class<'_>, network: Network) -> M::State {
@@ -193,8 +202,8 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         system.ids_of(&form(system, &system.typed(state)))
     }
 
-    fn property(&self, index: usize) -> Option<Outline> {
-        self.properties.get(index).map(outline)
+    fn property(&self, index: usize) -> Option<&Outline> {
+        self.outlines.get(index)
     }
 
     fn assumption(&self, index: usize) -> Option<Assumption> {
@@ -269,7 +278,8 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
 
     fn violation(&self, violation: Violation) -> Vec<String> {
         let system = self.model.system();
-        (system.stores.violation(violation)).sentences(&system.names())
+        (system.stores.violation(violation))
+            .sentences_in(system.narrator().notation, &system.names())
     }
 
     fn check_symmetry(&self) -> Option<Vec<String>> {

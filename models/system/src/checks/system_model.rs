@@ -94,7 +94,7 @@ fn run_on_ids<'a>(
     let parts @ (model, properties, fairness) = claimed.parts();
     let (mut notes, mut last_states) = (None, Vec::new());
     let mut report = run(request, parts, describe, |settings| {
-        let searched = walk_or(parts, settings, || {
+        let searched = walk_or(parts, &settings.clone().with_stuttering(), || {
             match mode.map(|mode| subsumed::explore(model, properties, mode, settings)) {
                 Some(Ok((exploration, found))) => {
                     notes = Some(found);
@@ -126,7 +126,7 @@ fn run_on_ids<'a>(
         for verdict in verdicts.filter(|verdict| shortened.contains(&verdict.name)) {
             verdict.reason.insert(0, SHORTENED.to_owned());
         }
-        (report.check).note_subsumption(tuples, mode == Some(Mode::Merging));
+        report.note_subsumption(tuples, mode == Some(Mode::Merging));
     }
     report
 }
@@ -216,10 +216,11 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             spent = self.check_spent(subject, exploration.exhausted(), shows.then_some(options));
         });
+        let is_full = report.tuples().is_none();
         let check = &mut report.check;
         if let Some(symmetry) = symmetry {
             check.seconds += symmetry.seconds;
-            check.states.in_orbits = symmetry.states.filter(|_| check.tuples().is_none());
+            check.states.in_orbits = symmetry.states.filter(|_| is_full);
             check.unchecked.extend(symmetry.left_out);
             check.properties.push(symmetry.claim);
         }
@@ -236,10 +237,10 @@ impl SystemModel {
     /// that had a witness, or all of them if a reduction failed on the merged states.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
-        let check = &mut merged.check;
-        if check.tuples().is_none() || !check.exhausted {
+        if merged.tuples().is_none() || !merged.exhausted {
             return merged;
         }
+        let check = &mut merged.check;
         let is_reduction = |it: &PropertyReport| it.kind == KIND || it.name == SAME_STEPS;
         if (check.properties.iter()).any(|it| is_reduction(it) && it.holds != Some(true)) {
             return self.run_instance(request, Some(Mode::Exact));

@@ -6,9 +6,10 @@ use quorate_checker::stepper::Plane;
 
 use super::cache::{Cache, Key, key};
 use super::model::{
-    Class, ClassStep, Kind, Network, Outline, Predicate, Subject, assumptions, outlines,
+    Class, ClassStep, Kind, Network, Outline, Predicate, Subject, assumptions, can_see_stuttering,
+    outlines,
 };
-use super::scope::{Reads, Scope, scope_of};
+use super::scope::{Reads, Scope};
 use super::state::{VIEW, parts};
 use super::{Action, Id, IdSystem, Message};
 
@@ -96,7 +97,7 @@ impl<'a> Judge<'a> {
         let mut judge = Self::with_scopes(subject, std::iter::empty());
         judge.caches = caches;
         for index in 0..count {
-            judge.add(index, judge.scope(Some(judge.outlines[index].goal)));
+            judge.add(index, judge.scope(Some(&judge.outlines[index].goal)));
         }
         judge
     }
@@ -129,8 +130,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    fn scope(&self, address: Option<usize>) -> Scope {
-        let scope = address.filter(|_| self.caches).map(scope_of);
+    fn scope(&self, declared: Option<&Scope>) -> Scope {
+        let scope = declared.filter(|_| self.caches).cloned();
         let applies = |scope: &Scope| match &scope.reads {
             Reads::SameSteps(fairness) => {
                 let addresses = assumptions(self.subject).map(|(.., address)| address);
@@ -216,6 +217,12 @@ impl<'a> Judge<'a> {
         }
     }
 
+    /// Whether a step that changes no state can be a witness of an open property.
+    #[inline]
+    pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
+        (self.of_steps.iter()).any(|group| can_see_stuttering(system, &group.scope.reads))
+    }
+
     /// Visits the properties of which a step is a witness.
     #[inline]
     pub fn step(
@@ -261,9 +268,9 @@ impl<'a> Judge<'a> {
         if self.planes.is_empty() {
             for (index, &plane) in planes.iter().enumerate() {
                 let scope = self.scope(match plane {
-                    Plane::Goal(property, _) => Some(self.outlines[property].goal),
-                    Plane::Trigger(property, _) => self.outlines[property].trigger,
-                    Plane::Bound(property) => self.outlines[property].bound,
+                    Plane::Goal(property, _) => Some(&self.outlines[property].goal),
+                    Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
+                    Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
                 // The other scopes are about the absence of witnesses, which says nothing here.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);

@@ -3,6 +3,7 @@
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::report::RunReport;
@@ -14,7 +15,7 @@ use smallvec::SmallVec;
 use stateright::Model;
 
 use super::renumbering::{Form, NumberCode, Renumberer};
-use super::scope::address;
+use super::scope::{Reads, Scope};
 use super::state::{Counters, State, hash_parts, part_hashes};
 use super::{Action, Id, IdSystem, Scratch};
 
@@ -33,7 +34,7 @@ pub trait Subject: Sync {
     /// The canonical form by the typed function: see [`Reduction::Typed`].
     fn canonical(&self, state: &[Id]) -> State;
 
-    fn property(&self, index: usize) -> Option<Outline>;
+    fn property(&self, index: usize) -> Option<&Outline>;
 
     fn assumption(&self, index: usize) -> Option<Assumption>;
 
@@ -72,7 +73,7 @@ pub type Assumption = (&'static str, Strength, usize);
 
 /// The properties of a subject.
 pub fn outlines(subject: &dyn Subject) -> impl Iterator<Item = Outline> {
-    (0..).map_while(|index| subject.property(index))
+    (0..).map_while(|index| subject.property(index).cloned())
 }
 
 /// The fairness assumptions of a subject.
@@ -116,14 +117,15 @@ pub enum Predicate {
 }
 
 /// A property without its functions.
+#[derive(Clone)]
 pub struct Outline {
     pub name: &'static str,
     pub expected: bool,
     pub kind: Kind,
-    /// The addresses of its functions, by which their scopes are known.
-    pub goal: usize,
-    pub trigger: Option<usize>,
-    pub bound: Option<usize>,
+    /// The scopes of its functions.
+    pub goal: Scope,
+    pub trigger: Option<Scope>,
+    pub bound: Option<Scope>,
 }
 
 impl Outline {
@@ -348,15 +350,32 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
     (model.model.0).evaluate(Class::of(state), Network::Shown, &[predicate]) != 0
 }
 
+/// Whether a step that changes no state can be a witness of a step property with this scope.
+#[inline]
+pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
+    match reads {
+        Reads::ProcessStep => false,
+        // The flag is set before a step that breaks a promise is in the tables.
+        Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
+        _ => true,
+    }
+}
+
 /// The property that evaluates the subject's property with this index.
 fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
     let on_state = |predicate, wanted: bool| -> OnState<IdModel<'a>> {
         Arc::new(move |model, state| holds(model, state, predicate) == wanted)
     };
     let on_step = |wanted: bool| -> OnStep<IdModel<'a>> {
+        let reads = outline.goal.reads.clone();
         Arc::new(move |model, from, action, to| {
-            let step = (Class::of(from), *action, Class::of(to));
-            (model.model.0.evaluate_step(step, Network::Shown, &[index]) != 0) == wanted
+            let (subject, step) = (model.model.0, (Class::of(from), *action, Class::of(to)));
+            // The checker tries this with any action that has no next state.
+            let is_step = from.ids != to.ids || {
+                let system = subject.system();
+                can_see_stuttering(&system, &reads) && system.stutters(&from.ids, *action)
+            };
+            (is_step && subject.evaluate_step(step, Network::Shown, &[index]) != 0) == wanted
         })
     };
     let on_case = |plane: fn(usize, usize) -> Plane| -> OnCase<IdModel<'a>> {
@@ -366,7 +385,7 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
     Property {
         name: outline.name,
         expected: outline.expected,
-        bound: (outline.bound).map(|_| on_state(Predicate::In(Plane::Bound(index)), true)),
+        bound: (outline.bound.as_ref()).map(|_| on_state(Predicate::In(Plane::Bound(index)), true)),
         condition: match outline.kind {
             Kind::Always => Condition::Always(on_state(Predicate::Witness(index), false)),
             Kind::Sometimes => Condition::Sometimes(on_state(Predicate::Witness(index), true)),
@@ -381,31 +400,5 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
             Kind::InfinitelyOften => Condition::InfinitelyOften(goal()),
             Kind::EventuallyAlways => Condition::EventuallyAlways(goal()),
         },
-    }
-}
-
-/// A property without its functions.
-pub fn outline<M: Model>(property: &Property<M>) -> Outline {
-    let (kind, goal, trigger) = match &property.condition {
-        Condition::Always(holds) => (Kind::Always, address(holds), None),
-        Condition::Sometimes(holds) => (Kind::Sometimes, address(holds), None),
-        Condition::EveryStep(holds) => (Kind::EveryStep, address(holds), None),
-        Condition::SomeStep(holds) => (Kind::SomeStep, address(holds), None),
-        Condition::Eventually(goal) => (Kind::Eventually, address(goal), None),
-        Condition::InfinitelyOften(goal) => (Kind::InfinitelyOften, address(goal), None),
-        Condition::EventuallyAlways(goal) => (Kind::EventuallyAlways, address(goal), None),
-        Condition::LeadsTo {
-            cases,
-            trigger,
-            goal,
-        } => (Kind::LeadsTo(*cases), address(goal), Some(address(trigger))),
-    };
-    Outline {
-        name: property.name,
-        expected: property.expected,
-        kind,
-        goal,
-        trigger,
-        bound: property.bound.as_ref().map(address),
     }
 }

@@ -1,11 +1,12 @@
 //! Which parts of a state a predicate reads.
 //!
-//! `Property` and `Condition` are released types that cannot get a field for this. The scope of a
-//! predicate is therefore kept in a registry, by the address of its function. A function that
-//! wraps a scoped one has another address, so it has no scope and is evaluated on every state.
+//! A `Condition` is a released type that holds plain functions, so it has no field for this. A
+//! scoped predicate therefore owns its [`Scope`], and states it when [`ask`] calls it. A function
+//! that only wraps a scoped predicate cannot answer, because it may read more or negate the result.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::{Arc, Weak};
 
 /// The arguments of a predicate in a state. The predicate has a witness in a state if it has one
 /// among these arguments, so the search evaluates it only if an argument is new.
@@ -51,49 +52,66 @@ impl Scope {
     }
 }
 
-/// A weak reference to a function. It keeps the address from being reused.
-trait Registered: Send {
-    fn is_alive(&self) -> bool;
+/// The reply of a predicate to [`ask`].
+#[derive(Clone, Default)]
+pub enum Reply {
+    #[default]
+    Opaque,
+    /// It has no scope, but calls a predicate that has one.
+    Wrapper,
+    Scoped(Scope),
 }
 
-impl<F: ?Sized + Send + Sync> Registered for Weak<F> {
-    fn is_alive(&self) -> bool {
-        self.strong_count() > 0
-    }
+thread_local! {
+    /// The identity of the predicate that this thread is asking.
+    static ASKED: Cell<Option<usize>> = const { Cell::new(None) };
+    static REPLY: Cell<Reply> = const { Cell::new(Reply::Opaque) };
 }
 
-type Registry = BTreeMap<usize, (Box<dyn Registered>, Scope)>;
-
-fn registry() -> MutexGuard<'static, Registry> {
-    static REGISTRY: Mutex<Registry> = Mutex::new(BTreeMap::new());
-    REGISTRY.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// The address of a function.
+/// The identity of a function.
 pub fn address<F: ?Sized>(function: &Arc<F>) -> usize {
     Arc::as_ptr(function).addr()
 }
 
-/// Declares the scope of a function.
-pub fn declare<F: ?Sized + Send + Sync + 'static>(function: Arc<F>, scope: Scope) -> Arc<F> {
-    insert(
-        address(&function),
-        Box::new(Arc::downgrade(&function)),
-        scope,
-    );
-    function
+/// Asks the predicate with this [`address`] for its scope. `call` must call it with valid
+/// arguments, because a predicate without a scope is simply evaluated.
+pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
+    let outer = (ASKED.replace(Some(predicate)), REPLY.take());
+    let called = catch_unwind(AssertUnwindSafe(call));
+    ASKED.set(outer.0);
+    let reply = REPLY.replace(outer.1);
+    called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-fn insert(address: usize, function: Box<dyn Registered>, scope: Scope) {
-    let mut registry = registry();
-    if registry.len().is_power_of_two() {
-        registry.retain(|_, (function, _)| function.is_alive());
+/// Whether a call of the predicate with this address only asks for its scope. If so, it replies.
+pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
+    let Some(asked) = ASKED.get() else {
+        return false;
+    };
+    REPLY.set(match asked == predicate {
+        true => reply(),
+        false => Reply::Wrapper,
+    });
+    asked == predicate
+}
+
+/// A function that knows its own [`address`].
+pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
+    Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
+}
+
+/// An `Arc` of the predicate `|arguments| holds`, which gives `reply` to [`ask`].
+macro_rules! scoped {
+    (|$($argument:ident: $type:ty),*| $holds:expr, $reply:expr) => {
+        $crate::ids::scope::with_address(|this| {
+            move |$($argument: $type),*| $crate::ids::scope::replies(this, &|| $reply) || $holds
+        })
+    };
+}
+pub(crate) use scoped;
+
+impl From<Reads> for Reply {
+    fn from(reads: Reads) -> Self {
+        Self::Scoped(Scope::of(reads))
     }
-    registry.insert(address, (function, scope));
-}
-
-/// The scope of the function with this address.
-pub fn scope_of(address: usize) -> Scope {
-    let registry = registry();
-    (registry.get(&address)).map_or(Scope::UNKNOWN, |(_, scope)| scope.clone())
 }

@@ -139,6 +139,11 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
             let candidate = &mut self.candidates[self.used..][..width];
             let (next, canonical) = candidate.split_at_mut(self.state_width);
             if !system.step(from.state, action, next, &mut self.steps.scratch) {
+                if self.judge.sees_stuttering(system) && system.stutters(from.state, action) {
+                    let same = successors.fingerprint(&Contents(system, from.canonical));
+                    let witness = |property| successors.witness(property, same);
+                    self.judge.step(system, (from, action, from), witness);
+                }
                 continue;
             }
             if let Some(forms) = &forms {

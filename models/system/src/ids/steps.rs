@@ -123,6 +123,12 @@ impl IdSystem<'_> {
         self.step(state, action, &mut next, scratch).then_some(next)
     }
 
+    /// Whether an enabled action changes nothing. Only promises and step properties see it.
+    pub fn stutters(&self, state: &[Id], action: Action) -> bool {
+        let mut next = State::from_slice(state);
+        !self.apply(state, action, &mut next, &mut Scratch::default())
+    }
+
     /// As [`IdSystem::after`], with what happened on the way.
     pub fn explain(&self, state: &[Id], action: Action) -> Option<(State, Vec<Note>)> {
         let mut scratch = Scratch::recording();

@@ -1,5 +1,6 @@
 //! The application above the processes.
 
+use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -50,6 +51,12 @@ pub trait Application<P: Protocol> {
     /// The facts of a process that is up, as the Explorer shows them: those that the paper has names for.
     fn facts(&self, _protocol: &P, _process: &Process<P>, knows: &P::State) -> Vec<Fact> {
         vec![Fact::new("", Value::of(knows))]
+    }
+
+    /// A value that people should see in place of a message, a record, a request, an output, a
+    /// process's state or disk, or the view. `None` shows the original. [`Self::facts`] does not use it.
+    fn shown(_value: &dyn Any) -> Option<Box<dyn Debug>> {
+        None
     }
 
     /// Further facts of a process that is down, such as the log on its disk.

@@ -15,6 +15,7 @@ use crate::ids::state::cut_set;
 use crate::ids::tables::Tables;
 use crate::ids::{Code, Id, Input, News, Note, Outcome, Part, Party};
 use crate::processes::process::Observer;
+use crate::processes::text::Notation;
 use crate::processes::{Envelope, Event, Process};
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
@@ -165,7 +166,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
     fn probe(&self, process: Id, messages: &[Id]) -> Probed {
         let answer_id =
             |answer| (!self.application.is_lost(&answer)).then(|| self.message_id(answer));
-        (self.stores).probe(&self.protocol, process, messages, &answer_id)
+        (self.stores).probe(
+            (&self.protocol, Notation(A::shown)),
+            process,
+            messages,
+            &answer_id,
+        )
     }
 
     fn permuted(&self, part: Part, permutation: &Permutation) -> Id {
@@ -243,7 +249,7 @@ impl<P: Protocol + 'static> Stores<P> {
 
     fn probe(
         &self,
-        protocol: &P,
+        (protocol, notation): (&P, Notation),
         receiver: Id,
         messages: &[Id],
         answer_id: &dyn Fn(Envelope<P::Message>) -> Option<Id>,
@@ -271,9 +277,11 @@ impl<P: Protocol + 'static> Stores<P> {
                         }
                     }
                     Effect::Persist(record) | Effect::Append(record) => {
-                        consequences.push(format!("write {record:?}"));
+                        consequences.push(format!("write {}", notation.debug(&record)));
                     }
-                    Effect::Emit(output) => consequences.push(format!("emit {output:?}")),
+                    Effect::Emit(output) => {
+                        consequences.push(format!("emit {}", notation.debug(&output)))
+                    }
                     Effect::ReportDurable(position) => {
                         consequences.push(format!("request a durability report for {position}"));
                     }
@@ -282,7 +290,7 @@ impl<P: Protocol + 'static> Stores<P> {
                 }
             }
             if state != *before {
-                consequences.push(format!("change its state to {state:?}"));
+                consequences.push(format!("change its state to {}", notation.debug(&state)));
             }
             if !consequences.is_empty() {
                 probed.answers.truncate(known);

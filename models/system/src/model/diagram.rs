@@ -18,7 +18,7 @@ use crate::environment::{Environment, NetworkKind};
 use crate::ids::model::IdRun;
 use crate::ids::state::{VIEW, parts};
 use crate::ids::{self, Id, IdSystem, Note, Scratch};
-use crate::processes::text::{ActionText, EventText, Narrator, PendingText, Text, sides};
+use crate::processes::text::{ActionText, EventText, Narrator, Notation, PendingText, Text, sides};
 use crate::processes::{Action, Envelope, Event};
 
 /// The width of a diagram for which none is asked, in pixels.
@@ -58,24 +58,33 @@ pub fn sequence_diagram<P: Protocol + 'static>(
     width: u16,
     colours: Colours,
 ) -> String {
+    let notation = Notation::PLAIN;
     let steps = recording.steps.iter().map(|step| StepText {
-        action: step.action.text(),
-        events: texts(&step.events),
-        in_flight: step.in_flight.iter().map(Envelope::text).collect(),
-        lost: step.lost.iter().map(Envelope::text).collect(),
+        action: step.action.text(notation),
+        events: texts(&step.events, notation),
+        in_flight: step.in_flight.iter().map(|it| it.text(notation)).collect(),
+        lost: step.lost.iter().map(|it| it.text(notation)).collect(),
     });
     let script = Script {
         down: Vec::new(),
-        start: texts(&recording.start),
+        start: texts(&recording.start, notation),
         steps: steps.collect(),
         held_back: recording.held_back,
         cycle: recording.cycle,
     };
-    script.draw(Narrator { names, environment }, width, colours)
+    script.draw(
+        Narrator {
+            names,
+            environment,
+            notation,
+        },
+        width,
+        colours,
+    )
 }
 
-fn texts<P: Protocol>(events: &[Event<P>]) -> Vec<EventText> {
-    events.iter().map(Event::text).collect()
+fn texts<P: Protocol + 'static>(events: &[Event<P>], notation: Notation) -> Vec<EventText> {
+    events.iter().map(|event| event.text(notation)).collect()
 }
 
 /// A [`Recording`] in words.
@@ -193,19 +202,26 @@ impl Script {
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> Wording for System<P, A> {
     fn action(&self, action: ids::Action) -> ActionText {
-        System::action(self, action).text()
+        System::action(self, action).text(Notation(A::shown))
     }
 
     fn message(&self, message: Id) -> Envelope<Text> {
-        self.envelope(message).text()
+        self.envelope(message).text(Notation(A::shown))
     }
 
     fn events(&self, notes: Vec<Note>) -> Vec<EventText> {
-        texts(&self.stores.events((&self.protocol, &self.tables), notes))
+        texts(
+            &self.stores.events((&self.protocol, &self.tables), notes),
+            Notation(A::shown),
+        )
     }
 
     fn pending(&self, process: Id, names: &[String]) -> Vec<PendingText> {
-        self.stores.processes.get(process).pending_text(names)
+        let narrator = Narrator {
+            names: names.to_vec(),
+            ..self.narrator()
+        };
+        self.stores.processes.get(process).pending_text(&narrator)
     }
 }
 

@@ -3,57 +3,62 @@
 use quorate::protocol::{ProcessId, Protocol, Release};
 use quorate_checker::Run;
 use quorate_checker::report::{RunReport, StepReport};
-use quorate_checker::words::words;
 use stateright::Model;
 
 use super::{Application, System, SystemState};
 use crate::ids::model::IdRun;
 use crate::ids::{self, Id};
-use crate::processes::text::{Narrator, PendingText, ProcessText, StateText};
+use crate::processes::text::{Narrator, Notation, PendingText, ProcessText, StateText};
 use crate::processes::{Action, Event, Process};
 
 /// A release that is held back, in words.
-pub(crate) fn release<P: Protocol>(
+pub(crate) fn release<P: Protocol + 'static>(
     release: &Release<P>,
     name: &dyn Fn(ProcessId) -> String,
+    notation: Notation,
 ) -> String {
     match release {
-        Release::Send { to, message } => format!("{} to {}", words(message), name(*to)),
-        Release::Emit(output) => format!("the output {}", words(output)),
+        Release::Send { to, message } => format!("{} to {}", notation.words(message), name(*to)),
+        Release::Emit(output) => format!("the output {}", notation.words(output)),
         Release::Durable(position) => format!("the report that {position} is durable"),
     }
 }
 
-impl<P: Protocol> Process<P> {
-    /// The records that are not durable yet, in words. Processes have these names.
-    pub(crate) fn pending_text(&self, names: &[String]) -> Vec<PendingText> {
+impl<P: Protocol + 'static> Process<P> {
+    /// The records that are not durable yet, in words.
+    pub(crate) fn pending_text(&self, narrator: &Narrator<'_>) -> Vec<PendingText> {
+        let (names, notation) = (&narrator.names, narrator.notation);
         let mut texts = Vec::new();
         for pending in self.pending() {
             let mut releases = Vec::new();
             for held in &pending.releases {
-                releases.push(release(held, &|id| names[id.index()].clone()));
+                releases.push(release(held, &|id| names[id.index()].clone(), notation));
             }
             texts.push(PendingText {
                 forced: pending.forced,
-                record: words(&pending.record),
+                record: notation.words(&pending.record),
                 releases,
             });
         }
         texts
     }
 
-    fn text(&self, names: &[String]) -> ProcessText {
+    fn text(&self, narrator: &Narrator<'_>) -> ProcessText {
+        let state = self.state().map(|state| narrator.notation.words(state));
         ProcessText {
             id: self.id,
-            contents: self.state().map(words).ok_or_else(|| words(&self.durable)),
-            pending: self.pending_text(names),
+            contents: state.ok_or_else(|| narrator.notation.words(&self.durable)),
+            pending: self.pending_text(narrator),
         }
     }
 }
 
 /// The events of a step in sentences.
-pub(crate) fn sentences<P: Protocol>(narrator: &Narrator<'_>, events: &[Event<P>]) -> Vec<String> {
-    let sentence = |event: &Event<P>| narrator.event(&event.text());
+pub(crate) fn sentences<P: Protocol + 'static>(
+    narrator: &Narrator<'_>,
+    events: &[Event<P>],
+) -> Vec<String> {
+    let sentence = |event: &Event<P>| narrator.event(&event.text(narrator.notation));
     events.iter().map(sentence).collect()
 }
 
@@ -88,12 +93,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         Narrator {
             names: self.names(),
             environment: self.environment(),
+            notation: Notation(A::shown),
         }
     }
 
     /// An action as a sentence.
     pub fn sentence(&self, action: &Action<P>) -> String {
-        self.narrator().sentence(&action.text())
+        self.narrator().sentence(&action.text(Notation(A::shown)))
     }
 
     /// A run for people: who did what, what came of it, what was lost, and what each process believes then.
@@ -134,7 +140,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         let (_, events) = self.explain_ids(state, action).unwrap_or_default();
         let (action, mut sentences) = (self.action(action), sentences(narrator, &events));
         sentences.extend(self.abstract_sentences(&self.typed(state), &action));
-        (narrator.sentence(&action.text()), sentences)
+        (
+            narrator.sentence(&action.text(narrator.notation)),
+            sentences,
+        )
     }
 
     /// The events of a step, and the state after it, as text.
@@ -147,19 +156,19 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     /// An event as a sentence.
     pub fn event(&self, event: &Event<P>) -> String {
-        self.narrator().event(&event.text())
+        self.narrator().event(&event.text(Notation(A::shown)))
     }
 
     /// A state for people: what each process believes, what is in flight, what the application knows.
     pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
         let (narrator, mut processes) = (self.narrator(), Vec::new());
         for process in &state.processes {
-            processes.push(process.text(&narrator.names));
+            processes.push(process.text(&narrator));
         }
         narrator.beliefs(&StateText {
             processes,
-            links: state.network.links_in_words(),
-            view: words(&state.view),
+            links: state.network.links_in_words(narrator.notation),
+            view: narrator.notation.words(&*state.view),
             counters: state.counters(),
         })
     }

@@ -5,20 +5,20 @@
 
 use std::cell::Cell;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use derive_where::derive_where;
 use foldhash::HashMap;
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Condition, OnStep, Property};
 
-use super::{Application, System};
-use crate::ids::scope::{Reads, Scope, declare};
+use super::{Application, System, SystemState};
+use crate::ids::scope::{Reads, scoped};
 use crate::ids::tables::Tables;
 use crate::ids::{Id, Input};
 pub use crate::processes::process::ProtocolStep;
 use crate::processes::process::{Happening, Observer};
-use crate::processes::{Event, InternedProcess, Process};
+use crate::processes::{Action, Event, InternedProcess, Process};
 
 type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
 type Stepped<P> = (Process<P>, Vec<Event<P>>);
@@ -26,7 +26,9 @@ type Cause<P> = (InternedProcess<P>, Happening<P>);
 /// Judges a whole step of a process, which may have several calls of the protocol or none.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
-/// Adds the property that `holds` is true of every call of the protocol.
+/// Adds the property that `holds` is true of every call of the protocol, including a call that
+/// changes no state. It does not judge the starts that produce the initial state, or the delivery of
+/// a message that the model has removed as spent.
 ///
 /// # Panics
 ///
@@ -99,20 +101,26 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         let at = self.promises.all.len();
         assert!(at < 64, "a system has at most 64 promises");
         self.promises.all.push(holds);
-        let is_kept: OnStep<Self> = Arc::new(move |system, state, action, _| {
-            let is_any_broken = system.tables.has_broken_promise.load(Ordering::Relaxed);
-            if !is_any_broken && !system.promises.misses_steps {
-                return true;
-            }
-            let input = system.id_of_action(*action).input();
-            input.is_none_or(|(id, input)| {
-                let process = system.id_of_process(state.processes[id.index()]);
-                system.on_ids().outcome(process, input);
-                let broken = system.promises.broken().get(&(process, input)).copied();
-                broken.is_none_or(|bits| bits >> at & 1 == 0)
-            })
-        });
-        let is_kept = declare(is_kept, Scope::of(Reads::Promise));
+        let is_kept: OnStep<Self> = scoped!(
+            |system: &Self,
+             state: &SystemState<P, A>,
+             action: &Action<P>,
+             _next: &SystemState<P, A>| system.keeps_promise(at, state, *action),
+            Reads::Promise.into()
+        );
         Property::holds(name, Condition::EveryStep(is_kept))
+    }
+
+    fn keeps_promise(&self, at: usize, state: &SystemState<P, A>, action: Action<P>) -> bool {
+        let is_any_broken = self.tables.has_broken_promise.load(Ordering::Relaxed);
+        if !is_any_broken && !self.promises.misses_steps {
+            return true;
+        }
+        self.id_of_action(action).input().is_none_or(|(id, input)| {
+            let process = self.id_of_process(state.processes[id.index()]);
+            self.on_ids().outcome(process, input);
+            let broken = self.promises.broken().get(&(process, input)).copied();
+            broken.is_none_or(|bits| bits >> at & 1 == 0)
+        })
     }
 }

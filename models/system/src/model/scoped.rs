@@ -7,19 +7,20 @@
 //! None of them can depend on the absence of a message that is not recorded, so all allow
 //! subsumption.
 //!
-//! The conditions are ordinary [`Condition`]s, so every other checker accepts them too.
+//! The conditions are ordinary [`Condition`]s, so every other checker accepts them too. A function
+//! that wraps one has no scope. It is evaluated on every state, and the check prints a note.
 
-use std::sync::Arc;
+use std::sync::OnceLock;
 
 use quorate::protocol::{Effect, EffectList, Input, Protocol};
-use quorate_checker::quotient::Quotient;
+use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::{Condition, OnCase, OnState, OnStep, Property};
+use stateright::Model;
 
 use super::{Application, System, SystemState};
 use crate::ids::interned::Interned;
-use crate::ids::model::outline;
-use crate::ids::scope::{Reads, Scope, address, declare, scope_of};
-use crate::processes::{Envelope, Process};
+use crate::ids::scope::{Reads, Reply, Scope, address, ask, scoped};
+use crate::processes::{Action, Envelope, Process};
 
 /// Whether a predicate must hold for all arguments in all states, or for one in some state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -46,9 +47,11 @@ pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     has_witness: predicate!(&System<P, A>, &SystemState<P, A>, bool),
 ) -> Condition<System<P, A>> {
     let wanted = quantifier == Any;
-    let holds: OnState<System<P, A>> =
-        Arc::new(move |system, state| has_witness(system, state, wanted) == wanted);
-    let holds = declare(holds, Scope::of(reads));
+    let holds: OnState<System<P, A>> = scoped!(
+        |system: &System<P, A>, state: &SystemState<P, A>| has_witness(system, state, wanted)
+            == wanted,
+        reads.clone().into()
+    );
     match quantifier {
         All => Condition::Always(holds),
         Any => Condition::Sometimes(holds),
@@ -170,11 +173,16 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&Process<P>, &Process<P>),
 ) -> Condition<System<P, A>> {
     let wanted = quantifier == Any;
-    let holds: OnStep<System<P, A>> = Arc::new(move |_, state, _, next| {
-        let mut changed = state.changed(next);
-        changed.any(|(before, after)| holds(before, after) == wanted) == wanted
-    });
-    let holds = declare(holds, Scope::of(Reads::ProcessStep));
+    let holds: OnStep<System<P, A>> = scoped!(
+        |_system: &System<P, A>,
+         state: &SystemState<P, A>,
+         _action: &Action<P>,
+         next: &SystemState<P, A>| {
+            let mut changed = state.changed(next);
+            changed.any(|(before, after)| holds(before, after) == wanted) == wanted
+        },
+        Reads::ProcessStep.into()
+    );
     match quantifier {
         All => Condition::EveryStep(holds),
         Any => Condition::SomeStep(holds),
@@ -196,22 +204,48 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
-    let scope = || Scope::of(Reads::AllButNetwork);
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
-        if scope_of(address(&holds)) != Scope::UNKNOWN {
-            return holds;
-        }
-        let hidden: OnState<System<P, A>> =
-            Arc::new(move |system, state| holds(system, &state.without_network()));
-        declare(hidden, scope())
+        let known = OnceLock::new();
+        // The reply of `holds`, which can be asked only once there is a state.
+        let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
+            let call = || holds(system, &state.without_network());
+            known.get_or_init(|| ask(address(holds), &call)).clone()
+        };
+        scoped!(
+            |system: &System<P, A>, state: &SystemState<P, A>| match own(&holds, system, state) {
+                Reply::Scoped(_) => holds(system, state),
+                _ => holds(system, &state.without_network()),
+            },
+            match own(&holds, system, state) {
+                scoped @ Reply::Scoped(_) => scoped,
+                _ => Reads::AllButNetwork.into(),
+            }
+        )
     };
     let on_case = |holds: OnCase<System<P, A>>| -> OnCase<System<P, A>> {
-        let hidden: OnCase<System<P, A>> =
-            Arc::new(move |system, state, case| holds(system, &state.without_network(), case));
-        declare(hidden, scope())
+        scoped!(
+            |system: &System<P, A>, state: &SystemState<P, A>, case: usize| holds(
+                system,
+                &state.without_network(),
+                case
+            ),
+            Reads::AllButNetwork.into()
+        )
     };
+    map_functions(property, on_state, on_case, |on_step| on_step)
+}
+
+/// A property with other functions.
+pub(crate) fn map_functions<M: Model, N: Model>(
+    property: Property<M>,
+    on_state: impl Fn(OnState<M>) -> OnState<N>,
+    on_case: impl Fn(OnCase<M>) -> OnCase<N>,
+    on_step: impl Fn(OnStep<M>) -> OnStep<N>,
+) -> Property<N> {
     Property {
-        bound: property.bound.map(on_state),
+        name: property.name,
+        expected: property.expected,
+        bound: property.bound.map(&on_state),
         condition: match property.condition {
             Condition::Always(holds) => Condition::Always(on_state(holds)),
             Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
@@ -227,9 +261,9 @@ pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
                 trigger: on_case(trigger),
                 goal: on_case(goal),
             },
-            of_steps @ (Condition::EveryStep(_) | Condition::SomeStep(_)) => of_steps,
+            Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
+            Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
         },
-        ..property
     }
 }
 
@@ -237,36 +271,42 @@ pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
 pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<Quotient<System<P, A>>> {
-    let old = outline(&property);
-    let lifted = Quotient::claim(property);
-    fn inherit<F: ?Sized + Send + Sync + 'static>(new: &Arc<F>, old: Option<usize>) {
-        if let Some(Scope { reads, .. }) = old.map(scope_of)
-            && reads != Reads::Everything
-        {
-            let of_canonical = !matches!(reads, Reads::ProcessStep | Reads::Promise);
-            declare(
-                Arc::clone(new),
-                Scope {
-                    reads,
-                    of_canonical,
-                },
-            );
-        }
+    type Classes<P, A> = Quotient<System<P, A>>;
+    type Class<P, A> = Representative<SystemState<P, A>>;
+    let on_state = |holds: OnState<System<P, A>>| -> OnState<Classes<P, A>> {
+        scoped!(
+            |classes: &Classes<P, A>, class: &Class<P, A>| holds(&classes.model, class.canonical()),
+            of_canonical(ask(address(&holds), &|| holds(&classes.model, class)))
+        )
+    };
+    let on_case = |holds: OnCase<System<P, A>>| -> OnCase<Classes<P, A>> {
+        scoped!(
+            |classes: &Classes<P, A>, class: &Class<P, A>, case: usize| holds(
+                &classes.model,
+                class.canonical(),
+                case
+            ),
+            of_canonical(ask(address(&holds), &|| holds(&classes.model, class, case)))
+        )
+    };
+    let on_step = |holds: OnStep<System<P, A>>| -> OnStep<Classes<P, A>> {
+        scoped!(
+            |classes: &Classes<P, A>, from: &Class<P, A>, action: &Action<P>, to: &Class<P, A>| {
+                holds(&classes.model, from, action, to)
+            },
+            ask(address(&holds), &|| holds(&classes.model, from, action, to))
+        )
+    };
+    map_functions(property, on_state, on_case, on_step)
+}
+
+/// The reply of a predicate that passes the canonical form to one with this reply.
+fn of_canonical(reply: Reply) -> Reply {
+    match reply {
+        Reply::Scoped(scope) if scope != Scope::UNKNOWN => Reply::Scoped(Scope {
+            of_canonical: true,
+            ..scope
+        }),
+        other => other,
     }
-    match &lifted.condition {
-        Condition::Always(goal)
-        | Condition::Sometimes(goal)
-        | Condition::Eventually(goal)
-        | Condition::InfinitelyOften(goal)
-        | Condition::EventuallyAlways(goal) => inherit(goal, Some(old.goal)),
-        Condition::EveryStep(holds) | Condition::SomeStep(holds) => inherit(holds, Some(old.goal)),
-        Condition::LeadsTo { trigger, goal, .. } => {
-            inherit(trigger, old.trigger);
-            inherit(goal, Some(old.goal));
-        }
-    }
-    if let Some(bound) = &lifted.bound {
-        inherit(bound, old.bound);
-    }
-    lifted
 }

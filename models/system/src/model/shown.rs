@@ -17,7 +17,7 @@ use stateright::Model;
 use super::{Application, System, SystemState, journal};
 use crate::ids;
 use crate::ids::state::{Counters, cut_bits};
-use crate::processes::text::{ActionText, LinkText, Narrator, PendingText, Text};
+use crate::processes::text::{ActionText, LinkText, Narrator, Notation, PendingText, Text};
 use crate::processes::{Action, Envelope};
 
 /// A model whose states are those of a [`System`], or stand for them.
@@ -114,12 +114,13 @@ impl<M: OfSystem> Shows<M> for Processes {
                 timers.push((process.id, words(timer)));
             }
         }
-        let links = state.network.links_in_words();
+        let links = state.network.links_in_words(system.narrator().notation);
         Some(scene(&system.narrator(), links, timers, state.counters()))
     }
 
     fn intervention(&self, model: &M, action: &M::Action) -> Option<Intervention> {
-        intervention(&model.system().narrator(), action.text())
+        let narrator = model.system().narrator();
+        intervention(&narrator, action.text(narrator.notation))
     }
 
     fn is_disruptive(&self, model: &M, state: &M::State, action: &M::Action) -> bool {
@@ -153,20 +154,24 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// The parts of a state: each process, by id; the network; the application; the environment.
     fn panels(&self, state: &SystemState<P, A>) -> Vec<Panel> {
         let (narrator, mut panels) = (self.narrator(), Vec::new());
+        let (notation, tree) = (Notation(A::shown), |value: &&dyn Debug| Value::of(value));
         for process in &state.processes {
             let name = &narrator.names[process.id.index()];
             panels.push(match process.state() {
                 Some(knows) => {
                     let facts = self.application.facts(&self.protocol, process, knows);
-                    up(name, facts, process.pending_text(&narrator.names))
+                    up(name, facts, process.pending_text(&narrator))
                 }
                 None => {
                     let facts = self.application.facts_on_disk(&process.durable);
-                    down(name, Value::of(&process.durable), facts)
+                    down(name, notation.with(&process.durable, tree), facts)
                 }
             });
         }
-        let (links, view) = (state.network.links_in_words(), Value::of(&state.view));
+        let (links, view) = (
+            state.network.links_in_words(notation),
+            notation.with(&*state.view, tree),
+        );
         add_surroundings(&mut panels, &narrator, links, view, state.counters());
         panels
     }

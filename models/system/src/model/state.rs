@@ -12,6 +12,7 @@ use super::{Application, journal};
 use crate::ids::interned::{Identity, Interned};
 use crate::ids::state::{Counters, cut_bits, cut_set};
 use crate::processes::process::InternedProcess;
+use crate::processes::text::Notation;
 use crate::processes::{Network, Process, text};
 
 /// A view as states have it.
@@ -141,7 +142,8 @@ fn write_parts<P: Protocol + 'static>(
             let how = if pending.forced { "forced" } else { "lazy" };
             writeln!(f, "   pending, {how}: {:?}", pending.record)?;
             for release in &pending.releases {
-                let held = journal::release(release, &|id| format!("process {id:?}"));
+                let held =
+                    journal::release(release, &|id| format!("process {id:?}"), Notation::PLAIN);
                 writeln!(f, "      holds back {held}")?;
             }
         }

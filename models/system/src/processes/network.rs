@@ -8,9 +8,9 @@ use std::hash::{Hash, Hasher};
 
 use derive_where::derive_where;
 use quorate::protocol::{Data, Permute, ProcessId};
-use quorate_checker::words::words;
 use smallvec::SmallVec;
 
+use super::text::Notation;
 use crate::environment::{Environment, NetworkKind};
 use crate::ids::interned::{Identity, Interned};
 use crate::ids::link::{self, Handle};
@@ -92,10 +92,15 @@ impl<M: Data> Network<M> {
     }
 
     /// The sender, the receiver and the messages of each link that has any, in words.
-    pub(crate) fn links_in_words(&self) -> Vec<(ProcessId, ProcessId, Vec<String>)> {
+    pub(crate) fn links_in_words(
+        &self,
+        notation: Notation,
+    ) -> Vec<(ProcessId, ProcessId, Vec<String>)> {
         let mut links = Vec::new();
         for link in (self.outboxes().iter()).flat_map(|outbox| link::links(&outbox.in_flight)) {
-            let messages = link.iter().map(|envelope| words(&envelope.message));
+            let messages = link
+                .iter()
+                .map(|envelope| notation.words(&envelope.message));
             links.push((link[0].from, link[0].to, messages.collect()));
         }
         links

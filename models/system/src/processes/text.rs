@@ -1,6 +1,7 @@
 //! Actions and events with text in place of a protocol's values, and their sentences. This code is
 //! compiled once for all protocols.
 
+use std::any::Any;
 use std::fmt::{self, Debug, Display};
 use std::hash::Hash;
 
@@ -14,6 +15,28 @@ use crate::environment::Environment;
 use crate::ids::interned::content_hash;
 use crate::ids::state::{Counters, cut_set};
 
+/// [`Application::shown`](crate::Application::shown).
+#[derive(Clone, Copy)]
+pub(crate) struct Notation(pub fn(&dyn Any) -> Option<Box<dyn Debug>>);
+
+impl Notation {
+    pub const PLAIN: Self = Self(|_| None);
+
+    /// Applies `format` to a value as people see it.
+    pub fn with<T>(self, value: &(impl Any + Debug), format: fn(&&dyn Debug) -> T) -> T {
+        let shown = (self.0)(value);
+        format(&shown.as_deref().unwrap_or(value))
+    }
+
+    pub fn words(self, value: &(impl Any + Debug)) -> String {
+        self.with(value, |value| words(value))
+    }
+
+    pub fn debug(self, value: &(impl Any + Debug)) -> String {
+        self.with(value, |value| format!("{value:?}"))
+    }
+}
+
 /// A value in words. Two are equal if their values are.
 #[derive(Clone, Eq, PartialEq)]
 pub(crate) struct Text {
@@ -22,10 +45,10 @@ pub(crate) struct Text {
 }
 
 impl Text {
-    pub fn of(value: &(impl Debug + Hash)) -> Self {
+    pub fn of(value: &(impl Any + Debug + Hash), notation: Notation) -> Self {
         Self {
             hash: content_hash(value),
-            words: words(value),
+            words: notation.words(value),
         }
     }
 }
@@ -37,11 +60,11 @@ impl Display for Text {
 }
 
 impl<M: Data> Envelope<M> {
-    pub(crate) fn text(&self) -> Envelope<Text> {
+    pub(crate) fn text(&self, notation: Notation) -> Envelope<Text> {
         Envelope {
             from: self.from,
             to: self.to,
-            message: Text::of(&self.message),
+            message: Text::of(&self.message, notation),
         }
     }
 }
@@ -61,15 +84,15 @@ pub(crate) enum ActionText {
 }
 
 impl<P: Protocol + 'static> Action<P> {
-    pub(crate) fn text(&self) -> ActionText {
+    pub(crate) fn text(&self, notation: Notation) -> ActionText {
         match *self {
-            Self::Deliver(envelope) => ActionText::Deliver(envelope.text()),
-            Self::Drop(envelope) => ActionText::Drop(envelope.text()),
+            Self::Deliver(envelope) => ActionText::Deliver(envelope.text(notation)),
+            Self::Drop(envelope) => ActionText::Drop(envelope.text(notation)),
             Self::Timeout(id, timer) => ActionText::Timeout(id, words(&timer)),
-            Self::Submit(id, request) => ActionText::Submit(id, words(&request)),
+            Self::Submit(id, request) => ActionText::Submit(id, notation.words(&request)),
             Self::Flush(id) => ActionText::Flush(id),
             Self::Crash(id, lost) => {
-                ActionText::Crash(id, lost.iter().map(|lost| lost.text()).collect())
+                ActionText::Crash(id, lost.iter().map(|lost| lost.text(notation)).collect())
             }
             Self::Recover(id) => ActionText::Recover(id),
             Self::Partition(cut) => ActionText::Partition(cut),
@@ -92,15 +115,17 @@ pub(crate) enum EventText {
     Stabilised,
 }
 
-impl<P: Protocol> Event<P> {
-    pub(crate) fn text(&self) -> EventText {
+impl<P: Protocol + 'static> Event<P> {
+    pub(crate) fn text(&self, notation: Notation) -> EventText {
         match self {
-            Self::Wrote(id, record, forced) => EventText::Wrote(*id, Text::of(record), *forced),
-            Self::Durable(id, record) => EventText::Durable(*id, Text::of(record)),
-            Self::Lost(id, record) => EventText::Lost(*id, Text::of(record)),
-            Self::Sent(envelope, went_out) => EventText::Sent(envelope.text(), *went_out),
-            Self::PushedOut(envelope) => EventText::PushedOut(envelope.text()),
-            Self::Told(id, output) => EventText::Told(*id, words(output)),
+            Self::Wrote(id, record, forced) => {
+                EventText::Wrote(*id, Text::of(record, notation), *forced)
+            }
+            Self::Durable(id, record) => EventText::Durable(*id, Text::of(record, notation)),
+            Self::Lost(id, record) => EventText::Lost(*id, Text::of(record, notation)),
+            Self::Sent(envelope, went_out) => EventText::Sent(envelope.text(notation), *went_out),
+            Self::PushedOut(envelope) => EventText::PushedOut(envelope.text(notation)),
+            Self::Told(id, output) => EventText::Told(*id, notation.words(output)),
             Self::Partitioned(cut) => EventText::Partitioned(*cut),
             Self::Healed => EventText::Healed,
             Self::Stabilised => EventText::Stabilised,
@@ -151,6 +176,7 @@ pub(crate) fn sides(cut: ProcessSet, is_one_way: bool, names: &[String]) -> Stri
 pub(crate) struct Narrator<'a> {
     pub names: Vec<String>,
     pub environment: &'a Environment,
+    pub notation: Notation,
 }
 
 impl Narrator<'_> {

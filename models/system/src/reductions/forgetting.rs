@@ -66,6 +66,7 @@ use crate::ids::interned::Interned;
 use crate::ids::{Scratch, inquiry};
 use crate::model::store::Stores;
 use crate::model::{Application, System, SystemState};
+use crate::processes::text::Notation;
 use crate::processes::{Action, Envelope, Process};
 
 /// The result of [`System::check_forgetting`].
@@ -130,14 +131,27 @@ pub enum Fault<P: Protocol + 'static> {
 impl<P: Protocol + 'static> Violation<P> {
     /// The violation in sentences. Processes have these names.
     pub fn sentences(&self, names: &[String]) -> Vec<String> {
+        self.sentences_in(Notation::PLAIN, names)
+    }
+
+    pub(crate) fn sentences_in(&self, notation: Notation, names: &[String]) -> Vec<String> {
         let name = |id: ProcessId| &names[id.index()];
         let envelope = |envelope: &Envelope<P::Message>| {
             let Envelope { from, to, message } = envelope;
-            format!("{message:?} from {} to {}", name(*from), name(*to))
+            format!(
+                "{} from {} to {}",
+                notation.debug(message),
+                name(*from),
+                name(*to)
+            )
         };
         let known = |process: &Process<P>| match process.state() {
-            Some(knows) => format!("{}, {knows:?}", name(process.id)),
-            None => format!("{}, down, disk: {:?}", name(process.id), process.durable),
+            Some(knows) => format!("{}, {}", name(process.id), notation.debug(knows)),
+            None => format!(
+                "{}, down, disk: {}",
+                name(process.id),
+                notation.debug(&process.durable)
+            ),
         };
         let mut sentences = vec![format!(
             "{} is treated as obsolete",

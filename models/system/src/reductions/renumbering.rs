@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::hash::Hash;
 
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_checker::quotient::Quotient;
+use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::{Condition, Fairness, Property};
 
 use crate::ids::interned::{Interned, Memo, content_hash};
 use crate::ids::renumbering::{Form, NumberCode, Renumberer};
 pub use crate::ids::renumbering::{Number, Renaming};
-use crate::ids::scope::{Reads, Scope, address, declare};
+use crate::ids::scope::{Reads, address, scoped};
 use crate::ids::state::{Counters, parts_mut};
 use crate::ids::{Id, Part};
 pub use crate::model::numbering::{Faults, Numbering, Numbers};
@@ -56,8 +56,13 @@ pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     });
     if let Condition::Always(holds) = property.condition {
         let addresses = fairness.iter().map(|assumed| address(&assumed.class));
-        let scope = Scope::of(Reads::SameSteps(addresses.collect()));
-        property.condition = Condition::Always(declare(holds, scope));
+        let reads = Reads::SameSteps(addresses.collect());
+        property.condition = Condition::Always(scoped!(
+            |classes: &Quotient<System<P, A>>, class: &Representative<SystemState<P, A>>| holds(
+                classes, class
+            ),
+            reads.clone().into()
+        ));
     }
     property
 }

@@ -50,6 +50,8 @@ struct Property {
     holds: Option<bool>,
     counterexample: Option<Run>,
     #[serde(default)]
+    kind: String,
+    #[serde(default)]
     vacuous: bool,
     #[serde(default)]
     reason: Vec<String>,
@@ -132,7 +134,7 @@ fn findings(report: &Report, outcome: Outcome, work: Work) {
     }
     for property in &report.properties {
         let shown = match (property.holds, property.expected) {
-            (Some(_), _) if property.vacuous => Shown::Vacuous,
+            (Some(_), _) if property.vacuous && property.kind != "reduction" => Shown::Vacuous,
             (Some(false), true) => Shown::Violated,
             (Some(true), false) => Shown::HoldsUnexpectedly,
             (None, _) if work == Work::Instances && report.stopped.is_none() => Shown::Undecided,

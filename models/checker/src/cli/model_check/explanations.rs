@@ -4,6 +4,7 @@ use itertools::Itertools;
 
 use super::imported::Imported;
 use crate::cli::layout::counted;
+use crate::families::request::Report;
 use crate::properties::{Checkable, DETERMINISTIC, SYMMETRIC, Strength};
 use crate::reports::actors;
 use crate::reports::report::{CheckReport, PropertyReport};
@@ -97,8 +98,8 @@ impl<M: Checkable> Imported<M> {
     }
 
     /// Adds what a search from tuples has found.
-    pub(super) fn explain_tuples(&self, report: &mut CheckReport, facts: &Facts) {
-        for property in &mut report.properties {
+    pub(super) fn explain_tuples(&self, report: &mut Report, facts: &Facts) {
+        for property in &mut report.check.properties {
             if let Some((_, why)) = facts.refused.iter().find(|it| it.0 == property.name) {
                 // The first line of a run's description blames a bound.
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
@@ -131,7 +132,7 @@ impl<M: Checkable> Imported<M> {
                 .last()
                 .expect("a verdict was added")
                 .clone();
-            report.properties.push(PropertyReport {
+            report.check.properties.push(PropertyReport {
                 name: DECLARED,
                 reason: Vec::new(),
                 ..subsumed

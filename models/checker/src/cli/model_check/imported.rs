@@ -9,7 +9,6 @@ use super::choices::{Choices, Flags};
 use super::deadlock;
 use super::explanations::{LEAVES_BOUNDARY, NEEDS_DEPTH, NEEDS_MEMORY, RETRIES};
 use super::symmetry::is_symmetric;
-use crate::cli::layout::counted;
 use crate::families::check::Runner;
 use crate::families::request::{NO_PROTOCOL, Report, Request, run, search_with};
 use crate::properties::{
@@ -17,9 +16,10 @@ use crate::properties::{
     Strength,
 };
 use crate::reports::actors::{self, ActorView, Actors};
+use crate::reports::ending::Stop;
 use crate::reports::exhibit::{Exhibit, Found};
 use crate::reports::listed::MutantSummary;
-use crate::reports::report::{AT_DEPTH, Engine, RunReport, WHEN_DECIDED};
+use crate::reports::report::{Engine, RunReport};
 use crate::reports::shown::AsTree;
 use crate::search::actors::DELIVERIES_END;
 use crate::search::actors::tuples::{Declined, Facts, Reduced, Scopes};
@@ -64,7 +64,7 @@ pub struct Phases<M: Model> {
 #[derive(Default)]
 struct Ending {
     /// Why it stopped, if it did so on request.
-    stopped: Option<String>,
+    stopped: Option<Stop>,
     facts: Option<Facts>,
 }
 
@@ -173,7 +173,7 @@ impl<M: Checkable> Imported<M> {
         let stopped = match found.end {
             End::Found if open.all(|it| it.property.name == SYMMETRIC) => {
                 found.verdicts.retain(|it| it.witness.is_some());
-                Some(WHEN_DECIDED.to_owned())
+                Some(Stop::Decided)
             }
             End::Boundary(_) if found.progress.frontier > 0 => {
                 for verdict in found.verdicts.iter_mut().filter(|it| it.witness.is_none()) {
@@ -185,7 +185,7 @@ impl<M: Checkable> Imported<M> {
                         (verdict.answer, verdict.is_vacuous) = (Answer::Undecided, false);
                     }
                 }
-                Some(format!("{AT_DEPTH}{}", counted(settings.depth_max, "step")))
+                Some(Stop::Depth(settings.depth_max))
             }
             _ => None,
         };
@@ -277,13 +277,18 @@ impl<M: Checkable> Runner for Imported<M> {
             has_boundary = matches!(found.end, End::Boundary(_));
             (found, walks)
         });
+        whole.note_states_max(settings.states_max);
+        ending
+            .stopped
+            .into_iter()
+            .for_each(|it| whole.note_stop(it));
+        let is_out_of_memory = whole.stop == Some(Stop::Search(End::Memory));
         let report = &mut whole.check;
         if let (Some(action), Some(panic)) = (&fatal_action, &mut report.panic)
             && let Some(view) = self.actor_view()
         {
             panic.action = Some(view.describe_action(action));
         }
-        report.note_states_max(settings.states_max);
         report.unchecked.retain(|name| *name != DELIVERIES_END);
         let postponed = (self.phases.as_ref()).and_then(|phases| (phases.postponed)(&self.model));
         if let Some((timers, parameters)) = postponed.zip(report.parameters.as_object_mut()) {
@@ -291,11 +296,9 @@ impl<M: Checkable> Runner for Imported<M> {
         }
         if let Some(facts) = ending.facts {
             report.exhausted |= has_boundary;
-            report.stopped = ending.stopped.or(report.stopped.take());
             self.explain(report, &[]);
-            self.explain_tuples(report, &facts);
+            self.explain_tuples(&mut whole, &facts);
         } else if ending.stopped.is_some() {
-            report.stopped = ending.stopped;
             self.explain(report, &[NEEDS_DEPTH]);
         } else {
             report.exhausted |= has_boundary;
@@ -303,7 +306,7 @@ impl<M: Checkable> Runner for Imported<M> {
                 && self.actors.is_some()
                 && self.explore.is_none()
                 && self.choices.flags.trust_hash != Some(true);
-            let needs_memory = keeps_states && report.stopped == End::Memory.stopped();
+            let needs_memory = keeps_states && is_out_of_memory;
             let why: &[&str] = match has_boundary {
                 true if actors::is_actor_model::<M>() => &[LEAVES_BOUNDARY, RETRIES],
                 true => &[LEAVES_BOUNDARY],
@@ -325,7 +328,7 @@ impl<M: Checkable> Runner for Imported<M> {
             let all = check.with_deliveries_end(properties.to_vec());
             let (searched, ending) = check.search((model, &all, fairness), None, &settings);
             let mut found = Found::of(model, &searched);
-            found.stopped = ending.stopped.or(found.stopped);
+            found.stopped = ending.stopped.map(|it| it.to_string()).or(found.stopped);
             // The page lists only the model's own properties.
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());

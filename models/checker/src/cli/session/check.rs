@@ -16,11 +16,14 @@ use crate::cli::plan::{Plan, Planned};
 use crate::cli::progress::{self, Watch};
 use crate::cli::shard::Work;
 use crate::cli::swarm::{self, ShortSwarm};
+use crate::cli::violations::Violations;
 use crate::cli::{arguments, interrupt, json, lanes, liveness, summary};
 use crate::families::entry::Entry;
+use crate::families::request::Report;
 use crate::properties::Progress;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{AddedTable, CheckReport, Engine, Outcome};
+use crate::reports::report::{AddedTable, Engine, Outcome};
+use crate::search::Listener;
 
 /// The most instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
@@ -60,7 +63,7 @@ impl Session<'_> {
                 printed += 1;
             }
         })?;
-        let mut outcomes: Vec<Outcome> = reports.iter().map(CheckReport::outcome).collect();
+        let mut outcomes: Vec<Outcome> = reports.iter().map(Report::outcome).collect();
         let has_failed = outcomes.contains(&Outcome::NotAsExpected);
         let cells = match self.fails_fast && has_failed || interrupt::is_set() {
             true => Cells::default(),
@@ -153,7 +156,7 @@ impl Session<'_> {
         models.iter().filter(is_due).map(run).collect()
     }
 
-    fn print_failures(&self, checked: &[(&dyn Entry, &[CheckReport])]) {
+    fn print_failures(&self, checked: &[(&dyn Entry, &[Report])]) {
         for &(entry, reports) in checked.iter().filter(|_| self.format == Format::Table) {
             let failed = (reports.iter()).filter(|it| it.outcome() == Outcome::NotAsExpected);
             failed.for_each(|report| Printer::new(self.line, entry).violations(report));
@@ -171,7 +174,7 @@ impl Session<'_> {
     fn print_model(
         &self,
         entry: &dyn Entry,
-        reports: &[CheckReport],
+        reports: &[Report],
         is_whole: bool,
         is_only_model: bool,
     ) {
@@ -191,9 +194,10 @@ impl Session<'_> {
         printer.counterexamples(reports, self.is_verbose);
     }
 
-    fn tables(&self, entry: &dyn Entry, reports: &[CheckReport]) -> Vec<AddedTable> {
+    fn tables(&self, entry: &dyn Entry, reports: &[Report]) -> Vec<AddedTable> {
         let watch = Watch::start(format!("tables of {}", entry.name()));
-        let tables = entry.tables(reports, &self.settings(&|p| watch.report(p)).options);
+        let reports = reports.iter().map(|it| it.check.clone()).collect_vec();
+        let tables = entry.tables(&reports, &self.settings(&|p| watch.report(p)).options);
         watch.finish();
         if self.format == Format::Json {
             let objects = tables.iter().flat_map(|table| &table.objects);
@@ -202,38 +206,54 @@ impl Session<'_> {
         tables
     }
 
-    /// Checks instances, and prints their JSON and their lines of progress in order. After each,
+    /// Checks instances, and logs each verdict at once. It prints their JSON in order. After each,
     /// `so_far` receives all reports up to it.
     pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
         engine: Engine,
-        so_far: &mut dyn FnMut(&[CheckReport]),
-    ) -> Result<Vec<CheckReport>, UsageError> {
+        so_far: &mut dyn FnMut(&[Report]),
+    ) -> Result<Vec<Report>, UsageError> {
         let count = instances.len();
         let lanes = match arguments::searches_alone(self.matches) {
             true => 1,
             false => self.threads.min(count).clamp(1, LANES_MAX),
         };
-        let is_logged = count > 1 && (self.is_verbose || !stderr().is_terminal());
+        // On a terminal, a run of several models shows each model's summary instead.
+        let has_one_model = instances.iter().map(|it| it.entry.name()).all_equal();
+        let logs_all = self.is_verbose || has_one_model || !stderr().is_terminal();
         let check = |index: usize| {
             let planned = instances[index];
             let place = (count > 1).then(|| format!("{}/{count} ", index + 1));
             let (model, place) = (planned.entry.name(), place.unwrap_or_default());
             let what = format!("{place}{model} {}", planned.instance);
             let watch = Watch::start(what.clone());
-            let progress = |progress: &Progress| watch.report(progress);
+            let news = Violations::of(planned.entry, &what, count == 1);
+            let progress = |progress: &Progress| {
+                watch.report(progress);
+                news.on_progress(progress);
+            };
+            let announce = |property, expected| news.on_violation(property, expected);
             let mut settings = self.settings(&progress);
+            settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
                 // There the limit is for the cells.
                 settings.states_max = usize::MAX;
             }
             let report = planned.check(engine, settings);
-            (what, planned.entry, report, watch.finish())
+            let samples = watch.finish();
+            if let Ok(report) = &report
+                && count > 1
+                && (logs_all || report.outcome() != Outcome::AsExpected)
+            {
+                let (result, search) = (output::result(report), output::search_line(report));
+                progress::print_between(|| eprintln!("{what}: {result}, {search}"));
+            }
+            (planned.entry, report, samples)
         };
         let (mut reports, mut error) = (Vec::new(), None);
-        lanes::in_order(count, lanes, check, |(what, entry, report, samples)| {
+        lanes::in_order(count, lanes, check, |(entry, report, samples)| {
             let Ok(report) = report.map_err(|why| error = Some(why)) else {
                 return ControlFlow::Break(());
             };
@@ -242,9 +262,6 @@ impl Session<'_> {
                 self.undecided.get_or_init(|| (reports.len(), samples));
             }
             progress::print_between(|| {
-                if is_logged {
-                    eprintln!("{what}: {}", output::search_line(&report));
-                }
                 if self.format == Format::Json {
                     json::check(&entry.presentation(), &report, None);
                 }
@@ -263,8 +280,8 @@ impl Session<'_> {
 /// The reports of each model that has any. They are in the order of the models.
 fn by_model<'a>(
     models: &[&'a dyn Entry],
-    reports: &'a [CheckReport],
-) -> Vec<(&'a dyn Entry, &'a [CheckReport])> {
+    reports: &'a [Report],
+) -> Vec<(&'a dyn Entry, &'a [Report])> {
     let chunks = reports.chunk_by(|one, next| one.model == next.model);
     models.iter().copied().zip(chunks).collect()
 }

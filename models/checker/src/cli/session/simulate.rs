@@ -84,7 +84,7 @@ impl Session<'_> {
                     false => entry.check_with(instance, flags, Engine::default(), &settings),
                 };
                 watch.finish();
-                let report = report?;
+                let report = report?.into();
                 match self.format {
                     Format::Json => json::check(&entry.presentation(), &report, seeds()),
                     Format::Table => printer.simulated(&report, seeds()),

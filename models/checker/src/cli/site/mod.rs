@@ -14,10 +14,11 @@ use super::syntax::REPORT;
 use super::{arguments, interrupt, json};
 use crate::explorer::recording::{RecordedPage, shared_files};
 use crate::families::entry::{Entry, find};
+use crate::families::request::Report;
 use crate::families::selection::Selection;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{CheckReport, Engine, MutantReport, Outcome};
+use crate::reports::report::{Engine, MutantReport, Outcome};
 use crate::reports::tours::Tour;
 
 mod directory;
@@ -40,7 +41,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     let instances: Vec<_> = plan.instances.iter().collect();
     interrupt::begin("instance", instances.len());
     let reports = session.check_instances(&instances, Engine::default(), &mut |_| ())?;
-    let mut outcomes: Vec<Outcome> = reports.iter().map(CheckReport::outcome).collect();
+    let mut outcomes: Vec<Outcome> = reports.iter().map(Report::outcome).collect();
     let mut models = Vec::new();
     for reports in reports.chunk_by(|one, next| one.model == next.model) {
         let entry = find(line.models, reports[0].model)?;
@@ -86,7 +87,7 @@ struct Writer<'a> {
 impl Writer<'_> {
     fn model(
         mut self,
-        reports: &[CheckReport],
+        reports: &[Report],
         mutants: Vec<MutantReport>,
     ) -> Result<ModelPages<'_>, UsageError> {
         let listed = self.entry.instances();
@@ -112,7 +113,7 @@ impl Writer<'_> {
 
     fn instance(
         &mut self,
-        report: &CheckReport,
+        report: &Report,
         purpose: Option<&str>,
     ) -> Result<InstanceRow, UsageError> {
         let name = self.name("instance", &report.instance);

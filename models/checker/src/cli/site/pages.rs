@@ -5,12 +5,13 @@ use itertools::Itertools;
 use super::html::{Html, document, element, link, list, table};
 use crate::cli::layout::{count, counted};
 use crate::cli::liveness;
-use crate::cli::output::{evidence, search_line, why_expected};
+use crate::cli::output::{evidence, search_line};
 use crate::cli::summary::Judged;
-use crate::cli::verdict::{Shown, kind, rank};
+use crate::cli::verdict::{Shown, kind, rank, why_expected};
 use crate::families::entry::Entry;
+use crate::families::request::Report;
 use crate::properties::Strength;
-use crate::reports::report::{CheckReport, MutantReport, Outcome, PropertyReport};
+use crate::reports::report::{MutantReport, Outcome, PropertyReport};
 
 /// The files of a counterexample.
 pub struct Trace {
@@ -27,7 +28,7 @@ pub struct InstanceRow {
 pub struct ModelPages<'a> {
     pub entry: &'static dyn Entry,
     pub folder: String,
-    pub reports: &'a [CheckReport],
+    pub reports: &'a [Report],
     /// One for each report.
     pub instances: Vec<InstanceRow>,
     /// The file and the title of each tour.
@@ -77,8 +78,8 @@ fn verdict(shown: Shown) -> Html {
     }
 }
 
-fn totals<'a>(reports: impl Iterator<Item = &'a CheckReport> + Clone) -> String {
-    let sum = |of: fn(&CheckReport) -> usize| reports.clone().map(of).sum();
+fn totals<'a>(reports: impl Iterator<Item = &'a Report> + Clone) -> String {
+    let sum = |of: fn(&Report) -> usize| reports.clone().map(of).sum();
     format!(
         "{}, {}, {}",
         counted(sum(|_| 1), "instance"),
@@ -130,7 +131,7 @@ impl ModelPages<'_> {
         let url = |file: &str| format!("{}/{file}", self.folder);
         let instances = || self.reports.iter().zip(&self.instances);
         let instance_link =
-            |(report, row): (&CheckReport, &InstanceRow)| link(&url(&row.file), &report.instance);
+            |(report, row): (&Report, &InstanceRow)| link(&url(&row.file), &report.instance);
         let headlines = self.entry.presentation().headlines.into_iter();
         let judged = headlines.filter_map(|it| Judged::of(it, self.reports).filter(|_| is_whole));
         let headlines = judged.map(|judged| {
@@ -219,7 +220,7 @@ impl Trace {
 /// The page of an instance. `traces` has an item for each property.
 pub fn instance(
     entry: &dyn Entry,
-    report: &CheckReport,
+    report: &Report,
     purpose: Option<&str>,
     traces: &[Option<Trace>],
 ) -> String {
@@ -288,7 +289,7 @@ pub fn instance(
     )
 }
 
-fn evidence_cell(report: &CheckReport, property: &PropertyReport, trace: Option<&Trace>) -> Html {
+fn evidence_cell(report: &Report, property: &PropertyReport, trace: Option<&Trace>) -> Html {
     let has_failed =
         property.holds == Some(false) || report.outcome_of(property) == Outcome::NotAsExpected;
     match trace {

@@ -7,9 +7,10 @@ use stateright::Model;
 use super::narrated::{WIDTH, in_words};
 use crate::explorer::searches::SearchView;
 use crate::explorer::titled::Titles;
+use crate::properties::End;
 use crate::reports::address::RunNumbers;
+use crate::reports::ending::Stop;
 use crate::reports::exhibit::{Exhibit, FoundVerdict, ShownClaim};
-use crate::reports::report::AT_DEPTH;
 use crate::reports::shown::Colours;
 
 pub struct Verdicts<'a> {
@@ -49,9 +50,7 @@ impl Verdicts<'_> {
     }
 
     fn row(&self, listed: &Listed<'_>) -> Value {
-        let path = listed
-            .run()
-            .map(|run| RunNumbers { cycle: None, ..run }.to_string());
+        let path = listed.run().map(|run| run.for_stateright().to_string());
         json!([listed.expectation(), self.titles.title(listed.0.name), path])
     }
 
@@ -90,16 +89,14 @@ impl Verdicts<'_> {
     /// text for each property.
     pub fn status(&self, model: &str) -> Value {
         let search = &self.search;
-        let is_bounded = (search.stopped.as_ref()).is_some_and(|why| {
-            why.starts_with("at the model's boundary") || why.starts_with(AT_DEPTH)
-        });
-        let target = search
-            .claim
-            .and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref());
+        let stop = search.stopped.as_deref().and_then(Stop::of_released);
+        let is_bounded = matches!(stop, Some(Stop::Depth(_) | Stop::Search(End::Boundary(_))));
+        let target: Option<RunNumbers> = (search.claim)
+            .and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref()?.parse().ok());
         json!({
             "is_running": search.running,
             // The counterexample of a mutant, which the page opens.
-            "opens": target.and_then(|run| run.split('?').next()),
+            "opens": target.map(|run| run.for_stateright().to_string()),
             "done": search.exhausted || is_bounded,
             "model": model,
             "state_count": search.generated,

@@ -52,7 +52,13 @@ impl Declaration {
     /// If a line is wrong, because the declaration is a part of the program.
     pub fn of(entry: &dyn Entry) -> Self {
         let parsed = Self::parse(entry.features());
-        parsed.unwrap_or_else(|error| panic!("features of {}: {error}", entry.name()))
+        let mut all =
+            parsed.unwrap_or_else(|error| panic!("features of {}: {error}", entry.name()));
+        for placed in entry.placements() {
+            (all.deep_instances).extend(placed.is_deep.then_some(placed.instance));
+            (all.searches).extend(placed.search.map(|search| (placed.instance, search)));
+        }
+        all
     }
 
     pub fn parse(text: &'static str) -> Result<Self, String> {

@@ -6,9 +6,10 @@ use super::array::{Array, Row};
 use super::{Combination, Declaration};
 use crate::families::check::AnyModel;
 use crate::families::entry::Entry;
+use crate::families::request::Report;
 use crate::reports::exhibit::ShownClaim;
 use crate::reports::listed::{InstanceSummary, Named, UsageError};
-use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
+use crate::reports::report::{Engine, Outcome, PropertyReport};
 use crate::search::Settings;
 use crate::search::together::Sign;
 
@@ -146,14 +147,14 @@ impl Generated {
         named: Named,
         engine: Engine,
         settings: &Settings<'_>,
-    ) -> CheckReport {
+    ) -> Report {
         let mut report = self.check_guarantees(model, named, engine, settings);
         let is_selected = settings.properties.is_some() || settings.options.walks.is_some();
         if is_selected || report.outcome() == Outcome::NotAsExpected {
             return report;
         }
         let start = std::time::Instant::now();
-        report.properties.push(PropertyReport {
+        report.check.properties.push(PropertyReport {
             name: TOGETHER,
             kind: "sometimes",
             expected: true,
@@ -163,7 +164,7 @@ impl Generated {
             reason: Vec::new(),
             address: None,
         });
-        report.seconds += start.elapsed().as_secs_f64();
+        report.check.seconds += start.elapsed().as_secs_f64();
         report
     }
 
@@ -173,17 +174,17 @@ impl Generated {
         named: Named,
         engine: Engine,
         settings: &Settings<'_>,
-    ) -> CheckReport {
+    ) -> Report {
         let guarantees = self.guarantees(model).into_iter();
         let names: Vec<_> = guarantees.map(|claim| claim.name).collect();
         let mut settings = settings.clone();
         settings.properties = settings.properties.or(Some(&names));
-        let mut report = model.check_with(named, engine, &settings);
+        let mut report = model.report(named, engine, &settings);
         // A liveness property whose trigger never occurs says nothing about this combination.
-        report.properties.retain(|property| !property.vacuous);
+        report.check.properties.retain(|property| !property.vacuous);
         // Symmetry skips only liveness, and is used only where that is not asked for.
         if engine == Engine::Quorate && !self.is_live {
-            report.unchecked.clear();
+            report.check.unchecked.clear();
         }
         report
     }

@@ -101,6 +101,8 @@ struct ClaimOutline {
     has_bound: bool,
     /// Whether the search stops when the property has a witness.
     ends_search: bool,
+    /// If a witness is a violation: whether the property is expected to hold.
+    refutes: Option<bool>,
 }
 
 /// The kinds of [`Condition`] that are about fair runs.
@@ -131,6 +133,7 @@ impl ClaimOutline {
             has_bound: property.bound.is_some(),
             ends_search: settings.options.stop_at == Some(property.name)
                 || settings.fails_fast && is_unexpected,
+            refutes: (!property.condition.witness_is_example()).then_some(property.expected),
         }
     }
 }
@@ -194,8 +197,7 @@ struct Search<'a> {
     /// The strength of each fairness assumption.
     strengths: Vec<Strength>,
     options: &'a Options<'a>,
-    depth_max: usize,
-    stops_when_decided: bool,
+    settings: &'a Settings<'a>,
     planes: Vec<Plane>,
     visited: Visited,
     classes: Classes,
@@ -256,8 +258,7 @@ impl<'a> Search<'a> {
         }
         Self {
             options,
-            depth_max: settings.depth_max,
-            stops_when_decided: settings.stops_when_decided,
+            settings,
             planes: planes(&claims, options.stop_at),
             visited: Visited::new(options.fingerprint_bits),
             classes: Classes::default(),
@@ -356,10 +357,10 @@ impl<'a> Search<'a> {
                     cut => End::Boundary(cut),
                 };
             }
-            if self.stops_when_decided && self.is_decided() {
+            if self.settings.stops_when_decided && self.is_decided() {
                 return End::Found;
             }
-            if self.depth.load(Ordering::Relaxed) > self.depth_max {
+            if self.depth.load(Ordering::Relaxed) > self.settings.depth_max {
                 return End::Boundary(states);
             }
             // A small level is not worth waking anybody.
@@ -476,6 +477,10 @@ impl<'a> Search<'a> {
         let mut best = self.witnesses[index]
             .lock()
             .expect("no worker panics holding it");
+        let claim = &self.claims[index];
+        if let (None, Some(expected)) = (*best, claim.refutes) {
+            self.settings.announce(claim.name, expected);
+        }
         if best.is_none_or(|best| witness < best) {
             *best = Some(witness);
         }

@@ -5,7 +5,7 @@ use std::hash::Hash;
 use stateright::Model;
 
 use super::{Caught, Explored, Place, Search, Searched, Witness};
-use crate::properties::validate::validate;
+use crate::properties::validate::{stuttering_witness, validate};
 use crate::properties::{
     Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Panic, Property, Run, Verdict,
     class_of,
@@ -85,7 +85,9 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             let witness = witness.map(|witness| self.replay(&explored, &property, witness));
             let witness = self.validated(&property, witness.transpose()?)?;
             Ok(Verdict {
-                is_vacuous: is_exhausted && self.is_about_nothing(&property, &explored),
+                is_vacuous: is_exhausted
+                    && witness.is_none()
+                    && self.is_about_nothing(&property, &explored),
                 ..Verdict::new(property, witness, is_exhausted)
             })
         };
@@ -219,7 +221,13 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            let Some(step) = self.steps_from(at).find(is_wanted) else {
+            // Only a stepper that judges stuttering steps reports one.
+            let stuttering = || {
+                let stays = (self.fingerprint)(at) == to;
+                let action = stays.then(|| stuttering_witness(self.model, property, at))??;
+                Some((action, at.clone()))
+            };
+            let Some(step) = self.steps_from(at).find(is_wanted).or_else(stuttering) else {
                 return Err(Diverged::after(Some(run)));
             };
             run.steps.push(step);

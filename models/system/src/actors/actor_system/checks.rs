@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use quorate::protocol::Protocol;
 use quorate_checker::report::RunReport;
-use quorate_checker::{Claimed, Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
+use quorate_checker::{Claimed, Fairness, OnCase, OnState, OnStep, Property, Run};
 
 use super::ActorSystem;
+use crate::model::scoped::map_functions;
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System};
 
@@ -47,29 +48,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 holds(&model.system, &from.history.0, action, &to.history.0)
             })
         };
-        Property {
-            name: property.name,
-            expected: property.expected,
-            bound: property.bound.map(on_state),
-            condition: match property.condition {
-                Condition::Always(holds) => Condition::Always(on_state(holds)),
-                Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
-                Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
-                Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
-                Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
-                Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
-                Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
-                Condition::LeadsTo {
-                    cases,
-                    trigger,
-                    goal,
-                } => Condition::LeadsTo {
-                    cases,
-                    trigger: on_case(trigger),
-                    goal: on_case(goal),
-                },
-            },
-        }
+        map_functions(property, on_state, on_case, on_step)
     }
 
     pub(crate) fn describe(&self, run: &Run<Self>) -> RunReport {

@@ -4,7 +4,7 @@ use quorate_checker::quotient::SAME_STEPS;
 
 use crate::environment::{Environment, NetworkKind, Timers};
 use crate::ids::model::{Kind, Outline, Reduction, Subject, outlines};
-use crate::ids::scope::{Reads, Scope, scope_of};
+use crate::ids::scope::{Reads, Scope};
 
 /// Why a subject needs the full search.
 #[derive(Debug)]
@@ -49,7 +49,7 @@ pub fn admit(subject: &dyn Subject, count: usize) -> Result<Vec<Method>, Decline
 }
 
 fn method(outline: &Outline) -> Result<Method, Declined> {
-    let (scope, name) = (scope_of(outline.goal), outline.name);
+    let (scope, name) = (outline.goal.clone(), outline.name);
     let is_opaque = matches!(scope.reads, Reads::Everything | Reads::SameSteps(_));
     match outline.kind {
         Kind::Eventually | Kind::LeadsTo(_) | Kind::InfinitelyOften | Kind::EventuallyAlways => {

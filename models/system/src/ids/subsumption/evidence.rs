@@ -95,10 +95,16 @@ impl<'a> Evidence<'a> {
         (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// Whether a step that changes no process can be a witness.
-    pub fn sees_answers(&self, system: &IdSystem<'_>) -> bool {
+    /// Whether a step that changes no state can be a witness of a promise. An opaque step property
+    /// need not see such steps, because without a witness it is left to the full search.
+    #[inline]
+    pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
-            || self.opaque.iter().any(|opaque| opaque.is_of_steps)
+    }
+
+    /// Whether a step that only sends messages can be a witness.
+    pub fn sees_answers(&self, system: &IdSystem<'_>) -> bool {
+        self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
     /// Judges a state by the opaque properties.

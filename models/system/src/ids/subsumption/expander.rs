@@ -190,7 +190,10 @@ impl<'a> Steps<'a> {
         let timeouts: SmallVec<[Action; 8]> = timeouts.copied().collect();
         for &id in messages {
             let matters = match self.catalogue.delivery(system, tuple, id) {
-                Delivery::Ignored => false,
+                Delivery::Ignored => {
+                    self.evidence.sees_stuttering(system)
+                        && system.can_deliver(tuple, self.catalogue.facts(id).message)
+                }
                 Delivery::Answered => self.evidence.sees_answers(system),
                 Delivery::Other => true,
             };
@@ -274,7 +277,10 @@ impl<'a> Steps<'a> {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
         // An action that only sends is a step in the subsumed states that lack its messages.
-        if is_changed || sent.iter().any(|id| self.stays(system, tuple, *id)) {
+        if is_changed
+            || self.evidence.sees_stuttering(system)
+            || sent.iter().any(|id| self.stays(system, tuple, *id))
+        {
             self.evidence.step(system, state, action, &next.tuple);
         }
         if !is_changed {

@@ -14,7 +14,7 @@ use quorate_checker::stepper::Monitor;
 use quorate_checker::subsumption::{Antichains, Candidate, Number, Queue};
 use quorate_checker::{End, Progress, Settings};
 
-use super::model::{Outline, Subject, outlines};
+use super::model::{Kind, Outline, Subject, outlines};
 
 pub mod admission;
 mod evidence;
@@ -181,7 +181,16 @@ impl Search<'_> {
         let result = &mut self.result;
         result.progress.generated += expansion.generated;
         for (property, number) in expansion.witnesses {
-            result.witnesses[property].get_or_insert(number);
+            let outline = &self.outlines[property];
+            if result.witnesses[property].is_none() {
+                result.witnesses[property] = Some(number);
+                // A merged state may be unreachable.
+                if self.mode != Mode::Merging
+                    && matches!(outline.kind, Kind::Always | Kind::EveryStep)
+                {
+                    self.settings.announce(outline.name, outline.expected);
+                }
+            }
         }
         let merges = self.mode == Mode::Merging;
         for candidate in expansion.candidates {

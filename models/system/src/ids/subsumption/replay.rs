@@ -30,7 +30,11 @@ pub fn witness(
         actions.extend(taken);
     }
     let endings = successors(steps, system, &state).into_iter();
-    let mut endings = std::iter::once(Vec::new()).chain(endings.map(|(_, taken)| taken));
+    // An action that keeps the tuple has no successor.
+    let single = system.enabled(&system.joined(&state.tuple, &state.messages));
+    let mut endings = std::iter::once(Vec::new())
+        .chain(endings.map(|(_, taken)| taken))
+        .chain(single.into_iter().map(|action| vec![action]));
     endings.find_map(|ending| {
         to_witness(
             subject,
@@ -119,9 +123,14 @@ fn to_witness(
     let mut is_found = is_witness(initial);
     while !is_found {
         let (&action, state) = (actions.next()?, &states[taken.len()]);
-        if system.enabled(state).contains(&action)
-            && let Some(next) = system.after(state, action, &mut scratch)
-        {
+        if !system.enabled(state).contains(&action) {
+            continue;
+        }
+        let stutters = || {
+            is_of_steps && system.stutters(state, action) && is_witness_step(state, action, state)
+        };
+        let next = system.after(state, action, &mut scratch);
+        if let Some(next) = next.or_else(|| stutters().then(|| state.clone())) {
             is_found = is_witness(&next) || is_of_steps && is_witness_step(state, action, &next);
             states.push(next);
             taken.push(action);

@@ -22,6 +22,7 @@ use quorate_checker::quotient::{Comparable, Quotient, Representative, SAME_STEPS
 use quorate_checker::{Claimed, Condition, Property};
 
 use crate::ids::permutations::Symmetry;
+use crate::ids::scope::{Reads, scoped};
 use crate::ids::{Id, Part};
 use crate::model::scoped::on_classes;
 use crate::model::{Application, CanonicalForm, Permuting, System, SystemState};
@@ -90,13 +91,14 @@ where
     let claims = properties.clone();
     properties.push(Property::holds(
         SAME_STEPS,
-        Condition::always(
-            move |orbits: &Quotient<System<P, A>>, state: &Representative<SystemState<P, A>>| {
+        Condition::Always(scoped!(
+            |orbits: &Quotient<System<P, A>>, state: &Representative<SystemState<P, A>>| {
                 // A search asks this once of each orbit.
                 orbits.model.count_orbit(state);
                 orbits.has_same_steps(state, &[], &claims, System::another)
             },
-        ),
+            Reads::Everything.into()
+        )),
     ));
     Claimed {
         model: Quotient::new(model, canonical),

@@ -159,7 +159,13 @@ fn plan<A: CheckableActor, C, H: History>(
         settings.options.stop_at == Some(it.name) || settings.fails_fast && is_unexpected
     });
     let leads_to = mask(&mut model.liveness.iter().positions(|it| it.trigger.is_some()));
+    let refutable = properties.iter().enumerate().filter(|(at, it)| {
+        matches!(methods[*at], Method::States | Method::Steps) && !it.condition.witness_is_example()
+    });
     Ok(Plan {
+        refutable: refutable
+            .map(|(at, it)| (at, it.name, it.expected))
+            .collect(),
         outline: Outline {
             crashes_max: model.model.max_crashes,
             of_states: of(Method::States),

@@ -28,6 +28,8 @@ pub enum Method {
 pub struct Plan {
     /// For each property: its method, and whether its witness ends the search.
     pub properties: Vec<(Method, bool)>,
+    /// The properties that a witness violates: the index, the name, and whether it should hold.
+    pub refutable: Vec<(usize, &'static str, bool)>,
     pub outline: Outline,
     pub downs: Vec<Down>,
     /// The number of the model's liveness properties, and those that are *leads to*.
@@ -84,8 +86,15 @@ pub fn search(
         plan.liveness.1,
     );
     prefix.begin(code, &mut starts)?;
+    let mut refutable = plan.refutable;
     let end = loop {
         reports.report(&mut progress(&prefix));
+        let is_violated = |(at, ..): &mut (usize, _, _)| {
+            has_witness(&prefix, &starts, *at, plan.properties[*at].0)
+        };
+        for (_, name, expected) in refutable.extract_if(.., is_violated) {
+            settings.announce(name, expected);
+        }
         let found = (plan.properties.iter().enumerate())
             .map(|(index, it)| (it, has_witness(&prefix, &starts, index, it.0)));
         let is_decided = found

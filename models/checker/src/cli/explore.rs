@@ -1,0 +1,100 @@
+//! The command `explore`.
+
+use clap::ArgMatches;
+
+use super::arguments;
+use super::line::CommandLine;
+use super::plan::matching;
+use crate::explorer::server::{Front, ServerSettings};
+use crate::explorer::{ServeError, Site};
+use crate::families::entry::{Entry, Subject, no_flags};
+use crate::families::selection::Selection;
+use crate::reports::listed::UsageError;
+use crate::reports::opened::Opened;
+use crate::reports::report::{Engine, Outcome};
+use crate::search::limits::Limits;
+
+/// Serves the Explorer until the program is ended.
+pub fn run(
+    line: &CommandLine,
+    matches: &ArgMatches,
+    limits: Limits,
+) -> Result<Outcome, UsageError> {
+    let alone;
+    let (entry, asked, flags) = match (matches.subcommand(), line.models) {
+        // The page has all models.
+        (None, [first, ..]) => {
+            arguments::refuse_without_model(line, matches)?;
+            alone = no_flags(*first);
+            let instance = arguments::given::<String>(matches, "instance");
+            (
+                *first,
+                Subject::named(instance.map(String::as_str), None),
+                &alone,
+            )
+        }
+        _ => arguments::opened(line, matches)?,
+    };
+    let open = |subject| {
+        let parameters = arguments::parameters(matches, entry, subject, flags)?;
+        Ok::<_, UsageError>((subject, entry.open(subject, &parameters)?, parameters))
+    };
+    // The user has not chosen the actor model, so it must not cause an error.
+    let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
+    let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
+    note_flags_of_check(entry, &opened, matches)?;
+    let address: &String = matches.get_one("address").expect("it has a default");
+    let cannot_serve = |error: ServeError| UsageError(error.to_string());
+    let site = Site::claim(address).map_err(cannot_serve)?;
+    eprintln!("{}, {subject}; Ctrl-C stops the Explorer", entry.name());
+    site.announce().map_err(cannot_serve)?;
+    let settings = ServerSettings {
+        front: match matches.subcommand() {
+            _ if arguments::wants_stateright(matches) => Front::Stateright,
+            None => Front::Cards,
+            Some(_) => Front::Model,
+        },
+        limits,
+        allowed_hosts: arguments::allowed_hosts(matches),
+        first: Some(Selection::of_matches(entry, subject, &parameters)),
+    };
+    site.serve_with(opened, line.models, settings)
+}
+
+/// The instance that `--stateright` prefers if the user names none.
+fn actor_instance(
+    entry: &dyn Entry,
+    asked: Subject<'_>,
+    matches: &ArgMatches,
+    flags: &ArgMatches,
+) -> Option<Subject<'static>> {
+    let is_named = arguments::last_given::<String>(matches, "instance").is_some();
+    if is_named || !matches!(asked, Subject::Instance(_)) || !arguments::wants_stateright(matches) {
+        return None;
+    }
+    let fixed = (entry.fixed_instance()).filter(|_| !arguments::has_parameters(entry, flags));
+    let name = fixed.map(|it| it.listed.instance);
+    name.or(entry.presentation().actor_instance)
+        .map(Subject::Instance)
+}
+
+/// `explore` takes the place of `check` in any command, but two flags do not affect the page.
+fn note_flags_of_check(
+    entry: &dyn Entry,
+    opened: &Opened,
+    matches: &ArgMatches,
+) -> Result<(), UsageError> {
+    let (wanted, presentation) = (arguments::properties(matches), entry.presentation());
+    let known = opened.exhibit.claims().into_iter();
+    let known: Vec<_> = known
+        .map(|it| (it.name, presentation.title(it.name)))
+        .collect();
+    (wanted.iter()).try_for_each(|text| matching(text, &known).map(drop))?;
+    if !wanted.is_empty() {
+        eprintln!("note: the Explorer lists every property, and can search for each one");
+    }
+    if arguments::last_given(matches, "engine").is_some_and(|it: &Engine| *it != Engine::Quorate) {
+        eprintln!("note: the Explorer searches with the default engine");
+    }
+    Ok(())
+}

@@ -1,0 +1,58 @@
+//! Announces each violation on standard error, while its search goes on.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use super::progress::print_between;
+use super::verdict::Shown;
+use crate::families::entry::Entry;
+use crate::properties::Progress;
+
+/// An expected violation is announced only by a search that takes this long.
+const LONG: Duration = Duration::from_secs(1);
+
+/// The violations of one check.
+pub struct Violations<'a> {
+    entry: &'a dyn Entry,
+    what: &'a str,
+    /// Whether the user has asked for this instance alone. Otherwise expected violations are no news.
+    is_alone: bool,
+    /// Each violated property, and whether its announcement is still due.
+    known: Mutex<Vec<(&'static str, bool)>>,
+}
+
+impl<'a> Violations<'a> {
+    pub fn of(entry: &'a dyn Entry, what: &'a str, is_alone: bool) -> Self {
+        Self {
+            entry,
+            what,
+            is_alone,
+            known: Mutex::default(),
+        }
+    }
+
+    pub fn on_violation(&self, property: &'static str, is_expected_to_hold: bool) {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.iter().all(|(name, _)| *name != property) {
+            known.push((property, self.is_alone && !is_expected_to_hold));
+            if is_expected_to_hold {
+                self.print(property, Shown::Violated);
+            }
+        }
+    }
+
+    pub fn on_progress(&self, progress: &Progress) {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        for (property, is_due) in known.iter_mut().filter(|_| progress.elapsed >= LONG) {
+            if std::mem::take(is_due) {
+                self.print(property, Shown::ViolatedAsExpected);
+            }
+        }
+    }
+
+    fn print(&self, property: &str, verdict: Shown) {
+        let title = self.entry.presentation().title(property);
+        let verdict = verdict.words().for_stderr();
+        print_between(|| eprintln!("{}: {verdict}: {title}", self.what));
+    }
+}

@@ -1,0 +1,117 @@
+//! How a search ended, and its reduction.
+//!
+//! The released [`CheckReport`](super::report::CheckReport) cannot gain a field, so it has these
+//! facts only as text. Each `of_released` serves the programs that hold such a report. Quorate's
+//! own checks pass the types.
+
+use std::fmt::{self, Display};
+
+use crate::properties::End;
+
+/// Why a search did not visit every state.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Stop {
+    Search(End),
+    /// It reached `--stop-at-states`.
+    States,
+    /// Every property had a witness, and the user asked to stop there.
+    Decided,
+    /// It reached the user's bound on the number of steps.
+    Depth(usize),
+}
+
+impl Stop {
+    /// Whether the search has done all that the user asked for.
+    pub fn is_requested(self) -> bool {
+        matches!(self, Self::Decided | Self::Depth(_))
+    }
+
+    /// The inverse of `Display`.
+    pub fn of_released(text: &str) -> Option<Self> {
+        let number = text.split(' ').find_map(|word| word.parse().ok());
+        let number = number.unwrap_or(0);
+        let ends = [
+            End::Found,
+            End::Memory,
+            End::Time,
+            End::Interrupted,
+            End::Panicked,
+            End::Boundary(number),
+            End::Walks(number as u64),
+        ];
+        let others = [Self::States, Self::Decided, Self::Depth(number)];
+        let mut all = ends.map(Self::Search).into_iter().chain(others);
+        all.find(|stop| stop.to_string() == text)
+    }
+}
+
+impl Display for Stop {
+    /// Completes "The search stopped".
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Search(end) => f.write_str(&end.stopped().unwrap_or_default()),
+            Self::States => f.write_str("at the limit on states"),
+            Self::Decided => f.write_str("when every property was decided"),
+            Self::Depth(1) => f.write_str("at the depth bound of 1 step"),
+            Self::Depth(steps) => write!(f, "at the depth bound of {steps} steps"),
+        }
+    }
+}
+
+/// A search by subsumption.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) struct Subsumption {
+    /// The number of states that differ in more than their messages.
+    pub tuples: usize,
+    pub is_merged: bool,
+}
+
+impl Subsumption {
+    /// The names of its verdict, without and with merging.
+    pub const NAMES: [&str; 2] = [
+        "no guard or invariant depends on a message's absence",
+        "merged states only prove invariants",
+    ];
+
+    /// The name and the reason of its verdict.
+    pub fn verdict(self) -> (&'static str, String) {
+        let name = Self::NAMES[usize::from(self.is_merged)];
+        (name, format!("{} tuples", self.tuples))
+    }
+
+    /// The inverse of [`Self::verdict`].
+    pub fn of_released(name: &str, reason: &[String]) -> Option<Self> {
+        Some(Self {
+            is_merged: Self::NAMES.iter().position(|own| *own == name)? == 1,
+            tuples: reason.first()?.split(' ').next()?.parse().ok()?,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_of_a_released_report_has_the_same_facts() {
+        let ends = [End::Memory, End::Boundary(1200), End::Walks(7)].map(Stop::Search);
+        let own = [
+            Stop::States,
+            Stop::Decided,
+            Stop::Depth(1),
+            Stop::Depth(1200),
+        ];
+        for stop in ends.into_iter().chain(own) {
+            assert_eq!(Stop::of_released(&stop.to_string()), Some(stop));
+        }
+        assert_eq!(Stop::of_released("for a reason of my own"), None);
+        for is_merged in [false, true] {
+            let own = Subsumption {
+                tuples: 1200,
+                is_merged,
+            };
+            let (name, reason) = own.verdict();
+            assert_eq!(Subsumption::of_released(name, &[reason]), Some(own));
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! A run of a model in words.
+
+use std::fmt::Debug;
+
+use serde::Serialize;
+use stateright::Model;
+
+use super::changes::changed_fields;
+use super::words::words;
+use crate::properties::Run;
+use crate::properties::validate::steps;
+
+/// The end of an event in which a full link loses a message.
+#[doc(hidden)]
+pub const LINK_IS_FULL: &str = "the link is full";
+
+/// A run: a state, and how one step after the other leads on from it.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct RunReport {
+    /// The state in which it begins, line by line.
+    pub initial: Vec<String>,
+    /// Its steps.
+    pub steps: Vec<StepReport>,
+    /// Of a run that goes on for ever: after how many of the steps its cycle begins. The steps from there on are repeated; if
+    /// there are none, nothing happens any more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cycle: Option<usize>,
+}
+
+/// A step of a run.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+pub struct StepReport {
+    /// The action, in words.
+    pub action: String,
+    /// The events on the way to the next state, if the model reports them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<String>,
+    /// The next state, line by line.
+    pub state: Vec<String>,
+}
+
+impl RunReport {
+    /// A run of any model: its actions as the model formats them, the fields that each changes, and
+    /// its states in words.
+    pub fn of<M: Model<State: Debug, Action: Debug>>(model: &M, run: &Run<M>) -> Self {
+        let steps = steps(run).map(|(before, action, state)| StepReport {
+            action: model.format_action(action),
+            events: changed_fields(before, state).unwrap_or_default(),
+            state: vec![words(state)],
+        });
+        Self {
+            initial: vec![words(&run.initial)],
+            steps: steps.collect(),
+            cycle: run.cycle,
+        }
+    }
+
+    /// The actions, each in a line with its number.
+    pub fn actions(&self) -> Vec<String> {
+        self.lines(false)
+    }
+
+    /// The run for people, line by line: the actions, what came of each, and the state at the end.
+    pub fn narrated(&self) -> Vec<String> {
+        let mut lines = self.lines(true);
+        lines.extend(listed("Final state:", [self.final_state()]));
+        lines
+    }
+
+    /// The state after so many steps.
+    pub(crate) fn state(&self, steps: usize) -> &[String] {
+        let last = steps.checked_sub(1);
+        last.map_or(&self.initial, |last| &self.steps[last].state)
+    }
+
+    pub(crate) fn final_state(&self) -> &[String] {
+        self.state(self.steps.len())
+    }
+
+    fn lines(&self, with_events: bool) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (at, step) in self.steps.iter().enumerate() {
+            if self.cycle == Some(at) {
+                lines.push("     The following steps repeat forever:".to_owned());
+            }
+            lines.push(format!("{:>3}. {}", at + 1, step.action));
+            // No action causes the loss on a full link, so the run would be puzzling without it.
+            let events =
+                (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
+            lines.extend(events.map(|event| format!("       {event}")));
+        }
+        lines.extend(
+            self.cycle
+                .map(|begins| format!("     {}", self.end(begins))),
+        );
+        lines
+    }
+
+    /// The end of an infinite run, whose cycle begins after so many steps.
+    fn end(&self, begins: usize) -> String {
+        let start = match begins {
+            _ if begins >= self.steps.len() => {
+                return "The run stutters forever: no fair action is enabled.".to_owned();
+            }
+            0 => "the initial state".to_owned(),
+            _ => format!("the state after step {begins}"),
+        };
+        match self.state(begins) == self.final_state() {
+            true => format!("The run is back in {start}."),
+            false => format!("The run is back in {start}, up to renumbering or symmetry."),
+        }
+    }
+}
+
+/// A heading, and below it these parts of a state.
+pub fn listed<'a>(heading: &str, parts: impl IntoIterator<Item = &'a [String]>) -> Vec<String> {
+    let lines = parts.into_iter().flatten();
+    let lines = lines.map(|line| format!("     {line}"));
+    std::iter::once(heading.to_owned()).chain(lines).collect()
+}

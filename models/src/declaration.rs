@@ -1,0 +1,145 @@
+//! A model is declared once, in its `entry.rs`. The catalogue's [`Family`] and the released one both
+//! follow from that [`Declaration`].
+
+use std::marker::PhantomData;
+
+use clap::Args;
+use itertools::Itertools;
+use quorate_checker::Options;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
+use quorate_checker::explorer::About;
+use quorate_checker::instances::{Extended, Instance, Placement};
+use quorate_checker::presentation::{FreePlay, Presentation};
+use quorate_checker::report::{AddedTable, CheckReport};
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::actor_mutants::{Exception, actor_mutants};
+use crate::actors;
+use crate::instances::Instances;
+use crate::presentation::Bounds;
+
+/// All parameters of a model.
+pub(crate) type All<D> = Extended<<D as Declaration>::Parameters, <D as Declaration>::Added>;
+
+/// A model, or why the parameters do not allow the requested mutant.
+pub(crate) type Built = Result<Box<dyn AnyModel>, UsageError>;
+
+/// Everything that the command line and the Explorer know about a model. [`Family`] describes the
+/// items that have no comment here.
+pub(crate) trait Declaration: Sized + Sync + 'static {
+    /// The released struct of parameters, which cannot gain a field.
+    type Parameters: Args + Clone + Serialize + 'static;
+    /// The parameters that were added later.
+    type Added: Args + Clone + Default + PartialEq + Serialize + 'static;
+
+    const NAME: &'static str;
+    const SUMMARY: &'static str;
+    const FEATURES: &'static str = "";
+    const COMBINATIONS: &'static str = "";
+    const TOURS: &'static str = "";
+    const SWARM: &'static str = "";
+    /// The combinations and the swarm without the added flags, if they use any.
+    const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
+    const RELEASED_SWARM: &'static str = Self::SWARM;
+    /// The mutants that `--framework actor-model` does not find in their own instances. `None` if
+    /// the model lacks that flag.
+    const IN_ACTOR_MODEL: Option<&'static [Exception]> = None;
+
+    fn instances() -> &'static Instances<Self::Parameters, Self::Added>;
+
+    fn validate(parameters: &All<Self>) -> Result<(), String>;
+
+    /// The model with valid parameters, and with one of [`Self::mutants`] if that is named.
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built;
+
+    fn mutants() -> Vec<MutantSummary>;
+
+    fn liveness_assumptions(_parameters: &All<Self>) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn tables(_options: &Options<'_>) -> Vec<AddedTable> {
+        Vec::new()
+    }
+
+    /// The titles, the groups of flags and the lines of the summary.
+    fn presentation() -> Presentation;
+
+    fn bounds(parameters: &Value) -> Bounds;
+
+    fn free_play(about: &About, parameters: &Value) -> FreePlay;
+}
+
+/// A model of the catalogue, with all its parameters.
+pub(crate) struct Declared<D>(PhantomData<D>);
+
+impl<D: Declaration> Declared<D> {
+    pub const ENTRY: Self = Self(PhantomData);
+
+    fn bounds(parameters: &Value) -> Bounds {
+        actors::bounds(parameters).unwrap_or_else(|| D::bounds(parameters))
+    }
+}
+
+impl<D: Declaration> Family for Declared<D> {
+    type Parameters = All<D>;
+    const NAME: &'static str = D::NAME;
+    const SUMMARY: &'static str = D::SUMMARY;
+    const FEATURES: &'static str = D::FEATURES;
+    const COMBINATIONS: &'static str = D::COMBINATIONS;
+    const TOURS: &'static str = D::TOURS;
+    const SWARM: &'static str = D::SWARM;
+
+    fn instances() -> Vec<Instance<All<D>>> {
+        D::instances().all()
+    }
+
+    fn placements() -> Vec<Placement> {
+        D::instances().placements()
+    }
+
+    fn fixed_instance() -> Option<FixedInstance> {
+        actors::instance(D::NAME)
+    }
+
+    fn validate(parameters: &All<D>) -> Result<(), String> {
+        D::validate(parameters)
+    }
+
+    fn model(parameters: &All<D>) -> Box<dyn AnyModel> {
+        D::model(parameters.clone(), None).expect("only a mutant can be refused")
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        D::mutants()
+    }
+
+    fn mutant(parameters: &All<D>, name: &str) -> Built {
+        D::model(parameters.clone(), Some(name))
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        D::IN_ACTOR_MODEL.map_or_else(Vec::new, |exceptions| {
+            actor_mutants(D::mutants(), exceptions)
+        })
+    }
+
+    fn liveness_assumptions(parameters: &All<D>) -> Vec<String> {
+        D::liveness_assumptions(parameters)
+    }
+
+    fn tables(_: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
+        D::tables(options)
+    }
+
+    fn presentation() -> Presentation {
+        let mut presentation = D::presentation();
+        presentation.bounds = |parameters| Self::bounds(parameters).full;
+        presentation.largest_bounds =
+            Some(|all| all.iter().map(|it| Self::bounds(it).brief).join("; "));
+        presentation.free_play = Some(D::free_play);
+        presentation
+    }
+}

@@ -1,0 +1,74 @@
+//! The hand-picked instances of a model, which are read once.
+
+use std::sync::OnceLock;
+
+use clap::Args;
+use quorate_checker::instances::{Extended, Instance, Placement, read_instances, read_placements};
+use serde::Serialize;
+
+/// The added parameters of a model that has only its released ones.
+#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct NothingAdded {}
+
+type List<P> = Vec<Instance<P>>;
+
+/// Instances with the released parameters `P` and the added parameters `A`.
+pub(crate) struct Instances<P, A = NothingAdded> {
+    text: &'static str,
+    read: fn(&'static str) -> List<Extended<P, A>>,
+    all: OnceLock<List<Extended<P, A>>>,
+    released: OnceLock<List<P>>,
+}
+
+impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
+    /// The instances in a model's `instances.txt`.
+    pub const fn of(text: &'static str) -> Self
+    where
+        P: Default,
+    {
+        Self::by(text, read_instances)
+    }
+
+    /// The instances that a function makes of a text.
+    pub const fn by(text: &'static str, read: fn(&'static str) -> List<Extended<P, A>>) -> Self {
+        Self {
+            text,
+            read,
+            all: OnceLock::new(),
+            released: OnceLock::new(),
+        }
+    }
+
+    pub fn all(&self) -> List<Extended<P, A>> {
+        self.all.get_or_init(|| (self.read)(self.text)).clone()
+    }
+
+    pub fn placements(&self) -> Vec<Placement> {
+        read_placements(self.text)
+    }
+
+    /// The instances that a released program can check: with its parameters and the full search.
+    pub fn released(&self) -> List<P> {
+        let select = || {
+            let (placements, mut all) = (self.placements(), self.all());
+            let is_reduced =
+                |name| (placements.iter()).any(|it| it.instance == name && it.search.is_some());
+            all.retain(|it| it.parameters.added == A::default() && !is_reduced(it.name));
+            all.into_iter()
+                .map(|it| map(it, |all| all.released))
+                .collect()
+        };
+        self.released.get_or_init(select).clone()
+    }
+}
+
+/// An instance with another type of parameters.
+pub(crate) fn map<P, Q>(instance: Instance<P>, change: fn(P) -> Q) -> Instance<Q> {
+    Instance {
+        name: instance.name,
+        summary: instance.summary,
+        flags: instance.flags,
+        by_default: instance.by_default,
+        parameters: change(instance.parameters),
+    }
+}

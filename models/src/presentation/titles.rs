@@ -1,0 +1,97 @@
+//! The titles of properties, and the reasons for expected violations.
+
+use std::fmt::Write;
+use std::sync::OnceLock;
+
+use itertools::Itertools;
+
+/// Declares a constant with the name of each property, and the list `TITLES` for [`Titles`].
+///
+/// Programs identify a property by its name, so a name never changes. People see the `title`, or
+/// else the capitalised name. The `reason` is one sentence on why some instances violate it.
+macro_rules! properties {
+    ($(
+        $(#[$doc:meta])* $visibility:vis $constant:ident = $name:literal
+        $(, title $title:literal)? $(, reason $reason:expr)?;
+    )*) => {
+        $($(#[$doc])* $visibility const $constant: &str = $name;)*
+
+        pub(crate) const TITLES: &[$crate::presentation::Title] = &[$(
+            $crate::presentation::Title::of($constant)$(.title($title))?$(.reason($reason))?
+        ),*];
+    };
+}
+pub(crate) use properties;
+
+/// What people read about a property or a fairness assumption.
+#[derive(Clone, Copy)]
+pub(crate) struct Title {
+    name: &'static str,
+    title: Option<&'static str>,
+    reason: Option<&'static str>,
+}
+
+impl Title {
+    pub const fn of(name: &'static str) -> Self {
+        Self {
+            name,
+            title: None,
+            reason: None,
+        }
+    }
+
+    pub const fn title(mut self, title: &'static str) -> Self {
+        self.title = Some(title);
+        self
+    }
+
+    pub const fn reason(mut self, reason: &'static str) -> Self {
+        self.reason = Some(reason);
+        self
+    }
+}
+
+/// The titles of one model.
+pub(crate) struct Titles {
+    lists: &'static [&'static [Title]],
+    /// The model's own reasons, which take precedence. The key is a property, or the model's name
+    /// for all other properties.
+    reasons: &'static [(&'static str, &'static str)],
+    texts: OnceLock<(String, String)>,
+}
+
+impl Titles {
+    pub const fn of(lists: &'static [&'static [Title]]) -> Self {
+        Self::with_reasons(lists, &[])
+    }
+
+    pub const fn with_reasons(
+        lists: &'static [&'static [Title]],
+        reasons: &'static [(&'static str, &'static str)],
+    ) -> Self {
+        Self {
+            lists,
+            reasons,
+            texts: OnceLock::new(),
+        }
+    }
+
+    /// The titles and the reasons in the released format of `Presentation`.
+    pub(super) fn texts(&self) -> (&str, &str) {
+        let (titles, reasons) = self.texts.get_or_init(|| {
+            let all = || self.lists.iter().copied().flatten().unique_by(|it| it.name);
+            let (mut titles, mut reasons) = (quorate_system::TITLES.to_owned(), String::new());
+            for Title { name, title, .. } in all() {
+                let capitalised = || name[..1].to_uppercase() + &name[1..];
+                let title = title.map_or_else(capitalised, str::to_owned);
+                let _ = writeln!(titles, "{name}\n    {title}");
+            }
+            let declared = all().filter_map(|it| Some((it.name, it.reason?)));
+            for (name, reason) in self.reasons.iter().copied().chain(declared) {
+                let _ = writeln!(reasons, "{name}\n    {reason}");
+            }
+            (titles, reasons)
+        });
+        (titles, reasons)
+    }
+}

@@ -1,0 +1,96 @@
+//! The parts of a presentation that all replicated objects share.
+
+use itertools::Itertools;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Presentation};
+use serde_json::Value;
+
+use super::{claims, promise};
+use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, Sizes, TERMS, Title, Titles};
+
+pub(super) const TITLES: &[&[Title]] = &[promise::TITLES, claims::TITLES];
+
+/// The operations per client for read/write registers, whose histories are quick to check.
+const REGISTER_OPERATIONS: usize = 64;
+
+/// Adds the flags of a [`Scenario`](super::scenario::Scenario), the bounds and free play.
+pub(super) fn new(
+    titles: &'static Titles,
+    flags: &[(Group, &'static str)],
+    instances: &'static str,
+) -> Presentation {
+    let shared = [
+        (Group::Timing, "terms terms-left"),
+        (Group::Checking, "keeps"),
+    ];
+    let mut shown = presentation::new(titles, &[flags, &shared].concat(), instances);
+    shown.bounds = |parameters| bounds(parameters).full;
+    shown.largest_bounds = Some(|all| all.iter().map(|it| bounds(it).brief).join("; "));
+    shown.free_play = Some(free_play);
+    shown
+}
+
+/// The presentation of a protocol that declares none.
+pub(super) fn plain() -> Presentation {
+    static PLAIN: Titles = Titles::of(TITLES);
+    new(&PLAIN, &[], "")
+}
+
+/// Only the protocol on Paxos has `--nodes`. Its registers take one write, and it has rounds.
+fn is_write_once(parameters: &Value) -> bool {
+    parameters["nodes"].is_number()
+}
+
+fn bounds(parameters: &Value) -> Bounds {
+    let term = if is_write_once(parameters) {
+        "round"
+    } else {
+        "term"
+    };
+    Sizes::of(parameters)
+        .main("nodes", "node")
+        .main("processes", "process")
+        .main("replicas", "replica")
+        .main("terms", term)
+        .left("terms_left", term)
+        .other("clients", "client workload")
+        .bounds()
+}
+
+fn free_play(about: &About, parameters: &Value) -> FreePlay {
+    let mut play = Play {
+        processes: Play::sum(
+            parameters,
+            &["nodes", "processes", "replicas", "coordinators"],
+        ),
+        ..Play::default()
+    };
+    if parameters["terms"] != 0 {
+        play.fixed = format!("--terms {TERMS}");
+    }
+    let (operations, count): (&[&str], _) = match parameters["objects"].as_str() {
+        Some("set") => (&["+xa", "rx", "+xb", "-xa", "rx", "-xb"], OPERATIONS),
+        Some("counter") => (&["+x", "rx", "-x", "rx"], OPERATIONS),
+        // The clients move on to other registers.
+        _ if is_write_once(parameters) => (
+            &["wx", "rx", "wy", "ry", "wz", "rz", "wv", "rv"],
+            OPERATIONS,
+        ),
+        _ => (&["wx", "ry", "wy", "rx"], REGISTER_OPERATIONS),
+    };
+    // Other instances may expect guarantees that hold only for their own short workloads.
+    if about.instance == "default" {
+        let client = |process: usize| {
+            let own = operations.iter().cycle().skip(2 * process).take(count);
+            format!("{process}:{}", own.format(","))
+        };
+        let clients = (0..play.processes.clamp(1, 3) as usize).map(client);
+        play.defaults = format!("--clients {}", clients.format("/"));
+        play.limits = format!("Each client makes {count} operations.");
+    } else {
+        play.limits += "The clients run this instance’s workloads. Its guarantees are expected only \
+                        with its own faults.";
+    }
+    play.limits += " A client waits forever if its process crashes during its operation.";
+    play.in_environment(parameters)
+}
