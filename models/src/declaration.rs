@@ -26,6 +26,17 @@ pub(crate) type All<D> = Extended<<D as Declaration>::Parameters, <D as Declarat
 /// A model, or why the parameters do not allow the requested mutant.
 pub(crate) type Built = Result<Box<dyn AnyModel>, UsageError>;
 
+/// The faults that all models share, and the `features.txt` beside the file that calls this.
+macro_rules! features {
+    () => {
+        concat!(
+            include_str!("../environment.txt"),
+            include_str!("features.txt")
+        )
+    };
+}
+pub(crate) use features;
+
 /// Everything that the command line and the Explorer know about a model. [`Family`] describes the
 /// items that have no comment here.
 pub(crate) trait Declaration: Sized + Sync + 'static {
@@ -36,6 +47,7 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
 
     const NAME: &'static str;
     const SUMMARY: &'static str;
+    const INSTANCES: &'static Instances<Self::Parameters, Self::Added>;
     const FEATURES: &'static str = "";
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
@@ -46,8 +58,6 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     /// The mutants that `--framework actor-model` does not find in their own instances. `None` if
     /// the model lacks that flag.
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = None;
-
-    fn instances() -> &'static Instances<Self::Parameters, Self::Added>;
 
     fn validate(parameters: &All<Self>) -> Result<(), String>;
 
@@ -93,11 +103,11 @@ impl<D: Declaration> Family for Declared<D> {
     const SWARM: &'static str = D::SWARM;
 
     fn instances() -> Vec<Instance<All<D>>> {
-        D::instances().all()
+        D::INSTANCES.all()
     }
 
     fn placements() -> Vec<Placement> {
-        D::instances().placements()
+        D::INSTANCES.placements()
     }
 
     fn fixed_instance() -> Option<FixedInstance> {

@@ -22,7 +22,7 @@ macro_rules! released_families {
             const SWARM: &'static str = Self::RELEASED_SWARM;
 
             fn instances() -> Vec<Instance<Self::Parameters>> {
-                <Self as Declaration>::instances().released()
+                Self::INSTANCES.released()
             }
 
             fn placements() -> Vec<Placement> {

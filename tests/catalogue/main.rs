@@ -3,6 +3,7 @@
 mod features;
 mod flags;
 mod main_protocols;
+mod released;
 mod titles;
 
 use quorate_checker::Options;

@@ -11,11 +11,13 @@ use quorate_models::catalogue::model;
 use quorate_models::system::explore;
 use quorate_models::{paxos, raft, two_phase_commit};
 
-/// The names of a model's promises, which end its titles.
-fn promises(titles: &'static str) -> BTreeSet<&'static str> {
-    let (_, promises) = titles.split_once("# Promises").unwrap();
-    let names = promises.lines().filter(|line| !line.starts_with(' '));
-    names.filter(|line| !line.is_empty()).collect()
+/// The names that a model's `promises.rs` declares.
+fn promises(source: &'static str) -> BTreeSet<&'static str> {
+    let (_, declared) = source.split_once("properties! {").unwrap();
+    let entries = declared.split_once("\n}").unwrap().0.split("\";");
+    entries
+        .filter_map(|entry| entry.split('"').nth(1))
+        .collect()
 }
 
 /// Removes the promise that begins with these words.
@@ -74,7 +76,7 @@ macro_rules! assert_broken_if {
 #[test]
 fn each_promise_of_raft_is_broken_by_some_bug() {
     use consensus::{Message, Output};
-    let open = &mut promises(include_str!("../../models/src/raft/titles.txt"));
+    let open = &mut promises(include_str!("../../models/src/raft/promises.rs"));
     for (promise, mutant) in [
         ("a vote is the only one", "length-before-term"),
         ("a server leads only", "half-is-a-quorum"),
@@ -104,7 +106,7 @@ fn each_promise_of_raft_is_broken_by_some_bug() {
 #[test]
 fn each_promise_of_paxos_is_broken_by_some_bug() {
     use synod::Message;
-    let open = &mut promises(include_str!("../../models/src/paxos/titles.txt"));
+    let open = &mut promises(include_str!("../../models/src/paxos/promises.rs"));
     for (promise, mutant) in [
         ("an Accept", "adopts-lowest"),
         ("an acceptor's", "promise-omits-accepted"),
@@ -121,7 +123,9 @@ fn each_promise_of_paxos_is_broken_by_some_bug() {
 #[test]
 fn each_promise_of_two_phase_commit_is_broken_by_some_bug() {
     use commit::Message;
-    let open = &mut promises(include_str!("../../models/src/two_phase_commit/titles.txt"));
+    let open = &mut promises(include_str!(
+        "../../models/src/two_phase_commit/promises.rs"
+    ));
     for (promise, mutant) in [
         ("a coordinator commits", "majority-commits"),
         ("a coordinator forgets", "forgets-before-all-acknowledge"),

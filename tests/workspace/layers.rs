@@ -222,3 +222,15 @@ fn a_cycle_that_is_planted_in_a_package_is_reported() {
     let expected = "consistency/judge.rs, consistency/minimise/mod.rs";
     assert_eq!(Vec::from_iter(cycles(&files)), [expected]);
 }
+
+#[test]
+fn the_shared_presentation_imports_no_model() {
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../models/src");
+    let imports = |path| forbidden_paths(&source.join(path), &["presentation"]);
+    assert_eq!(imports("presentation"), [""; 0]);
+    assert!(
+        imports("catalogue.rs")
+            .iter()
+            .any(|it| it.contains("crate::paxos"))
+    );
+}

@@ -14,7 +14,7 @@ use super::abstraction::LedgerMapping;
 use super::mutants::MUTANTS;
 use super::parameters::{Added, Commitment, INSTANCES, Parameters, SHARDS};
 use super::{ATOMIC, Checked, Model, clients, model};
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{in_system, right_or_wrong, summaries};
 use crate::instances::Instances;
 use crate::mutant::Mutated;
@@ -30,15 +30,9 @@ impl Declaration for LedgerEntry {
     type Added = Added;
     const NAME: &'static str = "ledger";
     const SUMMARY: &'static str = "sharded accounts on two-phase or three-phase commit";
-    const FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt")
-    );
+    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
+    const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
-
-    fn instances() -> &'static Instances<Parameters, Added> {
-        &INSTANCES
-    }
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()?;

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, properties};
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{find, in_system, liveness_choices, summaries};
 use crate::instances::{Instances, NothingAdded};
 use crate::presentation::{self, Bounds, Group, Sizes, Titles};
@@ -24,17 +24,11 @@ impl Declaration for MembershipEntry {
     type Added = NothingAdded;
     const NAME: &'static str = "membership";
     const SUMMARY: &'static str = "Raft's membership changes: joint consensus with learners";
-    const FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt")
-    );
+    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
+    const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
     const SWARM: &'static str = include_str!("swarm.txt");
-
-    fn instances() -> &'static Instances<Parameters> {
-        &INSTANCES
-    }
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()

@@ -17,13 +17,13 @@ use super::parameters::{Added, INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, unbounded_model};
 use crate::actor_mutants::Exception;
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{
     find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
 };
 use crate::framework::Framework;
 use crate::instances::Instances;
-use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles};
+use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles, count};
 use crate::system::Timers;
 use crate::system::refinement::refine;
 use crate::system::renumbering::bound_unstable_campaigns;
@@ -38,10 +38,8 @@ impl Declaration for PaxosEntry {
     type Added = Added;
     const NAME: &'static str = "paxos";
     const SUMMARY: &'static str = "single-decree consensus";
-    const FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt")
-    );
+    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
+    const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
@@ -78,10 +76,6 @@ impl Declaration for PaxosEntry {
             breaks: PROMISES_GROW,
         },
     ]);
-
-    fn instances() -> &'static Instances<Parameters, Added> {
-        &INSTANCES
-    }
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()?;
@@ -228,17 +222,14 @@ impl Declaration for PaxosEntry {
     }
 
     fn bounds(parameters: &Value) -> Bounds {
-        let live = parameters["live_ballots"]
-            .as_u64()
-            .filter(|count| *count > 0);
-        let live =
-            live.map(|count| format!("{count} live ballot{}", if count > 1 { "s" } else { "" }));
         Sizes::of(parameters)
             .main("acceptors", "acceptor")
             .main("proposers", "proposer")
             .main("ballots", "ballot")
-            .briefly(live.clone())
-            .note(live.map(|it| it + " before stabilisation"))
+            .briefly(count(parameters, "live_ballots", "live ballot"))
+            .phrase("live_ballots", "live ballot", |it| {
+                it + " before stabilisation"
+            })
             .other("learners", "learner")
             .other("reads", "read")
             .left("ballots_left", "ballot")

@@ -94,7 +94,7 @@ impl<'a> Sizes<'a> {
 }
 
 /// A number, or the length of a list, with its noun.
-fn count(parameters: &Value, parameter: &str, noun: &str) -> Option<String> {
+pub(crate) fn count(parameters: &Value, parameter: &str, noun: &str) -> Option<String> {
     let value = &parameters[parameter];
     match value
         .as_u64()

@@ -6,7 +6,7 @@ mod bounds;
 mod free_play;
 mod titles;
 
-pub(crate) use bounds::{Bounds, Sizes};
+pub(crate) use bounds::{Bounds, Sizes, count};
 pub(crate) use free_play::{OPERATIONS, Play, REQUESTS, TERMS};
 pub(crate) use titles::{Title, Titles, properties};
 

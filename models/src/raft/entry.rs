@@ -19,7 +19,7 @@ use super::transfers::SUCCEEDS;
 use super::{batches, liveness, model, unbounded_model};
 use crate::actor_mutants::Exception;
 use crate::actors;
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{
     find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
 };
@@ -37,10 +37,8 @@ impl Declaration for RaftEntry {
     type Added = Added;
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
-    const FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt")
-    );
+    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
+    const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
     const SWARM: &'static str = concat!(
@@ -123,10 +121,6 @@ impl Declaration for RaftEntry {
             breaks: LOG_TERMS_GROW,
         },
     ]);
-
-    fn instances() -> &'static Instances<Parameters, Added> {
-        &INSTANCES
-    }
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()?;

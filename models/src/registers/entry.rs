@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{LINEARIZABLE, model, protocol};
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{find, in_system, summaries};
 use crate::instances::{Instances, NothingAdded};
 use crate::mutant::Mutated;
@@ -23,15 +23,9 @@ impl Declaration for RegistersEntry {
     type Added = NothingAdded;
     const NAME: &'static str = "registers";
     const SUMMARY: &'static str = "write-once registers on Paxos";
-    const FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt")
-    );
+    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
+    const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
-
-    fn instances() -> &'static Instances<Parameters> {
-        &INSTANCES
-    }
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()

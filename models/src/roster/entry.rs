@@ -17,6 +17,8 @@ use crate::declaration::{All, Built, Declaration};
 use crate::instances::{Instances, NothingAdded};
 use crate::presentation::{self, Bounds, Group, Sizes, Titles};
 
+static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+
 /// The models of a cluster whose operators change its members.
 #[derive(Clone, Copy, Debug)]
 pub struct RosterEntry;
@@ -26,11 +28,7 @@ impl Declaration for RosterEntry {
     type Added = NothingAdded;
     const NAME: &'static str = "roster";
     const SUMMARY: &'static str = "Raft's members as nodes keep them: operators, addresses, disks";
-
-    fn instances() -> &'static Instances<Parameters> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        &INSTANCES
-    }
+    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.scenario().map(drop)

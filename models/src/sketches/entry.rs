@@ -14,6 +14,13 @@ use crate::entry::in_system;
 use crate::instances::{Instances, NothingAdded, map};
 use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles};
 
+static INSTANCES: Instances<Parameters> = Instances::by("", |_| {
+    instances()
+        .into_iter()
+        .map(|it| map(it, Into::into))
+        .collect()
+});
+
 /// The models of the sketches.
 #[derive(Clone, Copy, Debug)]
 pub struct SketchesEntry;
@@ -23,16 +30,7 @@ impl Declaration for SketchesEntry {
     type Added = NothingAdded;
     const NAME: &'static str = "sketches";
     const SUMMARY: &'static str = "flawed textbook versions of 2PC, Raft and Paxos";
-
-    fn instances() -> &'static Instances<Parameters> {
-        static INSTANCES: Instances<Parameters> = Instances::by("", |_| {
-            instances()
-                .into_iter()
-                .map(|it| map(it, Into::into))
-                .collect()
-        });
-        &INSTANCES
-    }
+    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()

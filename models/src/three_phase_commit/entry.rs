@@ -17,7 +17,7 @@ use crate::actor_mutants::Exception;
 use crate::atomic_commit::AGREEMENT;
 use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{ACCURATE, find, in_actor_system, in_system, summaries};
 use crate::framework::Framework;
 use crate::instances::{Instances, NothingAdded};
@@ -37,20 +37,14 @@ impl Declaration for ThreePhaseCommitEntry {
     type Added = NothingAdded;
     const NAME: &'static str = "three-phase-commit";
     const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
-    const FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt")
-    );
+    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
+    const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
         Exception::Buffered("promise-not-forced"),
         Exception::Buffered("own-abort-not-forced"),
         Exception::Buffered("epoch-not-forced"),
     ]);
-
-    fn instances() -> &'static Instances<Parameters> {
-        &INSTANCES
-    }
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()

@@ -16,7 +16,7 @@ use super::{liveness, model, promises, properties};
 use crate::actor_mutants::Exception;
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{find, in_actor_system, in_system_or_orbits, summaries};
 use crate::framework::Framework;
 use crate::instances::Instances;
@@ -35,10 +35,8 @@ impl Declaration for TwoPhaseCommitEntry {
     type Added = Refinement;
     const NAME: &'static str = "two-phase-commit";
     const SUMMARY: &'static str = "atomic commit with presumed abort";
-    const FEATURES: &'static str = concat!(
-        include_str!("../environment.txt"),
-        include_str!("features.txt")
-    );
+    const INSTANCES: &'static Instances<Parameters, Refinement> = &INSTANCES;
+    const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
@@ -48,10 +46,6 @@ impl Declaration for TwoPhaseCommitEntry {
         Exception::Buffered("promise-not-forced"),
         Exception::Buffered("commit-not-forced"),
     ]);
-
-    fn instances() -> &'static Instances<Parameters, Refinement> {
-        &INSTANCES
-    }
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()?;

@@ -13,6 +13,7 @@ mod documentation;
 #[path = "../../../tests/commands/examples.rs"]
 mod examples;
 mod http;
+mod newcomer;
 mod ordering;
 mod playing;
 mod proofs;

@@ -1,16 +1,15 @@
 //! The parameters of a model of registers on a log, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{Args, ValueEnum};
 use quorate::replication::log_based::{Configuration, LogBased, Reads, Rules};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;
+use crate::instances::Instances;
 
 /// The value that a read returns.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -68,9 +67,8 @@ impl Parameters {
 
 impl ModelParameters for Parameters {
     fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-            LazyLock::new(|| read_instances(include_str!("instances.txt")));
-        INSTANCES.clone()
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        INSTANCES.released()
     }
 
     fn validate(&self) -> Result<(), String> {

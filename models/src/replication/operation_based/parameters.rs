@@ -1,11 +1,10 @@
 //! The parameters of a model of objects by operation, and its named instances.
 
 use std::num::NonZeroU16;
-use std::sync::LazyLock;
 
 use clap::{Args, ValueEnum};
 use quorate::replication::operation_based::{DataType, OperationBased, Published, Register, Rules};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::Value;
@@ -13,6 +12,7 @@ use super::super::interface::ModelParameters;
 use super::super::object::{Registers, Sets};
 use super::super::scenario::Scenario;
 use super::Objects;
+use crate::instances::Instances;
 
 /// A data type.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -61,9 +61,8 @@ impl Parameters {
 
 impl ModelParameters for Parameters {
     fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-            LazyLock::new(|| read_instances(include_str!("instances.txt")));
-        INSTANCES.clone()
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        INSTANCES.released()
     }
 
     fn validate(&self) -> Result<(), String> {

@@ -1,18 +1,17 @@
 //! The parameters of a model of primary–backup replication, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{Args, ValueEnum};
 use quorate::replication::primary_backup::{
     Configuration, PrimaryBackup, Reads, Replication, Rules,
 };
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;
+use crate::instances::Instances;
 
 /// The time at which the primary responds to a write.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -92,9 +91,8 @@ impl Parameters {
 
 impl ModelParameters for Parameters {
     fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-            LazyLock::new(|| read_instances(include_str!("instances.txt")));
-        INSTANCES.clone()
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        INSTANCES.released()
     }
 
     fn validate(&self) -> Result<(), String> {

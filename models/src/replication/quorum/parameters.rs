@@ -1,15 +1,14 @@
 //! The parameters of a model of quorum registers, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::{ArgAction, Args, ValueEnum};
 use quorate::replication::quorum::{Configuration, QuorumRegisters, Repair, Rules, Tags};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
+use crate::instances::Instances;
 
 /// The origin of a write's tag.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -104,9 +103,8 @@ impl Parameters {
 
 impl ModelParameters for Parameters {
     fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-            LazyLock::new(|| read_instances(include_str!("instances.txt")));
-        INSTANCES.clone()
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        INSTANCES.released()
     }
 
     fn validate(&self) -> Result<(), String> {

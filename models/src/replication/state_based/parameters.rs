@@ -1,17 +1,17 @@
 //! The parameters of a model of merged objects, and its named instances.
 
 use std::num::NonZeroU16;
-use std::sync::LazyLock;
 
 use clap::{Args, ValueEnum};
 use quorate::replication::state_based::{Counter, DataType, Published, Rules, StateBased};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object::{Counters, Registers, Sets};
 use super::super::scenario::Scenario;
 use super::Objects;
+use crate::instances::Instances;
 
 /// A data type.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -60,9 +60,8 @@ impl Parameters {
 
 impl ModelParameters for Parameters {
     fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-            LazyLock::new(|| read_instances(include_str!("instances.txt")));
-        INSTANCES.clone()
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        INSTANCES.released()
     }
 
     fn validate(&self) -> Result<(), String> {

@@ -1,17 +1,17 @@
 //! The parameters of a model of t-connected registers, and its named instances.
 
 use std::num::NonZeroU16;
-use std::sync::LazyLock;
 
 use clap::Args;
 use quorate::replication::t_connected::{Rules, TConnected};
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;
+use crate::instances::Instances;
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -44,9 +44,8 @@ impl Parameters {
 
 impl ModelParameters for Parameters {
     fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-            LazyLock::new(|| read_instances(include_str!("instances.txt")));
-        INSTANCES.clone()
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        INSTANCES.released()
     }
 
     fn validate(&self) -> Result<(), String> {

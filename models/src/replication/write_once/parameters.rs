@@ -1,10 +1,8 @@
 //! The parameters of a model of registers that are written once, and its named instances.
 
-use std::sync::LazyLock;
-
 use clap::Args;
 use quorate::paxos::Rules;
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
@@ -12,6 +10,7 @@ use super::super::object::WriteOnceRegisters;
 use super::super::scenario::Scenario;
 use super::super::{Key, Value};
 use super::Registers;
+use crate::instances::Instances;
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -44,9 +43,8 @@ impl Parameters {
 
 impl ModelParameters for Parameters {
     fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: LazyLock<Vec<Instance<Parameters>>> =
-            LazyLock::new(|| read_instances(include_str!("instances.txt")));
-        INSTANCES.clone()
+        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+        INSTANCES.released()
     }
 
     fn validate(&self) -> Result<(), String> {
