@@ -64,7 +64,8 @@ fn announcement(arguments: &str) -> String {
 fn a_violation_is_announced_while_the_search_goes_on() {
     let sketch = "check sketches --instance 2pc --crashes 9 --members 3 --rounds 9";
     assert!(announcement(sketch).contains("sketches 2pc: violated: "));
-    let expected = announcement("check 3pc --instance partition --participants 7 --transactions 3");
+    let expected =
+        announcement("check ledger --instance asynchronous --transfers 2 --crashes 3 --down-max 2");
     assert!(expected.contains(": violated (expected): "), "{expected}");
 }
 
@@ -187,7 +188,7 @@ fn the_values_of_paxos_are_letters_in_reports_diagrams_and_panels() {
             sketch,
             &["Propose(A)", "Accept(b1.1, B)", "accepted B", "{A, B}"],
         ),
-        (panels, &["Propose(B)", "proposal: B"]),
+        (panels, &["Propose(B)", "proposal B"]),
     ] {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         parts

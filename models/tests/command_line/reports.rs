@@ -59,7 +59,7 @@ fn bounds_use_the_words_of_each_protocol() {
     for (model, bounds) in [
         ("sketches", "2 servers, 2 terms, 2 commands;"),
         ("ledger", "1 transfer, 2 shards on two-phase-commit;"),
-        ("write-once", "2 rounds, 3 nodes,"),
+        ("write-once", "3 nodes, 2 rounds,"),
     ] {
         let text = printed_in(200, &format!("list {model} --verbose"));
         assert!(text.contains(bounds), "{text}");

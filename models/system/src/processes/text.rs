@@ -89,7 +89,7 @@ impl<P: Protocol + 'static> Action<P> {
             Self::Deliver(envelope) => ActionText::Deliver(envelope.text(notation)),
             Self::Drop(envelope) => ActionText::Drop(envelope.text(notation)),
             Self::Timeout(id, timer) => ActionText::Timeout(id, words(&timer)),
-            Self::Submit(id, request) => ActionText::Submit(id, notation.words(&request)),
+            Self::Submit(id, request) => ActionText::Submit(id, notation.words(&*request)),
             Self::Flush(id) => ActionText::Flush(id),
             Self::Crash(id, lost) => {
                 ActionText::Crash(id, lost.iter().map(|lost| lost.text(notation)).collect())
