@@ -128,6 +128,8 @@ pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
 #[doc(hidden)]
 pub use {reports::facts, search::memory_limit::MemoryLimit, search::subsumption};
+#[doc(hidden)]
+pub use {reports::settled, search::synchronous};
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {

@@ -13,12 +13,14 @@ use serde_json::Value;
 use super::abstraction::LedgerMapping;
 use super::mutants::MUTANTS;
 use super::parameters::{Added, Commitment, INSTANCES, Parameters, SHARDS};
-use super::{ATOMIC, Checked, Model, clients, model};
+use super::{ATOMIC, Checked, Model, clients, goals, model};
 use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{in_system, right_or_wrong, summaries};
+use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
+use crate::refinable::settles::SETTLES;
 use crate::system::refinement::refine;
 
 /// The models of a ledger.
@@ -46,7 +48,16 @@ impl Declaration for LedgerEntry {
                 "--refinement needs --commitment two-phase-commit: {reason}"
             ));
         }
-        Ok(())
+        let Added {
+            refinement,
+            settles,
+            ..
+        } = &parameters.added;
+        settles.validate(
+            (Framework::System, &parameters.environment),
+            refinement,
+            &[],
+        )
     }
 
     fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
@@ -74,6 +85,10 @@ impl Declaration for LedgerEntry {
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
+    }
+
+    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+        vec![SETTLES.to_owned()]
     }
 
     fn presentation() -> Presentation {
@@ -119,5 +134,7 @@ fn claimed<P: Checked>(
     if parameters.added.subsets {
         clients.transfers[1].retain(|change| change.account == "b");
     }
-    model(parameters, clients, ledger)
+    let mut checked = model(parameters, clients, ledger);
+    parameters.added.settles.apply(&mut checked, goals);
+    checked
 }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use quorate::atomic_commit::{COORDINATOR, Decision, TransactionId};
 use quorate::ledger::{
-    Amount, AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request, Role, Ticket,
+    Amount, AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request, Role, Shard, Ticket,
 };
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::three_phase_commit::Message::PreCommit;
@@ -18,7 +18,7 @@ use crate::mutant::Like;
 use crate::presentation::properties;
 use crate::steps;
 use crate::system::scoped::{self, All, Any, without_network};
-use crate::system::{Action, Application, Event, Process, System, SystemState};
+use crate::system::{Action, Application, Event, Process, Settling, System, SystemState};
 
 mod abstraction;
 pub mod entry;
@@ -26,7 +26,7 @@ pub mod mutants;
 pub mod parameters;
 mod shown;
 
-use parameters::Parameters;
+use parameters::{Parameters, SHARDS};
 
 /// Above which protocol of atomic commit, by its types.
 pub trait AnyLedger: Like<Ledger<Self::Commitment>> + 'static {
@@ -243,6 +243,8 @@ properties! {
     /// The name of the claim that a disk has what it has promised.
     pub HAS_WORK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
+    UNLOCKS = "every running shard releases all locks",
+        title "Every running shard eventually releases all locks";
     ALL_DONE = "all is done, and at rest",
         title "All transfers are committed and applied";
     IN_DOUBT = "something is in doubt",
@@ -288,6 +290,24 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
         ));
     }
     properties.into_iter().map(without_network).collect()
+}
+
+/// The goal after any faults. The coordinator must recover, but one shard may stay down.
+fn goals<P: AnyLedger>() -> (Vec<Property<Model<P>>>, Settling<P>) {
+    let is_idle = |process: &&Process<P>| match process.state().map(|state| &state.role) {
+        Some(Role::Shard(shard)) => {
+            let mut idle = Shard::default();
+            idle.balances.clone_from(&shard.balances);
+            *shard == idle
+        }
+        Some(Role::Coordinator(_)) | None => true,
+    };
+    let unlocks = scoped::running_eventually_always(move |running| running.iter().all(is_idle));
+    let shards = (1..).map(ProcessId).take(SHARDS);
+    (
+        vec![Property::holds(UNLOCKS, unlocks)],
+        Settling::default().tolerating(1, shards),
+    )
 }
 
 /// The balances of all accounts, if all is at rest: every process is up and has everything on disk, and no shard has work.

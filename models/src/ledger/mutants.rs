@@ -5,7 +5,7 @@ use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::protocol::{Effect, Protocol};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 
-use super::{AGREEMENT, ATOMIC, HAS_WORK, UP_TO_DATE};
+use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
 use crate::mutant::{self, Bug};
 
 /// A wrong ledger above two-phase commit. Its rules are those of that.
@@ -115,5 +115,12 @@ pub const MUTANTS: &[Mutant] = &[
         breaks: AGREEMENT,
         instance: "default",
         bug: Bug::Effects(omits_a_shard),
+    },
+    Mutant {
+        name: "never-times-out",
+        summary: "no timer is set, so a lost message leaves an account locked",
+        breaks: UNLOCKS,
+        instance: "unlocks",
+        bug: Bug::Forgotten(|_| true),
     },
 ];

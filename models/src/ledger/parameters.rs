@@ -5,7 +5,7 @@ use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::instances::Instances;
-use crate::refinable::Refinement;
+use crate::refinable::{Refinement, Settles};
 use crate::system::{Environment, Timers};
 
 /// How many shards there are: each has one of the two accounts.
@@ -47,6 +47,9 @@ pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub refinement: Refinement,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub settles: Settles,
     /// Let only one shard take part in the second transfer
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub subsets: bool,

@@ -11,9 +11,12 @@ use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, properties};
 use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{find, in_system, liveness_choices, summaries};
-use crate::instances::{Instances, NothingAdded};
+use crate::framework::Framework;
+use crate::instances::Instances;
 use crate::presentation::{self, Bounds, Group, Sizes, Titles};
 use crate::raft;
+use crate::refinable::settles::SETTLES;
+use crate::refinable::{Refinement, Settles};
 
 /// The models of Raft's membership changes.
 #[derive(Clone, Copy, Debug)]
@@ -21,22 +24,38 @@ pub struct MembershipEntry;
 
 impl Declaration for MembershipEntry {
     type Parameters = Parameters;
-    type Added = NothingAdded;
+    type Added = Settles;
     const NAME: &'static str = "membership";
     const SUMMARY: &'static str = "Raft's membership changes: joint consensus with learners";
-    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
+    const INSTANCES: &'static Instances<Parameters, Settles> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
     const SWARM: &'static str = include_str!("swarm.txt");
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()
+        parameters.released.validate()?;
+        let needs = [
+            (
+                !parameters.pre_vote,
+                "--pre-vote true, or a removed server campaigns forever",
+            ),
+            (
+                parameters.transfers > 0 || parameters.names_successor,
+                "--transfers 0 and --names-successor false, because the bound on terms loses TimeoutNow",
+            ),
+        ];
+        let environment = (Framework::System, &parameters.environment);
+        (parameters.added).validate(environment, &Refinement::default(), &needs)
     }
 
     fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
         let bug = mutant.map(|name| find(name, MUTANTS).bug);
-        Ok(in_system(move || model(&parameters, bug)))
+        Ok(in_system(move || {
+            let mut checked = model(&parameters, bug);
+            (parameters.added).apply(&mut checked, || liveness::goals(&parameters));
+            checked
+        }))
     }
 
     fn mutants() -> Vec<MutantSummary> {
@@ -44,11 +63,9 @@ impl Declaration for MembershipEntry {
     }
 
     fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
-        liveness_choices(
-            &parameters.environment,
-            false,
-            "--terms-left 5 --heartbeats true",
-        )
+        let own = "--terms-left 5 --heartbeats true";
+        let full = liveness_choices(&parameters.environment, false, own);
+        [vec![SETTLES.to_owned()], full].concat()
     }
 
     fn presentation() -> Presentation {

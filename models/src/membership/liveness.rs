@@ -9,11 +9,11 @@ use quorate_checker::{Condition, Fairness, Property, Strength};
 
 use super::application::{Operator, has_quorums, running};
 use super::parameters::Parameters;
-use super::{Machine, Model, ModelState};
+use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::presentation::properties;
 use crate::raft::predicates::leading;
 use crate::system::scoped::without_network;
-use crate::system::{Disk, NetworkKind, Timers};
+use crate::system::{Disk, NetworkKind, Settling, Timers};
 
 properties! {
     pub(super) FOLLOW_ONE = "once faults end, the running members follow one of them";
@@ -38,9 +38,22 @@ fn is_guaranteed(parameters: &Parameters) -> bool {
 type Goal = fn(&ModelState, &State<Machine>, Membership) -> bool;
 
 pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
-    if !is_guaranteed(parameters) {
-        return Vec::new();
+    match is_guaranteed(parameters) {
+        true => claims(parameters),
+        false => Vec::new(),
     }
+}
+
+/// The properties after any faults on an unreliable network. Any one server may stay down.
+pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<MutatedRaft>) {
+    let servers = (0..).map(ProcessId).take(parameters.servers());
+    (
+        claims(parameters),
+        Settling::default().tolerating(1, servers),
+    )
+}
+
+fn claims(parameters: &Parameters) -> Vec<Property<Model>> {
     let mut goals: Vec<(_, Goal)> = vec![(FOLLOW_ONE, |_, _, _| true), (ENDS, has_ended)];
     if parameters.reads > 0 {
         goals.push((

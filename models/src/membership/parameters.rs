@@ -11,6 +11,7 @@ use quorate_checker::instances::Instance;
 use serde::{Serialize, Serializer};
 
 use crate::instances::Instances;
+use crate::refinable::Settles;
 use crate::system::{Environment, PROCESSES_MAX, Timers};
 
 /// A set of servers, written as `1,2,3`, `none` or `all`. Servers are numbered from 1.
@@ -268,7 +269,8 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+pub(super) static INSTANCES: Instances<Parameters, Settles> =
+    Instances::of(include_str!("instances.txt"));
 
 /// The named instances.
 pub fn instances() -> Vec<Instance<Parameters>> {

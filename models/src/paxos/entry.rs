@@ -15,7 +15,7 @@ use super::liveness::{LIVELOCK, PROGRESS};
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Added, INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
-use super::{bounded_liveness, liveness, model, promises, properties, unbounded_model};
+use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
 use crate::actor_mutants::Exception;
 use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{
@@ -24,6 +24,7 @@ use crate::entry::{
 use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles, count};
+use crate::refinable::settles::symmetric_choices;
 use crate::system::Timers;
 use crate::system::refinement::refine;
 use crate::system::renumbering::bound_unstable_campaigns;
@@ -82,10 +83,16 @@ impl Declaration for PaxosEntry {
         let Added {
             refinement,
             restarts,
+            settles,
             live_ballots,
             ballots_left,
         } = &parameters.added;
         let environment = &parameters.environment;
+        let needs = [
+            (parameters.is_unbounded(), "--ballots 1 or more"),
+            (parameters.learners == 0, "--learners 1 or more"),
+        ];
+        settles.validate((parameters.framework, environment), refinement, &needs)?;
         let is_unstable = environment.stabilises && environment.timers != Timers::Accurate;
         if *live_ballots > 0 && !(is_unstable && parameters.is_unbounded()) {
             return Err(
@@ -145,6 +152,7 @@ impl Declaration for PaxosEntry {
             if parameters.added.refinement.refinement {
                 refine(&mut checked, Box::new(Mapping::new(&all)));
             }
+            (parameters.added.settles).apply(&mut checked, || settling::goals(&parameters));
             checked
         }))
     }
@@ -169,7 +177,7 @@ impl Declaration for PaxosEntry {
             )
         };
         // Unbounded ballots have fewer states, but need few proposers and short links.
-        let mut all = choices("--ballots 0 --live-ballots 3");
+        let mut all = [symmetric_choices(), choices("--ballots 0 --live-ballots 3")].concat();
         let proposers = u64::from(parameters.proposers);
         // After stabilisation, each proposer may need several rounds to pass the highest ballot.
         let (ballots, left) = (parameters.ballots.max(proposers), 4 * proposers);
@@ -193,6 +201,7 @@ impl Declaration for PaxosEntry {
             promises::TITLES,
             liveness::TITLES,
             bounded_liveness::TITLES,
+            settling::TITLES,
         ]);
         let flags = [
             (Group::Main, "proposers acceptors ballots crashes network"),

@@ -21,6 +21,7 @@ mod other_ballots;
 pub mod parameters;
 mod promises;
 pub mod properties;
+mod settling;
 pub mod shown;
 
 use application::{Clients, Value};

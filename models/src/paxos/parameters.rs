@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
-use crate::refinable::{Refinement, Restarts};
+use crate::refinable::{Refinement, Restarts, Settles};
 use crate::system::{Environment, NetworkKind, PROCESSES_MAX};
 
 /// How many proposers there may be where there is any number of ballots: see [`ballots`](super::ballots).
@@ -68,6 +68,9 @@ pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub restarts: Restarts,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub settles: Settles,
     /// Before stabilisation, retry only while fewer distinct ballots are stored or in flight (0: no limit)
     #[arg(long, value_name = "COUNT")]
     pub live_ballots: u8,

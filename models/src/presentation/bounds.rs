@@ -155,6 +155,9 @@ fn network(parameters: &Value) -> String {
 fn timers(parameters: &Value) -> &'static str {
     match parameters["timers"].as_str() {
         _ if parameters["stabilises"] == true => "partial synchrony",
+        _ if parameters["settles"] == true => {
+            "asynchronous timeouts, and then partial synchrony without bounds"
+        }
         Some("accurate") => "accurate timeouts",
         Some("never") => "no timeouts",
         Some("campaigns-asynchronous") => "asynchronous campaign timeouts",

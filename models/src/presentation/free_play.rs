@@ -45,6 +45,7 @@ impl Play {
             ("symmetry", "false"),
             ("refinement", "false"),
             ("any-restarts", "false"),
+            ("settles", "false"),
             ("forgets-spent", "false"),
             ("terms-left", "0"),
         ] {

@@ -44,7 +44,7 @@ impl Group {
 const SHARED: [(Group, &str); 4] = [
     (Group::Faults, "crashes down-max recovery any-restarts drops partitions one-way heals"),
     (Group::Network, "network copies-max link-max full-links disk pending-max"),
-    (Group::Timing, "timers campaigns stabilises"),
+    (Group::Timing, "timers campaigns settles stabilises"),
     (Group::Checking, "refinement symmetry forgets-spent framework"),
 ];
 

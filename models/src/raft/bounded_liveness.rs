@@ -29,7 +29,7 @@ properties! {
     /// Progress: of commands.
     pub APPLIES = "once faults end, what is asked again is applied by all that are up",
         title "Once faults end, running servers apply every retried command";
-    ANSWERS_READS = "once faults end, a leader answers or rejects each read",
+    pub(super) ANSWERS_READS = "once faults end, a leader answers or rejects each read",
         title "Once faults end, a leader eventually answers or rejects every read";
     RETRIES = "each client asks each leader until it is answered",
         title "client retries at each leader";

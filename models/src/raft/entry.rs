@@ -16,7 +16,7 @@ use super::properties::{
 };
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
-use super::{batches, liveness, model, unbounded_model};
+use super::{batches, liveness, model, settling, unbounded_model};
 use crate::actor_mutants::Exception;
 use crate::actors;
 use crate::declaration::{All, Built, Declaration, features};
@@ -26,6 +26,7 @@ use crate::entry::{
 use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles};
+use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
 
 /// The models of Raft.
@@ -123,12 +124,25 @@ impl Declaration for RaftEntry {
     ]);
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()?;
         let Added {
             refinement,
             restarts,
+            settles,
             ..
         } = &parameters.added;
+        // Heartbeats start at stabilisation, if not before.
+        let mut released = parameters.released.clone();
+        released.heartbeats |= settles.settles;
+        released.validate()?;
+        let needs = [
+            (parameters.is_unbounded(), "--terms 1 or more"),
+            (!parameters.replicates, "--replicates true"),
+        ];
+        settles.validate(
+            (parameters.framework, &parameters.environment),
+            refinement,
+            &needs,
+        )?;
         if parameters.added.batches {
             batches::validate(parameters)?;
         }
@@ -164,6 +178,7 @@ impl Declaration for RaftEntry {
             if parameters.added.refinement.refinement {
                 refine(&mut checked, Box::new(Mapping::new(&parameters)));
             }
+            (parameters.added.settles).apply(&mut checked, || settling::goals(&parameters));
             checked
         }))
     }
@@ -178,7 +193,8 @@ impl Declaration for RaftEntry {
             "--terms-left {} --heartbeats true",
             parameters.servers.saturating_add(1)
         );
-        liveness_choices(&parameters.environment, parameters.symmetry, &own)
+        let full = liveness_choices(&parameters.environment, parameters.symmetry, &own);
+        [symmetric_choices(), full].concat()
     }
 
     fn presentation() -> Presentation {
@@ -190,6 +206,7 @@ impl Declaration for RaftEntry {
             super::events::TITLES,
             super::liveness::TITLES,
             super::bounded_liveness::TITLES,
+            super::settling::TITLES,
             super::sole_candidate::TITLES,
             super::steadiness::TITLES,
             super::transfers::TITLES,

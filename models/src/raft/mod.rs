@@ -28,6 +28,7 @@ pub mod parameters;
 pub(crate) mod predicates;
 pub(crate) mod promises;
 pub mod properties;
+mod settling;
 pub mod shown;
 pub(crate) mod sole_candidate;
 pub mod spent;

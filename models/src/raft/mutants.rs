@@ -11,8 +11,8 @@ use quorate_checker::quotient::SAME_STEPS;
 
 use super::parameters::Parameters;
 use super::{
-    bounded_liveness, election_timer, liveness, local_rules, properties, protocol, steadiness,
-    transfers,
+    bounded_liveness, election_timer, liveness, local_rules, properties, protocol, settling,
+    steadiness, transfers,
 };
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
@@ -485,6 +485,27 @@ fn unsent(mut effects: Effects, is_unsent: fn(&Message<Register>) -> bool) -> Ef
     effects
 }
 
+/// A follower that has missed the commit index, or has restarted, never applies the last entry.
+fn heartbeats_without_commit(
+    _: &State<Register>,
+    _: &State<Register>,
+    mut effects: Effects,
+) -> Effects {
+    for effect in &mut effects {
+        if let Effect::Send {
+            message: Message::AppendEntries {
+                entries, commit, ..
+            },
+            ..
+        } = effect
+            && entries.is_empty()
+        {
+            *commit = 0;
+        }
+    }
+    effects
+}
+
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
     Mutant {
@@ -885,6 +906,13 @@ pub const MUTANTS: &[Mutant] = &[
                 matches!(message, Message::NotAppended { .. })
             })
         }),
+    },
+    Mutant {
+        name: "heartbeat-without-commit",
+        summary: "a follower takes no commit index from a heartbeat",
+        breaks: settling::SETTLES,
+        instance: "two-commands",
+        bug: Bug::Effects(heartbeats_without_commit),
     },
     Mutant {
         name: "snapshot-covers-all",

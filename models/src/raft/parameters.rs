@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
-use crate::refinable::{Refinement, Restarts};
+use crate::refinable::{Refinement, Restarts, Settles};
 use crate::system::{Environment, FullLinks, PROCESSES_MAX, Timers};
 
 /// The parameters of a model, each a flag on the command line.
@@ -127,6 +127,9 @@ pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub restarts: Restarts,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub settles: Settles,
     /// Let clients also propose all remaining commands, or request all remaining reads, at once
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub batches: bool,

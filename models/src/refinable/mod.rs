@@ -11,8 +11,10 @@ use serde::Serialize;
 use crate::framework::Framework;
 
 mod restarts;
+pub(crate) mod settles;
 
 pub(crate) use restarts::Restarts;
+pub(crate) use settles::Settles;
 
 /// The evaluator enumerates quorums, and pairs of them for the axioms.
 const VOTERS_MAX: u16 = 11;

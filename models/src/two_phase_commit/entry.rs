@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::abstraction::Mapping;
 use super::liveness::{BLOCKS, IN_DOUBT_DECIDES, NON_BLOCKING};
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{INSTANCES, Parameters};
+use super::parameters::{Added, INSTANCES, Parameters};
 use super::{liveness, model, promises, properties};
 use crate::actor_mutants::Exception;
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
@@ -22,7 +22,7 @@ use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Titles};
-use crate::refinable::Refinement;
+use crate::refinable::settles::SETTLES;
 use crate::system::refinement::refine;
 use crate::{actors, atomic_commit, cost};
 
@@ -32,10 +32,10 @@ pub struct TwoPhaseCommitEntry;
 
 impl Declaration for TwoPhaseCommitEntry {
     type Parameters = Parameters;
-    type Added = Refinement;
+    type Added = Added;
     const NAME: &'static str = "two-phase-commit";
     const SUMMARY: &'static str = "atomic commit with presumed abort";
-    const INSTANCES: &'static Instances<Parameters, Refinement> = &INSTANCES;
+    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
@@ -49,9 +49,16 @@ impl Declaration for TwoPhaseCommitEntry {
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()?;
-        parameters
-            .added
-            .validate(parameters.framework, parameters.symmetry)
+        let Added {
+            refinement,
+            settles,
+        } = &parameters.added;
+        settles.validate(
+            (parameters.framework, &parameters.environment),
+            refinement,
+            &[],
+        )?;
+        refinement.validate(parameters.framework, parameters.symmetry)
     }
 
     fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
@@ -68,10 +75,11 @@ impl Declaration for TwoPhaseCommitEntry {
         let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
         Ok(in_system_or_orbits(interchangeable, move || {
             let mut checked = model(&parameters, protocol(&parameters));
-            if parameters.added.refinement {
+            if parameters.added.refinement.refinement {
                 let mapping = Mapping::new(parameters.participants, parameters.transactions);
                 refine(&mut checked, Box::new(mapping));
             }
+            (parameters.added.settles).apply(&mut checked, || liveness::goals(&parameters));
             checked
         }))
     }
@@ -81,7 +89,11 @@ impl Declaration for TwoPhaseCommitEntry {
     }
 
     fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
-        let choices = ["--symmetry false", "--symmetry false --timers asynchronous"];
+        let choices = [
+            SETTLES,
+            "--symmetry false",
+            "--symmetry false --timers asynchronous",
+        ];
         choices.map(str::to_owned).into()
     }
 

@@ -13,13 +13,15 @@ use crate::atomic_commit::ALL_COMMIT;
 use crate::atomic_commit::cases::{epochs, participant, process, transaction};
 use crate::framework::RequestOrder;
 use crate::presentation::properties;
-use crate::system::scoped::without_network;
-use crate::system::{Disk, NetworkKind, System, Timers};
+use crate::system::scoped::{running_eventually_always, without_network};
+use crate::system::{Disk, NetworkKind, Process, Settling, System, Timers};
 
 pub(super) const BLOCKS: &str = "A prepared participant may neither commit nor abort alone, so it \
                                  blocks while the coordinator is down.";
 
 properties! {
+    pub(super) DOUBT_ENDS = "no running participant stays in doubt",
+        title "No running participant stays in doubt (partial synchrony)";
     /// AC5: if failures are repaired, whoever has promised decides: it tells an outcome, and has it on disk.
     pub IN_DOUBT_DECIDES = "whoever is in doubt decides (AC5)",
         title "Every prepared participant eventually decides (AC5)";
@@ -182,6 +184,20 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Some(Property { expected, ..claim })
         })
         .collect()
+}
+
+/// The goal after any faults on an unreliable network. The coordinator must recover, but half of the
+/// participants may stay down.
+pub(super) fn goals<P: AnyTwoPhaseCommit>(
+    parameters: &Parameters,
+) -> (Vec<Property<Model<P>>>, Settling<P>) {
+    let is_over = running_eventually_always(|running: &[&Process<P>]| {
+        let mut statuses = running.iter().flat_map(|it| it.durable.statuses.values());
+        !statuses.any(|status| matches!(status, Status::Prepared { .. }))
+    });
+    let (half, participants) = (parameters.participants / 2, 1..=parameters.participants);
+    let settling = Settling::default().tolerating(half.into(), participants.map(ProcessId));
+    (vec![Property::holds(DOUBT_ENDS, is_over)], settling)
 }
 
 /// The fairness assumptions of the claims: only those that may be needed under these parameters.

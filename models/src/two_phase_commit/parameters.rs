@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
-use crate::refinable::Refinement;
+use crate::refinable::{Refinement, Settles};
 use crate::system::{Environment, PROCESSES_MAX};
 
 /// The parameters of a model, each a flag on the command line.
@@ -31,13 +31,24 @@ pub struct Parameters {
     /// Order of the application's requests
     #[arg(long, value_enum)]
     pub requests: RequestOrder,
-    /// Use symmetry reduction over participants (skips liveness properties)
+    /// Use symmetry reduction over participants (skips liveness without --settles)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub symmetry: bool,
     #[serde(flatten)]
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
+}
+
+/// The parameters that [`Parameters`] cannot gain.
+#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Added {
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub refinement: Refinement,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub settles: Settles,
 }
 
 impl Default for Parameters {
@@ -96,7 +107,7 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters, Refinement> =
+pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
 /// The named instances that need only these parameters and the full search.

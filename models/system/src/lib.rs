@@ -31,6 +31,7 @@
 //!
 //! # Modules
 //!
+//! * [`settle`] checks liveness on an unreliable network, from every state of the processes.
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
 //! * [`reduction`] checks that symmetry and the removal of spent messages lose no behaviour.
@@ -64,7 +65,8 @@ pub use model::diagram::{RecordedStep, Recording, sequence_diagram};
 pub use model::script::{Observed, Script};
 pub use model::shown::{OfSystem, Processes};
 pub use model::{
-    Application, InternedView, Step, System, SystemState, promises, refinement, scoped,
+    Application, InternedView, Settling, Step, System, SystemState, promises, refinement, scoped,
+    settle,
 };
 pub use processes::{
     Action, Envelope, Envelopes, Event, InternedProcess, Journal, Knowledge, Network, Outbox,

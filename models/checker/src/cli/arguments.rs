@@ -291,7 +291,7 @@ pub fn parameters(
             instance.or(own.map(|it| it.instance)).unwrap_or(DEFAULT)
         }
     };
-    let added = for_liveness(entry, instance, flags)?;
+    let added = for_liveness(entry, instance, flags)?.flags;
     if !added.0.is_empty() {
         eprintln!("--liveness adds {}", added.words().join(" "));
     }

@@ -13,6 +13,7 @@ use crate::reports::presentation::Presentation;
 use crate::reports::report::{
     Engine, FairnessReport, MutantReport, PanicReport, PropertyReport, States, json_line,
 };
+use crate::reports::settled::Settled;
 
 /// Prints an object on a line.
 pub fn json(object: &impl Serialize) {
@@ -58,6 +59,8 @@ struct Check<'a> {
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     unchecked: &'a [&'a str],
     liveness_checked: bool,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    settled: &'a [Settled],
     #[serde(flatten)]
     seeds: Option<Seeds>,
 }
@@ -101,6 +104,7 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         properties: properties.collect(),
         unchecked: &report.unchecked,
         liveness_checked: report.decides_liveness(),
+        settled: &report.settled,
         seeds,
     }
 }

@@ -7,7 +7,7 @@ use itertools::Itertools;
 
 use super::arguments;
 use super::line::CommandLine;
-use crate::families::assumptions::{FlagList, for_liveness};
+use crate::families::assumptions::{Assumed, FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find, no_flags};
 use crate::families::features::{Matrix, declared};
 use crate::families::instances::DEFAULT;
@@ -33,7 +33,7 @@ pub struct Plan<'a> {
     /// Whether it has all default instances of its models, with all their properties.
     pub is_whole: bool,
     /// The flags that `--liveness` has added.
-    pub assumed: Option<FlagList>,
+    pub assumed: Option<Assumed>,
 }
 
 impl<'a> Plan<'a> {
@@ -106,7 +106,9 @@ impl<'a> Plan<'a> {
         let assumed = wants_liveness.then(|| for_liveness(entry, instance, flags));
         let assumed = assumed.transpose()?;
         let flags = match &assumed {
-            Some(added) => FlagList::given(entry, flags).with(added).parsed(entry)?,
+            Some(added) => FlagList::given(entry, flags)
+                .with(&added.flags)
+                .parsed(entry)?,
             None => flags.clone(),
         };
         let planned = Planned {

@@ -97,6 +97,14 @@ pub(super) fn conflict(
     })
 }
 
+/// What `--liveness` adds to a check.
+#[derive(Clone, Debug)]
+pub struct Assumed {
+    pub flags: FlagList,
+    /// Why the model's preferred method does not apply, if another takes its place.
+    pub fallback: Option<String>,
+}
+
 /// The flags to add so that an instance has a liveness property. They never replace a given flag.
 ///
 /// # Errors
@@ -106,7 +114,7 @@ pub fn for_liveness(
     entry: &dyn Entry,
     instance: &str,
     flags: &ArgMatches,
-) -> Result<FlagList, UsageError> {
+) -> Result<Assumed, UsageError> {
     let given = FlagList::given(entry, flags);
     let has_liveness = |added: &FlagList| {
         let flags = added.with(&given).parsed(entry)?;
@@ -116,11 +124,22 @@ pub fn for_liveness(
     let choices = entry.liveness_assumptions(instance, flags);
     let choices = choices.iter().map(|it| FlagList::of_text(it)).collect_vec();
     let mut last: Result<bool, UsageError> = Ok(false);
+    // The first flag of a choice names its method.
+    let method = |choice: &FlagList| choice.0.first().map(|(name, _)| name.clone());
+    let mut fallback = None;
     for choice in [&FlagList::default()].into_iter().chain(&choices) {
         let added = choice.without(&given);
         last = has_liveness(&added);
-        if matches!(last, Ok(true)) {
-            return Ok(added);
+        let is_preferred = method(choice) == choices.first().and_then(method);
+        match &last {
+            Ok(true) => {
+                return Ok(Assumed {
+                    flags: added,
+                    fallback: fallback.filter(|_| !is_preferred),
+                });
+            }
+            Err(why) if is_preferred => fallback = why.0.lines().last().map(str::to_owned),
+            _ => {}
         }
     }
     let model = entry.name();

@@ -16,6 +16,7 @@ use crate::reports::listed::{MutantSummary, Named};
 use crate::reports::report::{
     CheckReport, Engine, MutantReport, Outcome, RunReport, report_of_parts,
 };
+use crate::reports::settled::Settled;
 use crate::search::Settings;
 use crate::search::erased::check_erased;
 use crate::search::model_stepper::explore_model;
@@ -78,6 +79,8 @@ pub struct Report {
     /// `None` if the search was exhausted.
     pub(crate) stop: Option<Stop>,
     subsumption: Option<Subsumption>,
+    /// The liveness properties that hold from every tuple.
+    pub settled: Vec<Settled>,
     /// The length of the counterexample to the target.
     steps: Option<usize>,
     walks_taken: Option<u64>,
@@ -96,6 +99,7 @@ impl Report {
             check: report_of_parts(named, engine, parts, exploration, request.target, describe),
             stop: (!exploration.exhausted()).then_some(Stop::Search(exploration.end)),
             subsumption: None,
+            settled: Vec::new(),
             steps: run.map(|run| run.steps.len()),
             walks_taken: None,
         }
@@ -105,6 +109,15 @@ impl Report {
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
         self.subsumption = Some(Subsumption { tuples, is_merged });
         self.check.note_subsumption(tuples, is_merged);
+    }
+
+    /// Records that a liveness property holds from every tuple.
+    pub fn note_settled(&mut self, settled: Settled) {
+        let mut verdicts = self.check.properties.iter_mut();
+        if let Some(verdict) = verdicts.find(|it| it.name == settled.property) {
+            verdict.reason = settled.reason();
+            self.settled.push(settled);
+        }
     }
 
     pub(crate) fn note_stop(&mut self, stop: Stop) {
@@ -192,6 +205,7 @@ impl From<CheckReport> for Report {
             stop: check.stop(),
             subsumption: check.subsumption(),
             check,
+            settled: Vec::new(),
             steps: None,
             walks_taken: None,
         }

@@ -13,6 +13,7 @@ pub mod presentation;
 pub mod report;
 mod run;
 pub mod sequence;
+pub mod settled;
 pub mod shown;
 pub mod svg;
 pub mod tours;

@@ -33,7 +33,7 @@ pub(crate) mod simulate;
 pub(crate) mod stateright_engine;
 pub mod stepper;
 pub mod subsumption;
-mod synchronous;
+pub mod synchronous;
 pub(crate) mod together;
 mod visited;
 

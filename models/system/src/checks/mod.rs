@@ -7,6 +7,7 @@ pub mod entry;
 mod facts;
 mod outlines;
 pub(crate) mod protocol_check;
+mod settled;
 pub(crate) mod subject;
 mod subsumed;
 mod system_model;

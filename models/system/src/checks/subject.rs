@@ -9,6 +9,7 @@ use quorate_checker::stepper::{is_witness, is_witness_step};
 use quorate_checker::{Exploration, Fairness, Options, Panic, Property, Run, Settings, Verdict};
 
 use super::outlines::outlines;
+use super::subsumed;
 use crate::ids::inquiry::Violation;
 use crate::ids::model::{
     Assumption, Class, ClassStep, IdModel, IdRun, Network, Outline, Predicate, Reduction, Subject,
@@ -17,7 +18,7 @@ use crate::ids::model::{
 use crate::ids::renumbering::NumberCode;
 use crate::ids::scope::address;
 use crate::ids::state::State;
-use crate::ids::stepper::search;
+use crate::ids::subsumption::Mode;
 use crate::ids::{self, Id, IdSystem};
 use crate::model::shown::OfSystem;
 use crate::model::{Application, CanonicalForm, System, SystemState};
@@ -76,7 +77,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
 }
 
 /// [`quorate_checker::explore()`] for systems, which is several times as fast. It has the same
-/// results, except that its step properties also see the actions that change no state.
+/// results, except that its step properties also see the actions that change no state. A system
+/// that [settles](crate::settle) is searched by subsumption, and its liveness from every tuple.
 ///
 /// # Panics
 ///
@@ -118,12 +120,13 @@ pub(crate) fn explore_ids<'a>(
     options: &Options<'_>,
 ) -> Exploration<IdModel<'a>> {
     let (claimed, settings) = (claimed(subject), Settings::from(options.clone()));
-    search(
-        &claimed.model,
-        &claimed.properties,
-        &claimed.fairness,
-        &settings,
-    )
+    let settles = subject.system().tables.settles.is_some();
+    let from_tuples =
+        settles.then(|| subsumed::explore(claimed.parts(), Mode::Exact, &settings, None));
+    match from_tuples {
+        Some(Ok((exploration, _))) => exploration,
+        _ => subsumed::search_in_full(claimed.parts(), &settings),
+    }
 }
 
 /// A model with its properties and fairness assumptions.

@@ -1,11 +1,12 @@
 //! The result of a search by subsumption as verdicts, each witness replayed on the model.
 
 use quorate_checker::{
-    Answer, Condition, End, Exploration, Memory, Property, Run, Settings, Verdict, validate,
+    Answer, Condition, End, Exploration, Memory, Property, Settings, Verdict, validate,
 };
 use stateright::Model;
 
-use crate::ids::model::{IdModel, IdRun};
+use super::settled;
+use crate::ids::model::{IdModel, IdRun, Parts, Reduction, lifted};
 use crate::ids::stepper;
 use crate::ids::subsumption::admission::{Declined, Method};
 use crate::ids::subsumption::{self, Mode, Subsumed, probe, replay};
@@ -18,27 +19,34 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
+    pub liveness: settled::Notes,
 }
 
 /// Decides properties by subsumption. With merging, a property with a witness stays undecided.
+/// `inspect` learns whether the search for safety was exhausted: see [`subsumption::search`].
 ///
 /// # Errors
 ///
 /// If only the full search can decide them.
 pub(super) fn explore<'a>(
-    model: &IdModel<'a>,
-    properties: &[Property<IdModel<'a>>],
+    (model, properties, fairness): Parts<'_, 'a>,
     mode: Mode,
     settings: &Settings<'_>,
+    inspect: Option<&mut dyn FnMut(bool)>,
 ) -> Result<(Exploration<IdModel<'a>>, Notes), Declined> {
-    let subsumed = subsumption::search(model.model.0, properties.len(), mode, settings)?;
+    let mut inspect = inspect.map(|inspect| |it: &Subsumed<'_>| inspect(it.end == End::Exhausted));
+    let inspect = inspect
+        .as_mut()
+        .map(|it| it as &mut dyn FnMut(&Subsumed<'_>));
+    let subsumed = subsumption::search(model.model.0, properties.len(), mode, settings, inspect)?;
     let start = std::time::Instant::now();
     let mut notes = Notes {
         tuples: subsumed.kept.tuples(),
         shortened: Vec::new(),
+        liveness: settled::Notes::default(),
     };
     let mut verdicts = Vec::new();
-    for (index, property) in properties.iter().enumerate() {
+    for (index, property) in without_liveness(properties).iter().enumerate() {
         let is_example = matches!(
             property.condition,
             Condition::Sometimes(_) | Condition::SomeStep(_)
@@ -72,11 +80,15 @@ pub(super) fn explore<'a>(
     if subsumed.end == End::Exhausted && mode != Mode::Merging {
         refuse_open(&verdicts, &subsumed, settings)?;
     }
-    notes.shortened = use_shortest(model, properties, &mut verdicts, settings);
+    notes.shortened = use_shortest(model, without_liveness(properties), &mut verdicts, settings);
     for verdict in &verdicts {
         let run = verdict.witness.as_ref();
         let validated = run.map(|run| validate(model, &verdict.property, &[], run));
         validated.transpose().map_err(Declined)?;
+    }
+    if let Some(liveness) = &subsumed.liveness {
+        let parts = (model, properties, fairness);
+        notes.liveness = settled::add_verdicts(parts, liveness, mode, &mut verdicts);
     }
     let mut progress = subsumed.progress;
     progress.elapsed += start.elapsed();
@@ -93,7 +105,11 @@ pub(super) fn explore<'a>(
     Ok((exploration, notes))
 }
 
-fn confirmed(model: &IdModel<'_>, subsumed: &Subsumed, index: usize) -> Result<IdRun, Declined> {
+fn confirmed(
+    model: &IdModel<'_>,
+    subsumed: &Subsumed<'_>,
+    index: usize,
+) -> Result<IdRun, Declined> {
     let subject = model.model.0;
     let replayed = || replay::witness(subject, &subsumed.kept, index, subsumed.witnesses[index]?);
     probe::guarded(replayed)?.ok_or_else(|| {
@@ -106,7 +122,7 @@ fn confirmed(model: &IdModel<'_>, subsumed: &Subsumed, index: usize) -> Result<I
 /// already. So it does with a system that takes no step, whose properties may be vacuous.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
-    subsumed: &Subsumed,
+    subsumed: &Subsumed<'_>,
     settings: &Settings<'_>,
 ) -> Result<(), Declined> {
     if subsumed.kept.tuples() <= 1 {
@@ -140,7 +156,8 @@ fn use_shortest<'a>(
     // With one thread, the limit stops the search at the same state each time.
     let mut settings = settings.clone().with_states_max(SHORTEST_STATES_MAX);
     (settings.options.threads, settings.options.progress) = (1, None);
-    let full = stepper::search(model, properties, &[], &settings);
+    let tables = model.model.0.system().tables;
+    let full = tables.within_bounds(|| stepper::search(model, properties, &[], &settings));
     let mut shortened = Vec::new();
     for (verdict, shortest) in verdicts.iter_mut().zip(full.verdicts) {
         match (is_violated(verdict), is_violated(&shortest)) {
@@ -152,12 +169,26 @@ fn use_shortest<'a>(
     shortened
 }
 
-fn lifted<'a>(model: &IdModel<'a>, run: IdRun) -> Run<IdModel<'a>> {
-    let class = |state| model.representative(model.model.state(state));
-    let steps = run.steps.into_iter();
-    Run {
-        initial: class(run.initial),
-        steps: steps.map(|(action, next)| (action, class(next))).collect(),
-        cycle: None,
+/// The properties before the first liveness property. A system that settles has no others after it.
+fn without_liveness<'p, 'a>(
+    properties: &'p [Property<IdModel<'a>>],
+) -> &'p [Property<IdModel<'a>>] {
+    let first = properties.iter().position(|it| it.condition.is_liveness());
+    &properties[..first.unwrap_or(properties.len())]
+}
+
+/// Visits every state. The orbits of a system that settles are no basis for liveness, so that gets no
+/// verdict there.
+pub(super) fn search_in_full<'a>(
+    (model, properties, fairness): Parts<'_, 'a>,
+    settings: &Settings<'_>,
+) -> Exploration<IdModel<'a>> {
+    let (subject, safety) = (model.model.0, without_liveness(properties));
+    let tables = subject.system().tables;
+    match tables.settles.is_some()
+        && (subject.reduction() != Reduction::None || safety.len() == properties.len())
+    {
+        true => tables.within_bounds(|| stepper::search(model, safety, &[], settings)),
+        false => stepper::search(model, properties, fairness, settings),
     }
 }

@@ -12,14 +12,13 @@ use quorate_checker::features::Sign;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{Engine, PropertyReport, RunReport};
 use quorate_checker::request::{Report, Request, run, run_model, walk_or};
-use quorate_checker::{Claimed, Exploration, Options, Run, Search, Settings};
+use quorate_checker::{Claimed, Options, Run, Search, Settings};
 
 use super::facts;
 use super::subject::{Searchable, Typed, explore_ids};
 use super::subsumed::{self, Notes};
-use crate::ids::model::{IdModel, Subject, claimed, describe_turns};
+use crate::ids::model::{IdModel, Subject, claimed, describe_turns, outlines};
 use crate::ids::signs::are_shown_together;
-use crate::ids::stepper::search;
 use crate::ids::subsumption::Mode;
 use crate::ids::subsumption::admission::{Declined, admit};
 use crate::model::shown::Processes;
@@ -38,6 +37,9 @@ pub(crate) trait Built {
 
     /// See [`Settings::properties`].
     fn select(&mut self, names: Option<&[&str]>);
+
+    /// See [`crate::Settling::merging`].
+    fn prefers_merging(&self) -> bool;
 
     fn exhibit(self: Box<Self>) -> Exhibit;
 }
@@ -66,6 +68,10 @@ where
         Claimed::select(self, names);
     }
 
+    fn prefers_merging(&self) -> bool {
+        (self.model.system().tables.settles.as_ref()).is_some_and(|it| it.prefers_merging)
+    }
+
     fn exhibit(self: Box<Self>) -> Exhibit {
         Exhibit::with_search(*self, Processes, |model, properties, fairness, options| {
             found(&Typed::new(model, properties, fairness), options)
@@ -84,18 +90,20 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// [`run`] with a search on ids. `inspect` sees the result before the report is made.
+/// [`run`] with a search on ids. `inspect` learns whether the search for safety was exhausted, while
+/// the tables have nothing else.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
     claimed: Claimed<IdModel<'a>>,
-    inspect: &mut dyn FnMut(&Exploration<IdModel<'a>>),
+    mut inspect: Option<&mut dyn FnMut(bool)>,
 ) -> Report {
-    let parts @ (model, properties, fairness) = claimed.parts();
-    let (mut notes, mut last_states) = (None, Vec::new());
+    let (parts, tables) = (claimed.parts(), claimed.model.model.0.system().tables);
+    let (model, mut notes, mut last_states) = (&claimed.model, None, Vec::new());
     let mut report = run(request, parts, describe, |settings| {
-        let searched = walk_or(parts, &settings.clone().with_stuttering(), || {
-            match mode.map(|mode| subsumed::explore(model, properties, mode, settings)) {
+        let mut search = || {
+            let inspect = inspect.as_mut().map(|it| &mut **it as &mut dyn FnMut(bool));
+            match mode.map(|mode| subsumed::explore(parts, mode, settings, inspect)) {
                 Some(Ok((exploration, found))) => {
                     notes = Some(found);
                     return exploration;
@@ -104,12 +112,20 @@ fn run_on_ids<'a>(
                 None => {}
             }
             // A search that was declined may have counted some orbits.
-            if let Some(symmetry) = &model.model.0.system().tables.symmetry {
+            if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            search(model, properties, fairness, settings)
-        });
-        inspect(&searched.0);
+            subsumed::search_in_full(parts, settings)
+        };
+        let mut walk_or_search =
+            || walk_or(parts, &settings.clone().with_stuttering(), &mut search);
+        let searched = match settings.options.walks {
+            Some(_) => tables.within_bounds(walk_or_search),
+            None => walk_or_search(),
+        };
+        if let Some(inspect) = inspect.filter(|_| notes.is_none()) {
+            inspect(searched.0.exhausted());
+        }
         for verdict in &searched.0.verdicts {
             let last = verdict.counterexample().map(|run| run.last().ids.clone());
             last_states.extend(last.map(|state| (verdict.property.name, state)));
@@ -121,11 +137,17 @@ fn run_on_ids<'a>(
             (verdict.reason).extend(facts::of_invariant(model.model.0, name, state));
         }
     }
-    if let Some(Notes { tuples, shortened }) = notes {
+    if let Some(Notes {
+        tuples,
+        shortened,
+        liveness,
+    }) = notes
+    {
         let verdicts = report.check.properties.iter_mut();
         for verdict in verdicts.filter(|verdict| shortened.contains(&verdict.name)) {
             verdict.reason.insert(0, SHORTENED.to_owned());
         }
+        liveness.add_to(&mut report);
         report.note_subsumption(tuples, mode == Some(Mode::Merging));
     }
     report
@@ -191,9 +213,10 @@ impl SystemModel {
         // Stateright's threads may outlive the check, so the model is never freed.
         let subject: &'static dyn Subject =
             Box::leak(Box::leak(self.selected(&request.settings)).subject());
-        let mut report = run_model(request, claimed(subject), describe, |_, _| ());
-        let unchecked = &mut report.check.unchecked;
         let tables = subject.system().tables;
+        let mut report =
+            tables.within_bounds(|| run_model(request, claimed(subject), describe, |_, _| ()));
+        let unchecked = &mut report.check.unchecked;
         if tables.forgetting.rules > 0 {
             unchecked.push(SPENT);
         }
@@ -209,25 +232,36 @@ impl SystemModel {
         let built = self.selected(&request.settings);
         let subject = &*built.subject();
         let (mut symmetry, mut spent) = (None, None);
-        // The checks of reductions read the tables, so they come before the report adds to them.
-        let mut report = run_on_ids(request, mode, claimed(subject), &mut |exploration| {
+        // The checks of reductions read the tables, so they come before anything adds to them.
+        let mut inspect = |is_exhausted| {
             let (tables, options) = (subject.system().tables, &request.settings.options);
-            symmetry = reduction::symmetry(tables, exploration, || subject.check_symmetry());
+            symmetry = reduction::symmetry(tables, is_exhausted, || subject.check_symmetry());
             let shows = mode != Some(Mode::Merging) || !admits(subject);
-            spent = self.check_spent(subject, exploration.exhausted(), shows.then_some(options));
-        });
+            spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
+        };
+        // The merged states have passed those checks.
+        let is_urgent =
+            mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
+        let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
+        let mut report = run_on_ids(request, mode, claimed(subject), inspect);
         let is_full = report.tuples().is_none();
         let check = &mut report.check;
+        // The time of a search by subsumption includes them.
+        let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
+        symmetry.iter().for_each(|it| add_time(it.seconds));
+        spent.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            check.seconds += symmetry.seconds;
-            check.states.in_orbits = symmetry.states.filter(|_| is_full);
+            // A search counts each orbit once, unless the orbits are wrong. Walks repeat them.
+            let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
+            let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
+                && request.settings.options.walks.is_none();
+            check.states.in_orbits = symmetry.states.filter(|_| is_full && is_counted);
             check.unchecked.extend(symmetry.left_out);
             check.properties.push(symmetry.claim);
         }
-        if let Some((seconds, mut verdict)) = spent {
+        if let Some((_, mut verdict)) = spent {
             // The Explorer keeps spent messages only for a mutant.
             verdict.address = None;
-            check.seconds += seconds;
             check.properties.push(verdict);
         }
         report
@@ -249,16 +283,27 @@ impl SystemModel {
         let open: Vec<&'static str> = open.map(|it| it.name).collect();
         let mut request = request.clone();
         request.settings.properties = Some(&open);
-        let exact = self.run_instance(&request, Some(Mode::Confirming)).check;
+        let exact = self.run_instance(&request, Some(Mode::Confirming));
+        merged.settled.extend(exact.settled);
+        let exact = exact.check;
         (check.seconds, check.panic) = (check.seconds + exact.seconds, exact.panic);
         for found in exact.properties {
             let is_news = open.contains(&found.name) || found.holds == Some(false);
             let mut verdicts = check.properties.iter_mut();
             if let Some(verdict) = verdicts.find(|it| is_news && it.name == found.name) {
                 *verdict = found;
+            } else if is_news {
+                check.properties.push(found);
             }
         }
         merged
+    }
+
+    fn prefers_merging(&self, request: &Request<'_>) -> bool {
+        let settings = &request.settings;
+        settings.search == Search::Automatic
+            && settings.options.walks.is_none()
+            && (self.0)().prefers_merging()
     }
 
     /// Looks for a mutant that lets a spent message change something. That needs a whole search.
@@ -271,7 +316,7 @@ impl SystemModel {
             fairness: Vec::new(),
             ..claimed(subject)
         };
-        let mut report = run_on_ids(&request, mode(&request), bare, &mut |_| ());
+        let mut report = run_on_ids(&request, mode(&request), bare, None);
         let (check, options) = (&mut report.check, &request.settings.options);
         if let Some((seconds, verdict)) = self.check_spent(subject, check.exhausted, Some(options))
         {
@@ -295,6 +340,7 @@ impl Runner for SystemModel {
         match request.target {
             None if request.engine == Engine::Quorate => match mode(request) {
                 Some(Mode::Merging) => self.run_merging(request),
+                _ if self.prefers_merging(request) => self.run_merging(request),
                 mode => self.run_instance(request, mode),
             },
             None => self.run_by_stateright(request),
@@ -306,12 +352,7 @@ impl Runner for SystemModel {
                 // The other properties must not keep a mutant from subsumption.
                 let only = target.filter(|_| mode(request).is_some());
                 built.select(only.as_ref().map(std::slice::from_ref));
-                run_on_ids(
-                    request,
-                    mode(request),
-                    claimed(&*built.subject()),
-                    &mut |_| (),
-                )
+                run_on_ids(request, mode(request), claimed(&*built.subject()), None)
             }
         }
     }

@@ -31,6 +31,8 @@ pub enum Derived {
     Renamed,
     /// Of an outbox: the outbox after the recorded messages of a list are sent.
     Recorded,
+    /// Of an outbox: the outbox after a list of messages is sent in a system that has settled.
+    SentOnce,
 }
 
 impl<const INLINE: usize> Row<1, INLINE> {

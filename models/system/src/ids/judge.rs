@@ -309,7 +309,7 @@ pub fn action_key(action: Action) -> Key {
 
 /// A 128-bit hash of a state without its network. The hash of a process covers its id.
 #[inline]
-fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
+pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     let counters = u128::from(state[1]) << 32 | u128::from(state[2]);
     let processes = parts(state).0.iter().map(|id| system.process_hash(*id));
     let hash = processes.fold(system.view_hash(state[VIEW]) ^ counters, u128::wrapping_add);
@@ -430,6 +430,7 @@ fn new_arguments(
             visit(with_outboxes(system, state, key(view, 0, 0)));
         }
         Reads::View
+        | Reads::Running
         | Reads::Recorded
         | Reads::Everything
         | Reads::ProcessStep

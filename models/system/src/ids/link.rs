@@ -49,9 +49,19 @@ pub fn send<H: Handle>(
     if copies >= usize::from(environment.copies_max) {
         return false;
     }
-    let is_before = |other: &H| order(environment.network, *other, message, &by_value).is_le();
-    in_flight.insert(in_flight.partition_point(is_before), message);
+    insert(in_flight, environment.network, message, by_value);
     true
+}
+
+/// Adds one copy of a message, however many are in flight.
+pub fn insert<H: Handle>(
+    in_flight: &mut Vec<H>,
+    kind: NetworkKind,
+    message: H,
+    by_value: impl Fn(H, H) -> Ordering,
+) {
+    let is_before = |other: &H| order(kind, *other, message, &by_value).is_le();
+    in_flight.insert(in_flight.partition_point(is_before), message);
 }
 
 /// Restores the canonical order after messages were replaced.

@@ -27,6 +27,7 @@ pub mod permutations;
 pub mod renumbering;
 pub mod row;
 pub mod scope;
+pub mod settling;
 pub mod signs;
 mod spent;
 pub mod state;
@@ -167,6 +168,9 @@ pub trait Code {
     /// See [`crate::renumbering::bound_unstable_campaigns`].
     fn allows_unstable_campaign(&self, state: &[Id], process: ProcessId) -> bool;
 
+    /// See [`crate::Settling::retrying`].
+    fn is_retried(&self, request: Id) -> bool;
+
     /// [`crate::Application::is_recorded`].
     fn is_recorded(&self, message: Id) -> bool;
 
@@ -220,6 +224,10 @@ pub struct Scratch {
     pub notes: Option<Vec<Note>>,
     /// Whether states lack messages, so that guards must not read the network.
     hides_network: bool,
+    /// Whether the view stays as it is after the system has settled.
+    keeps_view: bool,
+    /// Whether every process that could campaign may do so, out of turn.
+    ignores_turns: bool,
 }
 
 impl Scratch {

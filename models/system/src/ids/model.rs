@@ -149,6 +149,15 @@ pub enum Kind {
     EventuallyAlways,
 }
 
+impl Kind {
+    pub fn is_liveness(self) -> bool {
+        !matches!(
+            self,
+            Self::Always | Self::Sometimes | Self::EveryStep | Self::SomeStep
+        )
+    }
+}
+
 /// A subject as a model of its states.
 #[derive(Clone, Copy)]
 pub struct Unreduced<'a>(pub &'a dyn Subject);
@@ -157,6 +166,7 @@ pub struct Unreduced<'a>(pub &'a dyn Subject);
 pub type IdModel<'a> = Quotient<Unreduced<'a>>;
 
 /// A run of states without their classes.
+#[derive(Clone)]
 pub struct IdRun {
     pub initial: State,
     pub steps: Vec<(Action, State)>,
@@ -171,6 +181,13 @@ impl IdRun {
             steps: actions.into_iter().zip(states).collect(),
             cycle: None,
         }
+    }
+
+    /// Whether it has no cycle, or ends in the state in which its cycle begins.
+    pub fn closes(&self) -> bool {
+        let states = || std::iter::once(&self.initial).chain(self.steps.iter().map(|it| &it.1));
+        self.cycle
+            .is_none_or(|at| states().nth(at) == states().last())
     }
 }
 
@@ -299,6 +316,24 @@ impl Model for Unreduced<'_> {
 
     fn format_action(&self, action: &Action) -> String {
         self.0.sentence(*action)
+    }
+}
+
+/// A model with its properties and its fairness assumptions.
+pub type Parts<'p, 'a> = (
+    &'p IdModel<'a>,
+    &'p [Property<IdModel<'a>>],
+    &'p [Fairness<IdModel<'a>>],
+);
+
+/// A run with the classes of its states.
+pub fn lifted<'a>(model: &IdModel<'a>, run: IdRun) -> Run<IdModel<'a>> {
+    let class = |state| model.representative(model.model.state(state));
+    let steps = run.steps.into_iter();
+    Run {
+        initial: class(run.initial),
+        steps: steps.map(|(action, next)| (action, class(next))).collect(),
+        cycle: run.cycle,
     }
 }
 

@@ -16,6 +16,8 @@ pub enum Reads {
     Everything,
     /// The processes, the view and the counters, together.
     AllButNetwork,
+    /// The processes that are up, together. Only the goals of liveness have this scope.
+    Running,
     View,
     EachProcess,
     EachProcessWithView,

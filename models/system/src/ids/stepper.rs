@@ -139,7 +139,10 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
             let candidate = &mut self.candidates[self.used..][..width];
             let (next, canonical) = candidate.split_at_mut(self.state_width);
             if !system.step(from.state, action, next, &mut self.steps.scratch) {
-                if self.judge.sees_stuttering(system) && system.stutters(from.state, action) {
+                if self.judge.sees_stuttering(system)
+                    && !system.has_left_bounds(from.state)
+                    && system.stutters(from.state, action)
+                {
                     let same = successors.fingerprint(&Contents(system, from.canonical));
                     let witness = |property| successors.witness(property, same);
                     self.judge.step(system, (from, action, from), witness);
@@ -152,7 +155,9 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
             let to = class_in(candidate, self.state_width);
             let fingerprint = successors.fingerprint(&Contents(system, to.canonical));
             let witness = |property| successors.witness(property, fingerprint);
-            self.judge.step(system, (from, action, to), witness);
+            if !system.has_left_bounds(to.state) {
+                self.judge.step(system, (from, action, to), witness);
+            }
             if self.is_reduced && to.canonical == from.canonical {
                 successors.stutter();
             } else {
@@ -175,8 +180,9 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
         let parent = parent.map(|parent| class_in(parent, self.state_width));
         let system = &self.steps.system(&self.directory);
         let has_same_steps = || self.steps.are_same_in(system, class);
-        self.judge
-            .state(system, class, parent, has_same_steps, witnessed);
+        if !system.has_left_bounds(class.state) {
+            (self.judge).state(system, class, parent, has_same_steps, witnessed);
+        }
         frontier.extend_from_slice(stored);
     }
 

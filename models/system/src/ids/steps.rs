@@ -26,6 +26,20 @@ impl IdSystem<'_> {
 
     /// Adds the enabled actions. Explorer addresses depend on their order.
     pub fn actions(&self, state: &[Id], scratch: &mut Scratch, actions: &mut Vec<Action>) {
+        match &self.tables.settles {
+            Some(settles) => self.settling_actions(settles, state, scratch, actions),
+            None => self.bounded_actions(state, scratch, actions),
+        }
+    }
+
+    /// Adds the actions that the environment allows.
+    #[inline]
+    pub(super) fn bounded_actions(
+        &self,
+        state: &[Id],
+        scratch: &mut Scratch,
+        actions: &mut Vec<Action>,
+    ) {
         self.inputs(state, actions);
         self.timeouts(state, scratch, actions);
         self.faults(state, actions);
@@ -40,14 +54,25 @@ impl IdSystem<'_> {
 
     /// Adds the requests, the deliveries and the flushes.
     pub(super) fn inputs(&self, state: &[Id], actions: &mut Vec<Action>) {
-        let environment = &self.tables.environment;
-        let (counters, (processes, outboxes)) = (Counters::read(state), parts(state));
-        let takes_input = |id: ProcessId| self.process(processes[id.index()]).takes_input;
+        self.requests(state, actions);
+        self.arrivals(state, actions);
+    }
+
+    #[inline]
+    pub(super) fn requests(&self, state: &[Id], actions: &mut Vec<Action>) {
         for &(process, request) in &self.view(state[VIEW]).requests {
-            if takes_input(process) {
+            if self.process(parts(state).0[process.index()]).takes_input {
                 actions.push(Action::Submit(process, request));
             }
         }
+    }
+
+    /// Adds the deliveries and the flushes.
+    #[inline]
+    pub(super) fn arrivals(&self, state: &[Id], actions: &mut Vec<Action>) {
+        let environment = &self.tables.environment;
+        let (counters, (processes, outboxes)) = (Counters::read(state), parts(state));
+        let takes_input = |id: ProcessId| self.process(processes[id.index()]).takes_input;
         for &outbox in outboxes {
             let in_flight = &self.outbox(outbox).in_flight;
             for message in link::deliverable(in_flight, environment.network) {
@@ -165,6 +190,11 @@ impl IdSystem<'_> {
 
     /// Takes an action, however full the links get. Returns whether it changes the state.
     fn apply(&self, state: &[Id], action: Action, next: &mut [Id], scratch: &mut Scratch) -> bool {
+        if self.has_settled(state) {
+            next.copy_from_slice(state);
+            self.apply_settled(next, action, scratch);
+            return next != state;
+        }
         if let Action::Deliver(message) = action
             && self.is_ignored(state, message)
         {
@@ -264,6 +294,9 @@ impl IdSystem<'_> {
             Action::Heal => heal(state, scratch),
             Action::Stabilise => {
                 heal(state, scratch);
+                if tables.settles.is_some() {
+                    self.lose_all(state, scratch);
+                }
                 Counters::update(state, |counters| counters.stable = true);
                 scratch.note(Note::Stabilised);
             }

@@ -13,8 +13,9 @@ use super::interned::content_hash;
 use super::number_tables::NumberTables;
 use super::permutations::Symmetry;
 use super::row::Row;
+use super::settling::Settles;
 use super::{Id, IdSystem, Input, Message, News, Outcome, link};
-use crate::environment::Environment;
+use crate::environment::{Environment, NetworkKind};
 
 /// Stands for `None` in a row.
 const NONE: Id = Id::MAX;
@@ -32,6 +33,8 @@ pub struct Tables {
     pub has_one_campaigner: bool,
     /// Whether some step has broken a promise: see [`crate::promises`].
     pub has_broken_promise: AtomicBool,
+    /// Set by [`crate::settle`].
+    pub settles: Option<Settles>,
     pub symmetry: Option<Symmetry>,
     pub numbers: NumberTables,
     pub processes: boxcar::Vec<ProcessRecord>,
@@ -233,6 +236,7 @@ impl Tables {
             triggers_are_stable: false,
             has_one_campaigner: false,
             has_broken_promise: AtomicBool::new(false),
+            settles: None,
             symmetry: None,
             numbers: NumberTables::default(),
             processes: boxcar::Vec::new(),
@@ -397,7 +401,12 @@ impl IdSystem<'_> {
         let new = old.map(|message| tables.message(replace(message.id)).message);
         let mut in_flight: Vec<Message> = new.collect();
         let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
-        link::sort(&mut in_flight, tables.environment.network, by_value);
+        let kind = match tables.settles {
+            // After stabilisation, copies count.
+            Some(_) => NetworkKind::Bag,
+            None => tables.environment.network,
+        };
+        link::sort(&mut in_flight, kind, by_value);
         tables.intern_outbox(&in_flight)
     }
 }

@@ -88,12 +88,13 @@ impl IdSystem<'_> {
                 timers.push(set);
             }
         });
-        if timers.iter().any(|set| set.timer.may_be_withheld) {
+        if timers.iter().any(|set| set.timer.may_be_withheld) && !self.has_settled(state) {
             self.withhold(state, &mut timers, scratch);
         }
         if mode == Timers::Accurate {
             let turn = self.next_to_campaign(state, &timers);
-            timers.retain(|set| !self.kind(*set).campaigns() || Some(set.owner) == turn);
+            let has_turn = |set: &SetTimer| scratch.ignores_turns || Some(set.owner) == turn;
+            timers.retain(|set| !self.kind(*set).campaigns() || has_turn(set));
         } else if self.tables.has_one_campaigner {
             timers.retain(|set| set.owner == ProcessId(0) || !self.kind(*set).campaigns());
         } else if self.tables.environment.stabilises {
@@ -116,10 +117,11 @@ impl IdSystem<'_> {
     /// Visits the timers that are set and permitted at processes that take input.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
+        let is_unbounded = self.has_settled(state);
         for &process in parts(state).0 {
             let record = self.process(process);
             for set in set_timers(process, record) {
-                if record.takes_input && set.timer.is_permitted {
+                if record.takes_input && (set.timer.is_permitted || is_unbounded) {
                     visit(set);
                 }
             }
@@ -223,13 +225,18 @@ impl IdSystem<'_> {
     pub(super) fn note_campaign(&self, state: &mut [Id], id: ProcessId, timer: Id) {
         if self.has_accurate_timers(Counters::read(state).stable)
             && self.tables.environment.campaigns == Campaigns::InTurn
+            && self.is_campaign(state, id, timer)
         {
-            let process = parts(state).0[id.index()];
-            let mut timers = set_timers(process, self.process(process));
-            if timers.any(|set| set.timer.id == timer && self.kind(set).campaigns()) {
-                Counters::update(state, |counters| counters.campaigned = Some(id));
-            }
+            Counters::update(state, |counters| counters.campaigned = Some(id));
         }
+    }
+
+    /// Whether a timer that is set begins a campaign.
+    #[inline]
+    pub(super) fn is_campaign(&self, state: &[Id], id: ProcessId, timer: Id) -> bool {
+        let process = parts(state).0[id.index()];
+        let mut timers = set_timers(process, self.process(process));
+        timers.any(|set| set.timer.id == timer && self.kind(set).campaigns())
     }
 }
 

@@ -106,6 +106,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
         (self.unstable_campaigns.as_ref()).is_none_or(|allows| allows(self, state, process))
     }
 
+    fn is_retried(&self, request: Id) -> bool {
+        (self.is_retried).is_some_and(|is_retried| is_retried(&self.stores.requests.get(request)))
+    }
+
     fn is_recorded(&self, message: Id) -> bool {
         self.application.is_recorded(&self.envelope(message))
     }

@@ -101,7 +101,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 }
 
 /// The same of a model's classes of states.
-fn of_classes<P: Protocol, A: Application<P>>(
+pub(crate) fn of_classes<P: Protocol, A: Application<P>>(
     fairness: Fairness<System<P, A>>,
 ) -> Fairness<Quotient<System<P, A>>> {
     let class = fairness.class;

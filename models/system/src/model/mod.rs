@@ -14,13 +14,14 @@ use crate::processes::{Action, Event};
 mod application;
 mod code;
 pub(crate) mod diagram;
-mod fairness;
+pub(crate) mod fairness;
 mod journal;
 pub(crate) mod numbering;
 pub mod promises;
 pub mod refinement;
 pub mod scoped;
 pub(crate) mod script;
+mod settling;
 pub(crate) mod shown;
 pub(crate) mod state;
 pub(crate) mod store;
@@ -29,6 +30,7 @@ pub use application::Application;
 use numbering::{Numbering, Renumbered};
 use promises::Promises;
 use refinement::Refinement;
+pub use settling::{Settling, settle};
 use state::ViewMemo;
 pub use state::{InternedView, SystemState};
 use store::{Store, Stores};
@@ -101,6 +103,8 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
     pub(crate) promises: Promises<P>,
+    /// See [`Settling::retrying`].
+    pub(crate) is_retried: Option<fn(&P::Request) -> bool>,
     /// Set by [`System::map_requests`].
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
 }
@@ -155,6 +159,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             unstable_campaigns: None,
             refinement: None,
             promises: Promises::default(),
+            is_retried: None,
             more_requests: None,
         }
     }

@@ -189,6 +189,20 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
+/// The goal that eventually always holds of the processes that are up. If all goals of a system that
+/// [settles](crate::settle) are such, the search forgets the view and the processes that stay down.
+pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
+    holds: predicate!(&[&Process<P>]),
+) -> Condition<System<P, A>> {
+    Condition::EventuallyAlways(scoped!(
+        |_system: &System<P, A>, state: &SystemState<P, A>| {
+            let all = state.processes().map(|(_, process)| process);
+            holds(&all.filter(|it| it.is_up()).collect::<Vec<_>>())
+        },
+        Reads::Running.into()
+    ))
+}
+
 /// The invariant [`System::recovery_reads_back`].
 pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
 -> Condition<System<P, A>> {

@@ -234,7 +234,11 @@ impl Narrator<'_> {
             }
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
-                format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}")
+                match self.environment.link_max {
+                    // A system that settles loses it.
+                    0 => format!("{message} from {from} to {to} is lost"),
+                    _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
+                }
             }
             EventText::Told(id, output) => format!("{} outputs {output}", name(id)),
             EventText::Partitioned(cut) => {

@@ -223,27 +223,31 @@ pub struct Symmetry {
 /// Checks the claim of symmetry reduction, if a search has taken states for one.
 pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> Option<Symmetry> {
     let system = model.system();
-    symmetry(&system.tables, exploration, || system.check_symmetry())
-}
-
-/// [`check_symmetry`] of the system with these tables.
-pub(crate) fn symmetry<M: Model>(
-    tables: &Tables,
-    exploration: &Exploration<M>,
-    differences: impl FnOnce() -> Option<Vec<String>>,
-) -> Option<Symmetry> {
-    let symmetry = tables.symmetry.as_ref()?;
-    let states = symmetry.states.load(Ordering::Relaxed);
+    let mut found = symmetry(&system.tables, exploration.exhausted(), || {
+        system.check_symmetry()
+    })?;
     // A search counts each orbit once, unless the orbits turn out to be wrong. Walks come to one again and again.
     let is_counted = exploration
         .verdict(SAME_STEPS)
         .is_some_and(|verdict| verdict.answer != Answer::Fails)
         && !matches!(exploration.end, End::Walks(_));
+    found.states = found.states.filter(|_| is_counted);
+    Some(found)
+}
+
+/// [`check_symmetry`] of the system with these tables. The count of states may be meaningless.
+pub(crate) fn symmetry(
+    tables: &Tables,
+    is_exhausted: bool,
+    differences: impl FnOnce() -> Option<Vec<String>>,
+) -> Option<Symmetry> {
+    let symmetry = tables.symmetry.as_ref()?;
+    let states = symmetry.states.load(Ordering::Relaxed);
     let start = Instant::now();
-    let differences = exploration.exhausted().then(differences);
+    let differences = is_exhausted.then(differences);
     let differences = differences.flatten();
     Some(Symmetry {
-        states: is_counted.then_some(states),
+        states: Some(states),
         left_out: symmetry.left_out.clone(),
         seconds: start.elapsed().as_secs_f64(),
         claim: PropertyReport {

@@ -164,7 +164,10 @@ impl Session<'_> {
     }
 
     fn print_assumed(&self, plan: &Plan<'_>) {
-        match plan.assumed.as_ref().map(|flags| flags.words().join(" ")) {
+        if let Some(why) = plan.assumed.as_ref().and_then(|it| it.fallback.as_ref()) {
+            self.remark(&format!("--liveness falls back to the full search: {why}."));
+        }
+        match plan.assumed.as_ref().map(|it| it.flags.words().join(" ")) {
             Some(none) if none.is_empty() => self.remark("--liveness needs no further flag."),
             Some(flags) => self.remark(&format!("--liveness adds {flags}")),
             None => {}

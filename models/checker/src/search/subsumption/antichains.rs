@@ -114,6 +114,11 @@ impl Antichains {
         self.states
     }
 
+    /// The number of the next state that is kept.
+    pub fn next_number(&self) -> Number {
+        self.nodes.len() as Number
+    }
+
     /// Whether some state has this tuple.
     pub fn has(&self, key: Key) -> bool {
         !self.of(key).is_empty()

@@ -11,13 +11,18 @@ use itertools::Itertools;
 use super::tarjan::{components, sorted};
 
 /// A step of a process that needs no timeout. Each message has a number of its own.
+#[derive(Debug)]
 pub struct Reaction {
     /// The states of the process before and after it.
     pub states: [usize; 2],
+    /// The message that causes it.
     pub received: usize,
+    /// The messages that it causes.
     pub sent: Vec<usize>,
 }
 
+/// The messages that cause each other while a process stays near a state.
+#[derive(Debug)]
 pub struct Cascades {
     /// By state of a process.
     component: Vec<usize>,

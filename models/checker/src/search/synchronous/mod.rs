@@ -5,15 +5,19 @@
 //! for safety finds. It therefore suffices to search from each tuple with an empty network.
 //! `docs/reductions.md` has the conditions.
 //!
-//! The system lets its timers take turns, so every cycle with a timeout is fair.
-
-use std::collections::VecDeque;
+//! A cycle is fair if it takes each [`Class`] that it enables. A system whose timers take turns needs
+//! no classes.
+//!
+//! This module is public for `quorate-system`, and may change in any release.
 
 pub mod cascades;
+mod cycles;
 mod tarjan;
 
-use tarjan::{Component, Digraph, Tarjan, sorted};
-pub use tarjan::{Edge, Node};
+use cycles::Part;
+pub use cycles::Trace;
+pub use tarjan::{Class, Edge, Node};
+use tarjan::{Component, Digraph, Tarjan};
 
 /// A longer run without a repeated state suggests that the graph is infinite.
 const DEPTH_MAX: usize = 20_000;
@@ -48,39 +52,66 @@ pub trait Synchronous {
     fn pending(&self, state: Node) -> Mask;
 }
 
-/// A run from a start. It goes on forever if it has a cycle.
-#[derive(Clone, Debug)]
-pub struct Trace {
-    pub states: Vec<Node>,
-    /// The number of steps before the cycle.
-    pub cycle: Option<usize>,
+/// The most timeouts, and the most campaigns, while a goal is due. Those with a [`Class`] do not count
+/// if they are on a cycle.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Wait {
+    /// `MAX` if there is no limit.
+    pub timeouts: u16,
+    /// The timeouts that begin a campaign.
+    pub campaigns: u16,
+}
+
+impl Wait {
+    /// The larger number of each kind. `None` stands for a goal that is never due.
+    pub fn longer(one: Option<Self>, other: Option<Self>) -> Option<Self> {
+        let both = one.zip(other).map(|(one, other)| Self {
+            timeouts: one.timeouts.max(other.timeouts),
+            campaigns: one.campaigns.max(other.campaigns),
+        });
+        both.or(one).or(other)
+    }
+
+    fn after(self, edge: &Edge) -> Self {
+        Self {
+            timeouts: self.timeouts.saturating_add(edge.is_timeout.into()),
+            campaigns: self.campaigns.saturating_add(edge.is_campaign.into()),
+        }
+    }
 }
 
 /// The result for one property so far.
 #[derive(Clone, Debug, Default)]
 pub struct Finding {
+    /// A fair run that misses the goal.
     pub violation: Option<Trace>,
-    /// The most timeouts while the goal is due: `None` if it never is, `MAX` if there is no limit.
-    pub timeouts: Option<u16>,
+    /// `None` if the goal is never due.
+    pub wait: Option<Wait>,
 }
 
 /// What the searched starts have shown.
+#[derive(Debug)]
 pub struct Findings {
     /// The properties that are *leads to*. The others are *eventually always*.
     leads_to: Mask,
+    /// By property.
     pub properties: Vec<Finding>,
     /// A run whose deliveries never end.
     pub cascade: Option<Trace>,
-    /// By state and property: as [`Finding::timeouts`], for the runs from that state.
-    timeouts: Vec<Option<u16>>,
+    /// By state and property: as [`Finding::wait`], for the runs from that state.
+    waits: Vec<Option<Wait>>,
 }
 
+/// The search, which remembers the states of all starts.
+#[derive(Debug)]
 pub struct SynchronousSearch {
     tarjan: Tarjan,
+    /// The results so far.
     pub found: Findings,
 }
 
 impl SynchronousSearch {
+    /// A search for so many properties, of which these are *leads to*.
     pub fn new(properties: usize, leads_to: Mask) -> Self {
         Self {
             tarjan: Tarjan::default(),
@@ -88,7 +119,7 @@ impl SynchronousSearch {
                 leads_to,
                 properties: vec![Finding::default(); properties],
                 cascade: None,
-                timeouts: Vec::new(),
+                waits: Vec::new(),
             },
         }
     }
@@ -112,6 +143,7 @@ impl SynchronousSearch {
                 Trace {
                     states,
                     cycle: None,
+                    classes: Vec::new(),
                 },
             )
         })
@@ -128,8 +160,8 @@ impl<S: Synchronous> Digraph for Judge<'_, S> {
 
     fn edges(&mut self, state: Node, depth: usize, edges: &mut Vec<Edge>) -> Result<(), Stop> {
         let size = (state as usize + 1) * self.found.properties.len();
-        if self.found.timeouts.len() < size {
-            self.found.timeouts.resize(size, None);
+        if self.found.waits.len() < size {
+            self.found.waits.resize(size, None);
         }
         match depth {
             ..DEPTH_MAX => self.system.steps(state, edges),
@@ -140,19 +172,18 @@ impl<S: Synchronous> Digraph for Judge<'_, S> {
     fn component(&mut self, component: &Component<'_>) {
         let has_cycle = component.has_cycle();
         if has_cycle && self.found.cascade.is_none() {
-            let deliveries = inner_edges(component, |_, edge| !edge.is_timeout);
-            let cyclic = sorted(&deliveries).err();
-            self.found.cascade = cyclic.map(|member| lasso(component, member, &deliveries));
+            let deliveries = |members| Part::new(component, members, |edge| !edge.is_timeout);
+            let parts = deliveries((0..component.size()).collect()).split();
+            let cyclic = (parts.into_iter().map(deliveries)).find(|it| it.edges().next().is_some());
+            self.found.cascade = cyclic.map(|part| part.lasso(component, part.members[0]));
         }
         for property in 0..self.found.properties.len() {
-            if self.found.properties[property].violation.is_some() {
-                continue;
+            if self.found.properties[property].violation.is_none() {
+                self.found.properties[property].violation = match has_cycle {
+                    false => self.judge_state(component, property),
+                    true => self.judge_cycles(component, property),
+                };
             }
-            self.found.properties[property].violation = match has_cycle {
-                false => self.judge_state(component, property),
-                true if self.is_leads_to(property) => self.judge_leads_to(component, property),
-                true => self.judge_eventually_always(component, property),
-            };
         }
     }
 }
@@ -166,119 +197,69 @@ impl<S: Synchronous> Judge<'_, S> {
         self.system.pending(state) >> property & 1 == 1
     }
 
-    fn timeouts(&self, state: Node, property: usize) -> Option<u16> {
-        self.found.timeouts[state as usize * self.found.properties.len() + property]
+    fn wait(&mut self, state: Node, property: usize) -> &mut Option<Wait> {
+        &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    fn set_timeouts(&mut self, state: Node, property: usize, timeouts: Option<u16>) {
-        let found = &mut *self.found;
-        found.timeouts[state as usize * found.properties.len() + property] = timeouts;
-        let most = &mut found.properties[property].timeouts;
-        *most = timeouts.max(*most);
-    }
-
-    /// Counts the timeouts from a member, given those from its successors.
-    fn count(&mut self, component: &Component<'_>, member: usize, property: usize) {
-        let state = component.node(member);
-        let is_pending = self.is_pending(state, property);
-        if is_pending || !self.is_leads_to(property) {
-            let through = component.edges(member).iter().filter_map(|edge| {
-                let later = self
-                    .timeouts(edge.to, property)
-                    .or(is_pending.then_some(0))?;
-                Some(later.saturating_add(edge.is_timeout.into()))
-            });
-            self.set_timeouts(state, property, through.max());
+    /// Counts the timeouts from strongly connected members, given those from their successors.
+    /// `members` is sorted.
+    fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
+        let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
+        if !is_pending && self.is_leads_to(property) {
+            return;
         }
+        let least = is_pending.then(Wait::default);
+        let (mut wait, mut is_endless) = (least, false);
+        for edge in members.iter().flat_map(|it| component.edges(*it)) {
+            match component.member(edge.to) {
+                Some(to) if members.binary_search(&to).is_ok() => {
+                    is_endless |= edge.is_timeout && edge.class.is_none();
+                }
+                _ => {
+                    let later = self.wait(edge.to, property).or(least);
+                    wait = Wait::longer(wait, later.map(|later| later.after(edge)));
+                }
+            }
+        }
+        // A run may go round any number of times before it leaves the goal.
+        if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
+            wait.timeouts = u16::MAX;
+        }
+        for &member in members {
+            *self.wait(component.node(member), property) = wait;
+        }
+        let most = &mut self.found.properties[property].wait;
+        *most = Wait::longer(*most, wait);
     }
 
     /// A state that is on no cycle violates the property if it is a dead end.
     fn judge_state(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
-        self.count(component, 0, property);
+        self.count(component, &[0], property);
         (component.edges(0).is_empty() && self.is_pending(component.node(0), property)).then(|| {
             let states = [component.way(), vec![component.node(0)]].concat();
-            let cycle = Some(states.len() - 1);
-            Trace { states, cycle }
+            Trace {
+                cycle: Some(states.len() - 1),
+                states,
+                classes: Vec::new(),
+            }
         })
     }
 
-    /// A cycle violates *leads to* if the goal is due in all of its states.
-    fn judge_leads_to(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
-        let pending = inner_edges(component, |from, _| self.is_pending(from, property));
-        match sorted(&pending) {
-            Err(member) => return Some(lasso(component, member, &pending)),
-            Ok(members) => (members.into_iter()).for_each(|it| self.count(component, it, property)),
+    /// A fair cycle violates *leads to* if the goal is due in all of its states, and *eventually
+    /// always* if it is due in any.
+    fn judge_cycles(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
+        let is_pending = |member| self.is_pending(component.node(member), property);
+        let members =
+            (0..component.size()).filter(|it| !self.is_leads_to(property) || is_pending(*it));
+        let part = Part::of(component, members);
+        if let Some(fair) = part.fair(component, &is_pending) {
+            let member = fair.members.iter().copied().find(|it| is_pending(*it));
+            return Some(fair.lasso(component, member.expect("a member is wanted")));
+        }
+        for mut members in part.split() {
+            members.sort_unstable();
+            self.count(component, &members, property);
         }
         None
     }
-
-    /// A cycle violates *eventually always* if the goal is false in any of its states.
-    fn judge_eventually_always(
-        &mut self,
-        component: &Component<'_>,
-        property: usize,
-    ) -> Option<Trace> {
-        let members = || 0..component.size();
-        if let Some(member) = members().find(|it| self.is_pending(component.node(*it), property)) {
-            return Some(lasso(
-                component,
-                member,
-                &inner_edges(component, |_, _| true),
-            ));
-        }
-        // A run may go round any number of times before it leaves the goal.
-        let mut edges = members().flat_map(|member| component.edges(member));
-        if edges.any(|edge| self.timeouts(edge.to, property).is_some()) {
-            members()
-                .for_each(|it| self.set_timeouts(component.node(it), property, Some(u16::MAX)));
-        }
-        None
-    }
-}
-
-/// For each member, the members to which a wanted edge leads.
-fn inner_edges(
-    component: &Component<'_>,
-    is_wanted: impl Fn(Node, &Edge) -> bool,
-) -> Vec<Vec<usize>> {
-    let targets = |member| {
-        let edges = component.edges(member).iter();
-        let edges = edges.filter(|edge| is_wanted(component.node(member), edge));
-        edges.filter_map(|edge| component.member(edge.to)).collect()
-    };
-    (0..component.size()).map(targets).collect()
-}
-
-/// The run to a member, and then a shortest cycle through it on these edges.
-fn lasso(component: &Component<'_>, member: usize, edges: &[Vec<usize>]) -> Trace {
-    let mut stem = vec![0];
-    if member != 0 {
-        stem.extend(shortest_way(
-            &inner_edges(component, |_, _| true),
-            0,
-            member,
-        ));
-    }
-    let mut states = component.way();
-    let cycle = Some(states.len() + stem.len() - 1);
-    let members = stem.into_iter().chain(shortest_way(edges, member, member));
-    states.extend(members.map(|member| component.node(member)));
-    Trace { states, cycle }
-}
-
-/// The nodes after `from` on a shortest way of at least one edge. There must be one.
-fn shortest_way(edges: &[Vec<usize>], from: usize, to: usize) -> Vec<usize> {
-    let (mut parents, mut queue) = (vec![None; edges.len()], VecDeque::from([from]));
-    while let Some(node) = queue.pop_front() {
-        for &next in &edges[node] {
-            if parents[next].is_none() {
-                parents[next] = Some(node);
-                queue.push_back(next);
-            }
-        }
-    }
-    let parent = |node: &usize| parents[*node].filter(|parent| *parent != from);
-    let mut way: Vec<usize> = std::iter::successors(Some(to), parent).collect();
-    way.reverse();
-    way
 }

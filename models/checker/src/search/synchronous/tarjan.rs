@@ -5,10 +5,40 @@ use std::convert::Infallible;
 /// Nodes are numbered densely from 0.
 pub type Node = u32;
 
+/// A step.
 #[derive(Clone, Copy, Debug)]
 pub struct Edge {
+    /// The next state.
     pub to: Node,
+    /// Whether it waits for quiescence.
     pub is_timeout: bool,
+    /// Whether it is a timeout that begins a campaign.
+    pub is_campaign: bool,
+    /// `None` if no run can put it off forever.
+    pub class: Option<Class>,
+}
+
+impl Edge {
+    /// A step without a class that begins no campaign.
+    pub fn plain(to: Node, is_timeout: bool) -> Self {
+        Self {
+            to,
+            is_timeout,
+            is_campaign: false,
+            class: None,
+        }
+    }
+}
+
+/// A strongly fair action: a run that enables it again and again must take it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Class {
+    /// The part of its name that no permutation of the processes changes.
+    pub kind: u8,
+    /// The rest of its name.
+    pub action: u64,
+    /// Whether the edge leads to a permutation of the next state.
+    pub permutes: bool,
 }
 
 pub trait Digraph {
@@ -26,6 +56,7 @@ const UNVISITED: u32 = u32::MAX;
 const FINISHED: u32 = u32::MAX - 1;
 
 /// A node on the way from the root.
+#[derive(Debug)]
 struct Frame {
     /// Its position on the stack.
     position: usize,
@@ -35,7 +66,7 @@ struct Frame {
     edges: std::ops::Range<usize>,
 }
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct Tarjan {
     /// By node: its position on the stack, if it is there.
     positions: Vec<u32>,
@@ -156,10 +187,8 @@ pub fn components(successors: &[Vec<usize>]) -> Vec<Vec<usize>> {
         type Stop = Infallible;
 
         fn edges(&mut self, node: Node, _: usize, edges: &mut Vec<Edge>) -> Result<(), Infallible> {
-            edges.extend(self.0[node as usize].iter().map(|to| Edge {
-                to: *to as Node,
-                is_timeout: false,
-            }));
+            let targets = self.0[node as usize].iter();
+            edges.extend(targets.map(|to| Edge::plain(*to as Node, false)));
             Ok(())
         }
 

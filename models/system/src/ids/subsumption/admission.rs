@@ -19,6 +19,8 @@ pub enum Method {
     Witnessed,
     /// The check of symmetry, which is evaluated on a sample of the states.
     Sample,
+    /// A liveness property of a system that settles, which is searched from every tuple.
+    FromTuples,
 }
 
 /// The method of each of a subject's first `count` properties.
@@ -40,9 +42,11 @@ pub fn admit(subject: &dyn Subject, count: usize) -> Result<Vec<Method>, Decline
         return decline("the only quotient that it supports is symmetry");
     }
     let is_symmetric = subject.reduction() == Reduction::Orbits;
+    let settles = subject.system().tables.settles.is_some();
     let properties = outlines(subject).take(count);
     (properties.map(|outline| match outline.name {
         SAME_STEPS if is_symmetric => Ok(Method::Sample),
+        _ if settles && outline.kind.is_liveness() => Ok(Method::FromTuples),
         _ => method(&outline),
     }))
     .collect()

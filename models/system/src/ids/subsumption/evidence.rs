@@ -41,7 +41,7 @@ impl<'a> Evidence<'a> {
         let indexed = || methods.iter().enumerate();
         let scopes = indexed().filter_map(|(index, method)| match method {
             Method::Decided(scope) => Some((index, scope.clone())),
-            Method::Witnessed | Method::Sample => None,
+            Method::Witnessed | Method::Sample | Method::FromTuples => None,
         });
         let opaque = indexed().filter(|(_, method)| **method == Method::Witnessed);
         let opaque = opaque.map(|(index, _)| Opaque {

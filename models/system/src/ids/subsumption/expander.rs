@@ -183,7 +183,7 @@ impl<'a> Steps<'a> {
     ) {
         let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
         actions.clear();
-        system.actions(tuple, &mut self.scratch, &mut actions);
+        system.bounded_actions(tuple, &mut self.scratch, &mut actions);
         let timeouts = actions
             .iter()
             .filter(|it| matches!(it, Action::Timeout(..)));

@@ -8,8 +8,6 @@
 //! States are expanded in batches. The threads only read the kept states, and their results are
 //! inserted in the order of the batch, so nothing depends on the number of threads.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
-
 use quorate_checker::stepper::Monitor;
 use quorate_checker::subsumption::{Antichains, Candidate, Number, Queue};
 use quorate_checker::{End, Progress, Settings};
@@ -19,12 +17,15 @@ use super::model::{Kind, Outline, Subject, outlines};
 pub mod admission;
 mod evidence;
 mod expander;
+pub mod liveness;
 mod messages;
+mod parallel;
 pub mod probe;
 pub mod replay;
 
 use admission::{Declined, Method};
 use expander::Expander;
+use liveness::Liveness;
 use messages::Catalogue;
 
 /// How many states of a batch a thread takes at a time.
@@ -42,7 +43,7 @@ pub enum Mode {
 }
 
 /// The result of a search.
-pub struct Subsumed {
+pub struct Subsumed<'a> {
     pub end: End,
     /// `unique` counts the maximal states.
     pub progress: Progress,
@@ -50,6 +51,8 @@ pub struct Subsumed {
     pub witnesses: Vec<Option<Number>>,
     pub methods: Vec<Method>,
     pub kept: Antichains,
+    /// The search from tuples, if there is a liveness property.
+    pub liveness: Option<Liveness<'a>>,
 }
 
 /// What the expansion of some states has produced.
@@ -68,10 +71,15 @@ struct Search<'a> {
     expanders: Vec<Expander<'a>>,
     catalogue: Catalogue<'a>,
     queue: Queue,
-    result: Subsumed,
+    monitor: Monitor<'a>,
+    result: Subsumed<'a>,
 }
 
-/// Visits every tuple of a subject, and looks for witnesses of its first `count` properties.
+/// Receives the result of the search for safety, while the tables have no step after stabilisation.
+pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
+
+/// Visits every tuple of a subject, and looks for witnesses of its first `count` properties. Without
+/// `inspect`, liveness is judged along the way, which finds its violations sooner.
 ///
 /// # Errors
 ///
@@ -81,10 +89,13 @@ pub fn search<'a>(
     count: usize,
     mode: Mode,
     settings: &'a Settings<'a>,
-) -> Result<Subsumed, Declined> {
+    inspect: Inspect<'_>,
+) -> Result<Subsumed<'a>, Declined> {
     let methods = admission::admit(subject, count)?;
     let threads = 0..settings.options.threads.max(1);
+    let liveness = Liveness::new(subject, count, threads.len(), mode != Mode::Merging)?;
     let mut search = Search {
+        monitor: Monitor::start(settings),
         outlines: outlines(subject).collect(),
         mode,
         settings,
@@ -97,22 +108,57 @@ pub fn search<'a>(
             witnesses: vec![None; count],
             methods,
             kept: Antichains::default(),
+            liveness,
         },
     };
-    search.result.end = search.run()?;
+    search.result.end = search.run(inspect.is_none())?;
+    let Subsumed {
+        end,
+        kept,
+        liveness,
+        ..
+    } = &search.result;
+    let is_exhausted = *end == End::Exhausted;
+    let complete = liveness.as_ref().filter(|_| is_exhausted);
+    let endless = probe::guarded(|| complete.and_then(|it| it.endless_deliveries(kept)))?;
+    if let Some(inspect) = inspect {
+        inspect(&search.result);
+    }
+    if is_exhausted {
+        search.result.end = search.advance_liveness()?.unwrap_or(End::Exhausted);
+    }
+    let Subsumed {
+        end,
+        kept,
+        liveness,
+        progress,
+        ..
+    } = &mut search.result;
+    if let Some(liveness) = liveness.as_mut().filter(|_| *end == End::Exhausted) {
+        liveness.conclude(kept, endless)?;
+    }
+    search.monitor.report(progress);
     Ok(search.result)
 }
 
+/// Whether a witness of this property ends an exact search.
+fn ends_search(settings: &Settings<'_>, outline: &Outline) -> bool {
+    settings.options.stop_at == Some(outline.name)
+        || settings.fails_fast && !outline.expects_witness()
+}
+
 impl Search<'_> {
-    fn run(&mut self) -> Result<End, Declined> {
-        let mut monitor = Monitor::start(self.settings);
+    fn run(&mut self, judges_liveness: bool) -> Result<End, Declined> {
         let initial = probe::guarded(|| self.expanders[0].begin())?;
         self.insert(initial);
         loop {
             let progress = &mut self.result.progress;
             (progress.unique, progress.frontier) =
                 (self.result.kept.states(), self.queue.waiting());
-            monitor.report(progress);
+            self.monitor.report(progress);
+            if judges_liveness && let Some(end) = self.advance_liveness()? {
+                return Ok(end);
+            }
             if self.has_found_enough() {
                 return Ok(End::Found);
             }
@@ -120,7 +166,7 @@ impl Search<'_> {
             if batch.is_empty() {
                 return Ok(End::Exhausted);
             }
-            if let Some(end) = monitor.limit(self.result.kept.states(), 0) {
+            if let Some(end) = self.monitor.limit(self.result.kept.states(), 0) {
                 return Ok(end);
             }
             for expansion in self.expand(&batch)? {
@@ -129,19 +175,47 @@ impl Search<'_> {
         }
     }
 
+    fn advance_liveness(&mut self) -> Result<Option<End>, Declined> {
+        let Subsumed {
+            kept,
+            liveness,
+            progress,
+            ..
+        } = &mut self.result;
+        let Some(liveness) = liveness else {
+            return Ok(None);
+        };
+        let mut limit = |states: usize| {
+            let mut all = Progress {
+                unique: progress.unique + states,
+                ..*progress
+            };
+            self.monitor.report(&mut all);
+            self.monitor.limit(states, 0)
+        };
+        let is_enough = |index: usize| {
+            self.mode == Mode::Exact && ends_search(self.settings, &self.outlines[index])
+        };
+        liveness.advance(kept, &mut limit, &is_enough)
+    }
+
     fn has_found_enough(&self) -> bool {
         let Subsumed {
-            witnesses, methods, ..
+            witnesses,
+            methods,
+            liveness,
+            ..
         } = &self.result;
-        let ends_search = |(witness, outline): (&Option<Number>, &Outline)| {
-            witness.is_some()
-                && (self.settings.options.stop_at == Some(outline.name)
-                    || self.settings.fails_fast && !outline.expects_witness())
+        let is_found = |index: &usize| {
+            let mut findings = liveness.iter().flat_map(Liveness::findings);
+            witnesses[*index].is_some() || findings.any(|(found, _)| found == *index)
         };
+        let mut indexes = 0..witnesses.len();
         match self.mode {
-            Mode::Exact => witnesses.iter().zip(&self.outlines).any(ends_search),
-            Mode::Confirming => (witnesses.iter().zip(methods))
-                .all(|(witness, method)| witness.is_some() || *method == Method::Sample),
+            Mode::Exact => {
+                (indexes.filter(is_found)).any(|it| ends_search(self.settings, &self.outlines[it]))
+            }
+            Mode::Confirming => indexes.all(|it| is_found(&it) || methods[it] == Method::Sample),
             Mode::Merging => false,
         }
     }
@@ -154,27 +228,12 @@ impl Search<'_> {
         let open: Vec<usize> = (0..witnesses.len())
             .filter(|index| witnesses[*index].is_none())
             .collect();
-        let next = AtomicUsize::new(0);
-        let work = |expander: &mut Expander<'_>| {
-            expander.begin_batch(&open);
-            let indexes = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-            let chunks = indexes.map_while(|at| Some((at, batch.chunks(CHUNK).nth(at)?)));
-            let expansions =
-                chunks.map(|(at, chunk)| (at, probe::guarded(|| expander.expand(chunk, kept))));
-            expansions.collect::<Vec<_>>()
-        };
-        let (first, others) = self.expanders.split_first_mut().expect("there is a thread");
-        let mut expansions = std::thread::scope(|scope| {
-            let others = others.iter_mut().take(batch.len() / (2 * CHUNK));
-            let others: Vec<_> = others.map(|other| scope.spawn(|| work(other))).collect();
-            let mut all = work(first);
-            for other in others {
-                all.extend(other.join().expect("panics of the model are caught"));
-            }
-            all
-        });
-        expansions.sort_unstable_by_key(|(at, _)| *at);
-        expansions.into_iter().map(|(_, result)| result).collect()
+        self.expanders
+            .iter_mut()
+            .for_each(|it| it.begin_batch(&open));
+        parallel::map_chunks(&mut self.expanders, (batch, CHUNK), |expander, chunk| {
+            expander.expand(chunk, kept)
+        })
     }
 
     fn insert(&mut self, expansion: Expansion) {

@@ -7,14 +7,13 @@ use crate::ids::model::{Canonicaliser, Class, IdRun, Kind, Network, Predicate, S
 use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// A run that ends in a witness of a property, which the expansion of a state has met. `None` if
-/// the system has no such run by way of that state.
-pub fn witness(
+/// An initial state, a permutation of a kept state, and the actions that lead from the one to the
+/// other. `None` if the system has no such run.
+pub fn way(
     subject: &dyn Subject,
     kept: &Antichains,
-    property: usize,
     number: Number,
-) -> Option<IdRun> {
+) -> Option<(State, Split, Vec<Action>)> {
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
     let way = kept.way_to(number);
     let (initial, mut state, mut actions) =
@@ -29,6 +28,19 @@ pub fn witness(
         state = next;
         actions.extend(taken);
     }
+    Some((initial, state, actions))
+}
+
+/// A run that ends in a witness of a property, which the expansion of a state has met. `None` if
+/// the system has no such run by way of that state.
+pub fn witness(
+    subject: &dyn Subject,
+    kept: &Antichains,
+    property: usize,
+    number: Number,
+) -> Option<IdRun> {
+    let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
+    let (initial, state, actions) = way(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
     // An action that keeps the tuple has no successor.
     let single = system.enabled(&system.joined(&state.tuple, &state.messages));

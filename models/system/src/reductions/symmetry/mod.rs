@@ -24,6 +24,7 @@ use quorate_checker::{Claimed, Condition, Property};
 use crate::ids::permutations::Symmetry;
 use crate::ids::scope::{Reads, scoped};
 use crate::ids::{Id, Part};
+use crate::model::fairness::of_classes;
 use crate::model::scoped::on_classes;
 use crate::model::{Application, CanonicalForm, Permuting, System, SystemState};
 use crate::processes::Process;
@@ -56,7 +57,8 @@ impl<P> Permutable for P where
 }
 
 /// The classes of a model's states that differ only in which of these processes is which, and the claims about states and steps. Claims about fair
-/// runs are left out: in an orbit, a process that is treated unfairly cannot be told from the others.
+/// runs are left out: in an orbit, a process that is treated unfairly cannot be told from the others. A system that [settles](crate::settle) keeps
+/// them, because its search allows for that. Check it with [`explore`](crate::explore) or on the command line.
 pub fn orbits<P, A>(
     claimed: Claimed<System<P, A>>,
     interchangeable: Vec<ProcessSet>,
@@ -69,12 +71,16 @@ where
     let Claimed {
         mut model,
         properties,
-        ..
+        mut fairness,
     } = claimed;
-    let (of_fair_runs, properties): (Vec<_>, Vec<_>) = properties
+    let (mut of_fair_runs, properties): (Vec<_>, Vec<_>) = properties
         .into_iter()
         .partition(|property| property.condition.is_liveness());
-    let left_out = of_fair_runs.iter().map(|property| property.name).collect();
+    let mut left_out = Vec::new();
+    if model.tables.settles.is_none() {
+        left_out.extend(of_fair_runs.drain(..).map(|property| property.name));
+        fairness.clear();
+    }
     let symmetry = Symmetry::new(interchangeable, model.tables.process_count, left_out);
     let canonical: CanonicalForm<P, A> = |system, state| {
         let (state, mut representative) = (system.ids_of(state), system.ids_of(state));
@@ -100,10 +106,11 @@ where
             Reads::Everything.into()
         )),
     ));
+    properties.extend(of_fair_runs.into_iter().map(on_classes));
     Claimed {
         model: Quotient::new(model, canonical),
         properties,
-        fairness: Vec::new(),
+        fairness: fairness.into_iter().map(of_classes).collect(),
     }
 }
 

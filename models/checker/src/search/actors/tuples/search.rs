@@ -175,7 +175,7 @@ fn of_liveness(
             );
             (
                 starts.origins[own].zip(finding.violation.clone()),
-                finding.timeouts,
+                finding.wait.map(|wait| wait.timeouts),
                 is_dropped,
             )
         }

@@ -232,7 +232,7 @@ impl Synchronous for Stepping<'_, '_> {
         }
         self.stable.successors(self.code, state, |(_, input), to| {
             let is_timeout = matches!(input, Input::Timeout(_));
-            steps.push(Edge { to, is_timeout });
+            steps.push(Edge::plain(to, is_timeout));
         });
         Ok(())
     }

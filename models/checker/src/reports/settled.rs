@@ -1,0 +1,44 @@
+//! What a search from every tuple has found out about a liveness property that holds.
+//!
+//! This module is public for `quorate-system`, and may change in any release.
+
+use serde::Serialize;
+
+/// The bounds and the assumptions of a verdict.
+#[derive(Clone, Debug, Serialize)]
+pub struct Settled {
+    /// The name of the property.
+    pub property: &'static str,
+    /// The most timeouts while the goal is due, apart from those that can repeat.
+    pub timeouts: u16,
+    /// The most campaigns among such timeouts.
+    pub campaigns: u16,
+    /// The most processes that stay down.
+    pub down_max: usize,
+    /// The number of quiescent states after stabilisation that the search has kept.
+    pub states: usize,
+    /// Each assumption, as a clause.
+    pub assumptions: Vec<String>,
+}
+
+impl Settled {
+    /// The sentences below the verdict.
+    pub(crate) fn reason(&self) -> Vec<String> {
+        let counted = |count: u16, noun: &str| match count {
+            1 => format!("1 {noun}"),
+            _ => format!("{count} {noun}s"),
+        };
+        let campaigns = match self.campaigns {
+            0 => String::new(),
+            count => format!(" ({})", counted(count, "campaign")),
+        };
+        vec![
+            format!(
+                "After stabilisation, the goal takes at most {}{campaigns}, not counting timeouts \
+                 that can repeat, such as idle heartbeats.",
+                counted(self.timeouts, "timeout"),
+            ),
+            format!("Assumptions: {}.", self.assumptions.join("; ")),
+        ]
+    }
+}

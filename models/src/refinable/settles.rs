@@ -1,0 +1,65 @@
+//! The flag `--settles`, which checks liveness from every tuple.
+
+use clap::{ArgAction, Args};
+use quorate::protocol::Protocol;
+use quorate_checker::{Claimed, Property};
+use serde::Serialize;
+
+use super::Refinement;
+use crate::framework::Framework;
+use crate::system::{Application, Environment, Settling, System, settle};
+
+/// The first choice of `--liveness`.
+pub(crate) const SETTLES: &str = "--settles true";
+
+/// The choice of partial synchrony on an unreliable network.
+#[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]
+pub(crate) struct Settles {
+    /// Check liveness on an unreliable network that eventually becomes synchronous
+    ///
+    /// After stabilisation there are no faults, duplicates or new requests, all timers run and are
+    /// accurate, and no bound applies. A tolerated minority may stay down forever.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub settles: bool,
+}
+
+impl Settles {
+    /// `needs` has the model's own conditions: whether each fails, and what it needs.
+    pub(crate) fn validate(
+        &self,
+        (framework, environment): (Framework, &Environment),
+        refinement: &Refinement,
+        needs: &[(bool, &str)],
+    ) -> Result<(), String> {
+        if !self.settles {
+            return Ok(());
+        }
+        let shared = [
+            (framework != Framework::System, "--framework system"),
+            (refinement.refinement, "--refinement false"),
+        ];
+        match shared.iter().chain(needs).find(|(fails, _)| *fails) {
+            Some((_, needed)) => Err(format!("--settles needs {needed}")),
+            None => environment.validate_settling(),
+        }
+    }
+
+    /// Replaces the liveness properties by goals for the time after stabilisation.
+    pub(crate) fn apply<P: Protocol, A: Application<P>>(
+        &self,
+        checked: &mut Claimed<System<P, A>>,
+        goals: impl FnOnce() -> (Vec<Property<System<P, A>>>, Settling<P>),
+    ) {
+        if self.settles {
+            let (goals, settling) = goals();
+            (checked.properties).retain(|it| !it.condition.is_liveness());
+            checked.properties.extend(goals);
+            settle(checked, settling);
+        }
+    }
+}
+
+/// The first choices of `--liveness` for a model that has `--symmetry`.
+pub(crate) fn symmetric_choices() -> Vec<String> {
+    vec![format!("{SETTLES} --symmetry true"), SETTLES.to_owned()]
+}

@@ -1,0 +1,154 @@
+//! The findings of a search from every tuple as verdicts, each violation validated on the system.
+
+use quorate_checker::quotient::Quotient;
+use quorate_checker::report::PropertyReport;
+use quorate_checker::request::Report;
+use quorate_checker::settled::Settled;
+use quorate_checker::{Answer, Verdict, validate};
+
+use crate::environment::Campaigns;
+use crate::ids::model::{IdModel, Parts, lifted};
+use crate::ids::subsumption::Mode;
+use crate::ids::subsumption::liveness::{Finding, Liveness};
+use crate::ids::tables::Tables;
+use crate::reductions::reduction::KIND;
+
+/// The name of the verdict that is added if it is violated.
+const DELIVERIES_END: &str = "after stabilisation, deliveries end";
+
+const ENDLESS: &str = "After stabilisation, deliveries go on forever, so no timer fires again.";
+const UNCONFIRMED: &str =
+    "The search found a run that misses the goal, but a replay does not confirm it.";
+
+/// What a report says beyond the verdicts.
+#[derive(Default)]
+pub(super) struct Notes {
+    settled: Vec<Settled>,
+    /// The undecided properties, each with the reason.
+    refused: Vec<(&'static str, String)>,
+    endless: Option<PropertyReport>,
+}
+
+/// Adds the verdicts of the liveness properties, which come after all others.
+pub(super) fn add_verdicts<'a>(
+    (model, properties, fairness): Parts<'_, 'a>,
+    liveness: &Liveness<'_>,
+    mode: Mode,
+    verdicts: &mut Vec<Verdict<IdModel<'a>>>,
+) -> Notes {
+    let (subject, mut notes) = (model.model.0, Notes::default());
+    let tables = subject.system().tables;
+    // Fairness and cases refer to single processes, so a run is validated without symmetry.
+    let unreduced = &Quotient::new(model.model, |_, state| state.clone());
+    for (index, property) in properties.iter().enumerate().skip(verdicts.len()) {
+        let mut verdict = Verdict {
+            property: property.clone(),
+            answer: Answer::Undecided,
+            is_vacuous: false,
+            witness: None,
+        };
+        let mut refuse = |why: &str| notes.refused.push((property.name, why.to_owned()));
+        let finding = liveness.findings().find(|(found, _)| *found == index);
+        let run = match finding.map(|(_, finding)| finding.clone()) {
+            Some(Finding::Holds { wait, is_vacuous }) => {
+                (verdict.answer, verdict.is_vacuous) = (Answer::Holds, is_vacuous);
+                let (wait, (down_max, assumptions)) =
+                    (wait.unwrap_or_default(), assumptions(tables));
+                notes.settled.extend((!is_vacuous).then(|| Settled {
+                    property: property.name,
+                    timeouts: wait.timeouts,
+                    campaigns: wait.campaigns,
+                    down_max,
+                    states: liveness.states(),
+                    assumptions,
+                }));
+                None
+            }
+            None => None,
+            // An exact search comes next.
+            Some(_) if mode == Mode::Merging => None,
+            Some(Finding::Violated(run)) => {
+                let is_valid = |run: &_| {
+                    validate(
+                        unreduced,
+                        property,
+                        fairness,
+                        &lifted(unreduced, Clone::clone(run)),
+                    )
+                    .is_ok()
+                };
+                let run = run.filter(is_valid);
+                match run {
+                    Some(_) => verdict.answer = Answer::Fails,
+                    None => refuse(UNCONFIRMED),
+                }
+                run
+            }
+            Some(Finding::Endless(run)) => {
+                refuse(ENDLESS);
+                notes.endless = run.as_ref().map(|run| PropertyReport {
+                    name: DELIVERIES_END,
+                    kind: KIND,
+                    expected: true,
+                    holds: Some(false),
+                    vacuous: false,
+                    counterexample: Some(subject.describe(run)),
+                    reason: Vec::new(),
+                    address: None,
+                });
+                run
+            }
+            Some(Finding::Refused(why, run)) => {
+                refuse(&why);
+                run
+            }
+        };
+        verdict.witness = run.map(|run| lifted(model, run));
+        verdicts.push(verdict);
+    }
+    notes
+}
+
+/// The most processes that stay down, and all assumptions as clauses.
+fn assumptions(tables: &Tables) -> (usize, Vec<String>) {
+    let settles = tables.settles.as_ref().expect("the system settles");
+    let down_max = settles
+        .tolerated
+        .iter()
+        .map(|it| it.len())
+        .max()
+        .unwrap_or(0);
+    let clauses = [
+        match settles.retries {
+            true => "faults and duplication end, and clients retry",
+            false => "faults, duplication and new requests end",
+        },
+        &match down_max {
+            0 => "every process recovers".to_owned(),
+            1 => "at most 1 process that the model tolerates stays down".to_owned(),
+            most => format!("at most {most} processes that the model tolerates stay down"),
+        },
+        "timers then fire only when no message is in flight, without the model's bounds",
+        match tables.environment.campaigns {
+            Campaigns::InTurn => "campaigns take turns",
+            Campaigns::Leader => "only the first running process campaigns",
+        },
+    ];
+    (down_max, clauses.map(str::to_owned).into())
+}
+
+impl Notes {
+    pub fn add_to(self, report: &mut Report) {
+        self.settled
+            .into_iter()
+            .for_each(|it| report.note_settled(it));
+        for verdict in &mut report.check.properties {
+            if let Some((_, why)) = self.refused.iter().find(|it| it.0 == verdict.name) {
+                // A run comes with a heading about a bound.
+                let run = verdict.reason.split_off(verdict.reason.len().min(1));
+                verdict.reason = [vec![why.clone()], run].concat();
+            }
+        }
+        report.check.properties.extend(self.endless);
+    }
+}

@@ -1,0 +1,175 @@
+//! The steps of a system that *settles*: an unreliable network that becomes synchronous.
+//!
+//! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
+//! 2. Some tolerated set of processes may then crash, even if no crash is left.
+//! 3. The system stabilises. This loses the messages in flight, and whoever is down stays down.
+//! 4. From then on, each message to a running process arrives once, in any order. Timers are accurate
+//!    ([`super::time`]), and no guard bounds them. A retried request waits for quiescence, as a timer
+//!    does. There are no other requests, and no faults.
+//!
+//! A message that would arrive between stabilisation and the next timeout can as well arrive just
+//! before stabilisation, so the loss in step 3 leaves out no run's tail.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use quorate::protocol::{ProcessId, ProcessSet};
+
+use super::derived::Derived;
+use super::state::{Counters, VIEW, parts, parts_mut};
+use super::tables::Tables;
+use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
+
+/// How a system settles.
+pub struct Settles {
+    /// The sets of processes that may stay down. Each subset of one is listed too.
+    pub tolerated: Vec<ProcessSet>,
+    /// Whether some requests are retried.
+    pub retries: bool,
+    /// Whether the search for safety should merge states.
+    pub prefers_merging: bool,
+    /// Whether the steps that lead to stabilisation are withheld.
+    pub is_paused: AtomicBool,
+}
+
+impl Tables {
+    /// Whether a state of a system that settles is past step 1. Safety is not judged there.
+    pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
+        let environment = &self.environment;
+        self.settles.is_some()
+            && (counters.stable
+                || counters.crashes > environment.crashes
+                || down > environment.down_max.into())
+    }
+
+    /// Runs a search that stays in step 1, because it cannot decide liveness.
+    pub fn within_bounds<T>(&self, search: impl FnOnce() -> T) -> T {
+        let pause = |is_paused| {
+            let settles = self.settles.as_ref();
+            settles.is_some_and(|it| it.is_paused.swap(is_paused, Ordering::Relaxed))
+        };
+        let was_paused = pause(true);
+        let result = search();
+        pause(was_paused);
+        result
+    }
+}
+
+impl IdSystem<'_> {
+    /// Whether a state is in step 4.
+    #[inline]
+    pub fn has_settled(&self, state: &[Id]) -> bool {
+        self.tables.settles.is_some() && Counters::read(state).stable
+    }
+
+    /// See [`Tables::has_left_bounds`].
+    #[inline]
+    pub fn has_left_bounds(&self, state: &[Id]) -> bool {
+        self.tables.settles.is_some()
+            && (self.tables).has_left_bounds(Counters::read(state), self.down(state).len())
+    }
+
+    /// The processes that are down.
+    pub fn down(&self, state: &[Id]) -> ProcessSet {
+        let processes = parts(state).0.iter().map(|id| self.process(*id));
+        processes.filter(|it| !it.is_up).map(|it| it.id).collect()
+    }
+
+    /// [`IdSystem::actions`] of a system that settles.
+    pub(super) fn settling_actions(
+        &self,
+        settles: &Settles,
+        state: &[Id],
+        scratch: &mut Scratch,
+        actions: &mut Vec<Action>,
+    ) {
+        if Counters::read(state).stable {
+            self.arrivals(state, actions);
+            if actions.is_empty() {
+                self.timeouts(state, scratch, actions);
+                let mut requests = Vec::new();
+                if settles.retries {
+                    self.requests(state, &mut requests);
+                }
+                let is_retried =
+                    |it: &Action| matches!(it, Action::Submit(_, id) if self.code.is_retried(*id));
+                actions.extend(requests.into_iter().filter(is_retried));
+            }
+            return;
+        }
+        if !self.has_left_bounds(state) {
+            self.bounded_actions(state, scratch, actions);
+        }
+        if settles.is_paused.load(Ordering::Relaxed) {
+            return;
+        }
+        let down = self.down(state);
+        for id in self.tables.process_ids().filter(|id| !down.contains(*id)) {
+            let more = down.iter().chain([id]).collect();
+            if settles.tolerated.contains(&more) && !actions.contains(&self.crash(id)) {
+                actions.push(self.crash(id));
+            }
+        }
+        if settles.tolerated.contains(&down) {
+            actions.push(Action::Stabilise);
+        }
+    }
+
+    /// A crash on a set network.
+    pub fn crash(&self, id: ProcessId) -> Action {
+        Action::Crash(id, self.tables.intern_list(&[]))
+    }
+
+    /// Step 3.
+    pub(super) fn lose_all(&self, state: &mut [Id], scratch: &mut Scratch) {
+        for outbox in parts_mut(state).1 {
+            for message in &self.outbox(*outbox).in_flight {
+                scratch.note(Note::PushedOut(message.id));
+            }
+            *outbox = self.tables.intern_outbox(&[]);
+        }
+    }
+
+    /// Takes an action in step 4.
+    #[inline]
+    pub(super) fn apply_settled(&self, state: &mut [Id], action: Action, scratch: &mut Scratch) {
+        if let Action::Deliver(message) = action {
+            let outbox = &mut parts_mut(state).1[message.from.index()];
+            *outbox = self.without(*outbox, message);
+        }
+        if let Some((id, input)) = self.apply_to_environment(state, action, scratch) {
+            self.step_settled(state, id, input, scratch);
+        }
+    }
+
+    #[inline]
+    fn step_settled(&self, state: &mut [Id], id: ProcessId, input: Input, scratch: &mut Scratch) {
+        let (processes, outboxes) = parts_mut(state);
+        let outcome = self.outcome(processes[id.index()], input);
+        if let Some(notes) = &mut scratch.notes {
+            let sent = outcome.sent.map_or(0, |it| self.tables.list(it).len());
+            notes.push(Note::Step(processes[id.index()], input, vec![true; sent]));
+        }
+        processes[id.index()] = outcome.process;
+        if let Some(sent) = outcome.sent {
+            let outbox = &mut outboxes[id.index()];
+            *outbox = self.outbox_after(*outbox, Derived::SentOnce, sent, |in_flight| {
+                let records = self.tables.list(sent).iter();
+                let records = records.map(|id| self.tables.message(*id));
+                for record in records.filter(|it| !(it.is_lost && self.tables.forgetting.is_on)) {
+                    let network = self.tables.environment.network;
+                    link::insert(in_flight, network, record.message, |one, other| {
+                        self.code.compare(one.id, other.id)
+                    });
+                }
+            });
+            for &message in &self.outbox(*outbox).in_flight {
+                if !self.process(processes[message.to.index()]).is_up {
+                    *outbox = self.without(*outbox, message);
+                }
+            }
+        }
+        if let Some(outputs) = outcome.outputs.filter(|_| !scratch.keeps_view) {
+            state[VIEW] = self.view_after(state[VIEW], News::Outputs(outputs));
+        }
+    }
+}

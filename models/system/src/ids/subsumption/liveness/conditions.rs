@@ -1,0 +1,130 @@
+//! The conditions on the steps before the first timeout, which the search from tuples does not take.
+
+use foldhash::HashSet;
+use itertools::Itertools;
+use quorate::protocol::ProcessSet;
+use quorate_checker::subsumption::Antichains;
+use quorate_checker::synchronous::cascades::{Cascades, Reaction};
+
+use super::goals::{Goals, Seen};
+use crate::ids::cache::Cache;
+use crate::ids::judge::all_but_network;
+use crate::ids::state::{Counters, State, parts};
+use crate::ids::{Action, Id, IdSystem, Input, Scratch};
+
+fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
+    let numbers = (0..kept.next_number()).filter(|it| kept.is_maximal(*it));
+    numbers.map(|number| kept.state(number))
+}
+
+/// A delivery or a flush that may cause itself forever, if the messages in flight at stabilisation
+/// are not sure to be used up. The check of spent messages covers the answers to those.
+pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
+    let tables = system.tables;
+    let (mut steps, mut known) = (Vec::new(), HashSet::default());
+    for process in tables.all_processes() {
+        for (input, outcome) in tables.process(process).known_steps() {
+            let received = match input {
+                _ if outcome.process == process && outcome.sent.is_none() => continue,
+                Input::Receive(message) => Some(message),
+                Input::Flush => None,
+                _ => continue,
+            };
+            // The search has stepped only one permutation of each state.
+            for at in 0..tables
+                .symmetry
+                .as_ref()
+                .map_or(1, |it| it.permutations.len())
+            {
+                let message = |id| {
+                    if at == 0 {
+                        id
+                    } else {
+                        system.message_forms(id)[at]
+                    }
+                };
+                let states = [process, outcome.process].map(|id| {
+                    if at == 0 {
+                        id
+                    } else {
+                        system.permuted_process(id, at)
+                    }
+                });
+                let received = received.map(message);
+                if known.insert((states[0], received)) {
+                    let sent = outcome.sent.iter().flat_map(|list| tables.list(*list));
+                    steps.push((states, received, sent.map(|id| message(*id)).collect_vec()));
+                } else if at == 0 {
+                    break;
+                }
+            }
+        }
+    }
+    // A flush is a message to oneself, which the step that leaves a record pending sends.
+    let messages = tables.messages.count();
+    let reactions = steps.into_iter().map(|(states, received, sent)| {
+        let after = tables.process(states[1]);
+        let flush = messages + after.id.index();
+        let writes = after.has_pending && states[0] != states[1];
+        Reaction {
+            states: states.map(|id| id as usize),
+            received: received.map_or(flush, |id| id as usize),
+            sent: (sent.into_iter().map(|id| id as usize))
+                .chain(writes.then_some(flush))
+                .collect(),
+        }
+    });
+    let mut cascades = Cascades::new(tables.processes.count(), &reactions.collect_vec());
+    let endless = maximal(kept).find_map(|(tuple, _)| cascades.endless(parts(tuple).0))?;
+    Some(match endless.checked_sub(messages) {
+        Some(process) => Action::Flush(tables.process_ids().nth(process)?),
+        None => Action::Deliver(tables.message(endless as Id).message),
+    })
+}
+
+/// What the triggers do in the steps before the first timeout after stabilisation.
+pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
+    let (system, mut seen) = (&goals.subject.system(), Seen::default());
+    let (tables, mut cache) = (system.tables, Cache::default());
+    let mut note = |from: &[Id], to: &[Id]| {
+        let [from, to] =
+            [from, to].map(|it| cache.recall(all_but_network(system, it), || goals.marks(it)));
+        seen.step(from, to);
+    };
+    // The search keeps no state in which a crash is unnoticed, so each is made here.
+    let environment = &tables.environment;
+    let down_max = usize::from(environment.down_max.min(environment.crashes));
+    let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));
+    let tolerated = tables.settles.iter().flat_map(|it| &it.tolerated).copied();
+    let sets = (sets.map(ProcessSet::from_iter).chain(tolerated).unique()).collect_vec();
+    let (mut scratch, mut actions) = (Scratch::hiding_network(), Vec::new());
+    let step = |state: &[Id], action, scratch: &mut Scratch| {
+        let mut next = State::from_slice(state);
+        system.step_recording(state, action, &mut next, scratch, |_| false);
+        next
+    };
+    for ((tuple, messages), down) in maximal(kept).cartesian_product(&sets) {
+        let mut state = State::from_slice(tuple);
+        for id in down.without(system.down(tuple)).iter() {
+            state = step(&state, system.crash(id), &mut scratch);
+        }
+        actions.clear();
+        system.actions(&state, &mut scratch, &mut actions);
+        system.arrivals(&state, &mut actions);
+        let messages = messages.iter().map(|id| tables.message(*id).message);
+        actions
+            .extend((messages.filter(|it| system.can_deliver(&state, *it))).map(Action::Deliver));
+        for &action in &actions {
+            let next = step(&state, action, &mut scratch);
+            note(&state, &next);
+            if matches!(action, Action::Deliver(_) | Action::Flush(_)) {
+                let [from, to] = [state.clone(), next].map(|mut state| {
+                    Counters::update(&mut state, |it| (it.stable, it.cut) = (true, 0));
+                    state
+                });
+                note(&from, &to);
+            }
+        }
+    }
+    seen
+}

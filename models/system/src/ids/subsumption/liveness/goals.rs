@@ -1,0 +1,153 @@
+//! The liveness properties of a subject as bits: one for each case of each.
+
+use quorate_checker::stepper::Plane;
+use quorate_checker::synchronous::Mask;
+
+use crate::ids::model::{Class, Kind, Network, Predicate, Subject, outlines};
+use crate::ids::scope::Reads;
+use crate::ids::state::{Counters, VIEW, parts_mut};
+use crate::ids::subsumption::admission::Declined;
+use crate::ids::{Id, IdSystem};
+
+/// What a state says about each bit.
+#[derive(Clone, Copy, Default)]
+pub struct Marks {
+    pub reached: Mask,
+    /// Always true of a property without a trigger.
+    pub triggered: Mask,
+}
+
+impl Marks {
+    /// The goals that are owed.
+    pub fn due(self) -> Mask {
+        self.triggered & !self.reached
+    }
+}
+
+/// What the marks of some states and steps have shown.
+#[derive(Clone, Copy, Default)]
+pub struct Seen {
+    pub triggered: Mask,
+    /// The bits that a step has made no longer due, without reaching their goal.
+    pub dropped: Mask,
+}
+
+impl Seen {
+    #[inline]
+    pub fn step(&mut self, from: Marks, to: Marks) {
+        self.triggered |= from.triggered | to.triggered;
+        self.dropped |= from.due() & !to.triggered & !to.reached;
+    }
+
+    pub fn add(&mut self, other: Self) {
+        self.triggered |= other.triggered;
+        self.dropped |= other.dropped;
+    }
+}
+
+#[derive(Clone)]
+pub struct Goals<'a> {
+    pub subject: &'a dyn Subject,
+    /// The index of each property, and its bits.
+    pub properties: Vec<(usize, Mask)>,
+    goals: Vec<Predicate>,
+    /// Without a trigger, the goal stands in its place.
+    triggers: Vec<Predicate>,
+    pub with_trigger: Mask,
+    /// The bits of *eventually always*. A cycle violates any other only if it is due in all states.
+    pub lasting: Mask,
+    /// If nothing reads them: the view and the down processes that stand for all others.
+    pub blanks: Option<(Id, Vec<Id>)>,
+    pub empty_outbox: Id,
+}
+
+impl<'a> Goals<'a> {
+    /// The liveness properties among the first `count`.
+    pub fn new(subject: &'a dyn Subject, count: usize) -> Result<Self, Declined> {
+        let mut this = Self {
+            subject,
+            properties: Vec::new(),
+            goals: Vec::new(),
+            triggers: Vec::new(),
+            with_trigger: 0,
+            lasting: 0,
+            blanks: None,
+            empty_outbox: subject.system().tables.intern_outbox(&[]),
+        };
+        let system = subject.system();
+        let mut reads_all = system.tables.settles.as_ref().is_none_or(|it| it.retries);
+        let all = outlines(subject).take(count).enumerate();
+        for (index, outline) in all.filter(|(_, it)| it.kind.is_liveness()) {
+            let (cases, trigger): (_, fn(_, _) -> _) = match outline.kind {
+                Kind::LeadsTo(cases) => (cases, Plane::Trigger),
+                _ => (1, Plane::Goal),
+            };
+            let first = this.goals.len();
+            if first + cases > Mask::BITS as usize {
+                let why = format!("it takes at most {} cases of liveness", Mask::BITS);
+                return Err(Declined(why));
+            }
+            let bits = (first..first + cases).map(|bit| 1 << bit).sum();
+            (this.goals).extend((0..cases).map(|case| Predicate::In(Plane::Goal(index, case))));
+            (this.triggers).extend((0..cases).map(|case| Predicate::In(trigger(index, case))));
+            match outline.kind {
+                Kind::LeadsTo(_) => this.with_trigger |= bits,
+                Kind::EventuallyAlways => this.lasting |= bits,
+                _ => {}
+            }
+            this.properties.push((index, bits));
+            reads_all |= outline.goal.reads != Reads::Running || outline.trigger.is_some();
+        }
+        if let Some(initial) = subject.init_states().first().filter(|_| !reads_all) {
+            let blanks = system.tables.process_ids().map(|id| system.code.blank(id));
+            this.blanks = Some((initial[VIEW], blanks.collect()));
+        }
+        Ok(this)
+    }
+
+    /// The number of bits.
+    pub fn count(&self) -> usize {
+        self.goals.len()
+    }
+
+    pub fn marks(&self, state: &[Id]) -> Marks {
+        let canonical = state;
+        let evaluate =
+            |all| (self.subject).evaluate(Class { state, canonical }, Network::Hidden, all);
+        let triggered = match self.with_trigger {
+            0 => 0,
+            _ => evaluate(&self.triggers),
+        };
+        let all = Mask::MAX.unbounded_shr(Mask::BITS - self.count() as u32);
+        Marks {
+            reached: evaluate(&self.goals),
+            triggered: triggered | all & !self.with_trigger,
+        }
+    }
+
+    /// The first bit of each property that has any of these bits. A permutation exchanges cases.
+    pub fn without_cases(&self, mask: Mask) -> Mask {
+        let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
+        present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
+    }
+
+    /// What a run says about each bit, given what its first and its second part say.
+    #[inline]
+    pub fn joined(&self, first: Mask, second: Mask) -> Mask {
+        (first | second) & self.lasting | first & second
+    }
+
+    /// Removes from a stable state what no goal and no step can read.
+    pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
+        let Some((view, blanks)) = &self.blanks else {
+            return;
+        };
+        state[VIEW] = *view;
+        Counters::update(state, |it| (it.crashes, it.partitions) = (0, 0));
+        for (process, blank) in parts_mut(state).0.iter_mut().zip(blanks) {
+            if !system.process(*process).is_up {
+                *process = *blank;
+            }
+        }
+    }
+}

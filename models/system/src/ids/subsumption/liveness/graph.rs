@@ -1,0 +1,159 @@
+//! The quiescent states after stabilisation, and the leaps between them.
+
+use std::ops::Range;
+
+use foldhash::HashMap;
+use quorate_checker::End;
+use quorate_checker::synchronous::{Edge, Mask, Node, Stop, Synchronous};
+
+use super::goals::Goals;
+use super::runner::{Place, Runner, Trouble};
+use crate::ids::Id;
+use crate::ids::subsumption::admission::Declined;
+use crate::ids::subsumption::parallel::map_chunks;
+
+/// A run with so many timeouts and no repeated state suggests that the graph is infinite.
+pub const TIMEOUTS_MAX: u16 = 200;
+/// Beyond this depth, only a few states are expanded at a time, so that such a run is found soon.
+const USUAL_DEPTH: u16 = 24;
+const CHUNK: usize = 16;
+
+struct Vertex {
+    /// `None` stands for the states in the middle of a leap, if they say more than its two ends.
+    place: Option<Place>,
+    due: Mask,
+    /// The quiescent state from which it was found, and the number of leaps from its start.
+    parent: Option<Node>,
+    depth: u16,
+    edges: Range<usize>,
+}
+
+/// Why a graph is incomplete.
+pub enum Unfinished {
+    Limit(End),
+    Grows(Node),
+    At(Node, Trouble),
+}
+
+#[derive(Default)]
+pub struct Graph {
+    vertices: Vec<Vertex>,
+    edges: Vec<Edge>,
+    places: HashMap<Place, Node>,
+    middles: HashMap<(Node, Mask), Node>,
+    unexpanded: Vec<Node>,
+}
+
+impl Graph {
+    /// The number of quiescent states.
+    pub fn states(&self) -> usize {
+        self.places.len()
+    }
+
+    /// The words of a quiescent state, as a list.
+    pub fn state(&self, node: Node) -> Option<Id> {
+        self.vertices[node as usize].place.map(|it| it.state)
+    }
+
+    fn edges(&self, node: Node) -> &[Edge] {
+        &self.edges[self.vertices[node as usize].edges.clone()]
+    }
+
+    /// The quiescent states from a start to this one.
+    pub fn way_to(&self, node: Node) -> Vec<Node> {
+        let back = std::iter::successors(Some(node), |it| self.vertices[*it as usize].parent);
+        let mut way: Vec<Node> = back.collect();
+        way.reverse();
+        way
+    }
+
+    /// The node of a place, which is added if it is new.
+    pub fn node(&mut self, place: Place, parent: Option<Node>) -> Node {
+        *self.places.entry(place).or_insert_with(|| {
+            let node = self.vertices.len() as Node;
+            self.vertices.push(Vertex {
+                place: Some(place),
+                due: place.due,
+                parent,
+                depth: parent.map_or(0, |it| self.vertices[it as usize].depth + 1),
+                edges: 0..0,
+            });
+            self.unexpanded.push(node);
+            node
+        })
+    }
+
+    fn middle(&mut self, to: Node, due: Mask) -> Node {
+        *self.middles.entry((to, due)).or_insert_with(|| {
+            self.edges.push(Edge::plain(to, false));
+            self.vertices.push(Vertex {
+                place: None,
+                due,
+                parent: None,
+                depth: 0,
+                edges: self.edges.len() - 1..self.edges.len(),
+            });
+            self.vertices.len() as Node - 1
+        })
+    }
+
+    /// Adds all that the new nodes lead to. `limit` is asked with the number of states.
+    pub fn complete(
+        &mut self,
+        goals: &Goals<'_>,
+        runners: &mut [Runner<'_>],
+        limit: &mut dyn FnMut(usize) -> Option<End>,
+    ) -> Result<Option<Unfinished>, Declined> {
+        while let Some(&newest) = self.unexpanded.last() {
+            let size = match self.vertices[newest as usize].depth {
+                ..USUAL_DEPTH => 4096,
+                TIMEOUTS_MAX.. => return Ok(Some(Unfinished::Grows(newest))),
+                _ => 4,
+            };
+            if let Some(end) = limit(self.states()) {
+                return Ok(Some(Unfinished::Limit(end)));
+            }
+            let batch = (self.unexpanded).split_off(self.unexpanded.len().saturating_sub(size));
+            let leaps = map_chunks(runners, (&batch, CHUNK), |runner, nodes| {
+                let places = nodes
+                    .iter()
+                    .filter_map(|it| self.vertices[*it as usize].place);
+                places.map(|place| runner.leaps(place)).collect::<Vec<_>>()
+            })?;
+            for (&from, leaps) in batch.iter().zip(leaps.into_iter().flatten()) {
+                let leaps = match leaps {
+                    Ok(leaps) => leaps,
+                    Err(trouble) => return Ok(Some(Unfinished::At(from, trouble))),
+                };
+                let mut edges = Vec::with_capacity(leaps.len());
+                for leap in leaps {
+                    let mut to = self.node(leap.to, Some(from));
+                    if leap.due != goals.joined(self.pending(from), leap.to.due) {
+                        to = self.middle(to, leap.due);
+                    }
+                    edges.push(Edge {
+                        to,
+                        is_timeout: true,
+                        is_campaign: leap.is_campaign,
+                        class: Some(leap.class),
+                    });
+                }
+                let first = self.edges.len();
+                self.edges.extend(edges);
+                self.vertices[from as usize].edges = first..self.edges.len();
+            }
+        }
+        Ok(None)
+    }
+}
+
+impl Synchronous for Graph {
+    fn steps(&mut self, state: Node, steps: &mut Vec<Edge>) -> Result<(), Stop> {
+        steps.extend(self.edges(state));
+        Ok(())
+    }
+
+    fn pending(&self, state: Node) -> Mask {
+        self.vertices[state as usize].due
+    }
+}

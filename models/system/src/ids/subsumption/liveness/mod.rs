@@ -1,0 +1,287 @@
+//! Liveness from every tuple, for a system that [settles](crate::ids::settling).
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `goals` | evaluates the properties |
+//! | `runner`, on `turns` | finds the starts of a tuple, and the leaps between quiescent states |
+//! | `graph` | collects them, on all threads, for [`SynchronousSearch`] |
+//! | `conditions` | checks the steps before the first timeout |
+//! | `replay` | turns a finding into a run |
+//!
+//! With symmetry, the search begins on canonical states. That graph has more runs than the system, so
+//! it can only prove a property. At its first finding, the search goes on without symmetry.
+
+use itertools::Itertools;
+use quorate::protocol::Permute;
+use quorate_checker::End;
+use quorate_checker::subsumption::{Antichains, Number};
+use quorate_checker::synchronous::{Mask, Node, SynchronousSearch, Trace, Wait, each};
+
+use super::admission::Declined;
+use super::parallel::map_chunks;
+use super::probe::guarded;
+use crate::environment::Campaigns;
+use crate::ids::model::{IdRun, Reduction, Subject};
+
+mod conditions;
+mod goals;
+mod graph;
+mod replay;
+mod runner;
+mod turns;
+
+use goals::{Goals, Seen};
+use graph::{Graph, TIMEOUTS_MAX, Unfinished};
+use replay::Replay;
+use runner::{Runner, Trouble};
+
+const BATCH_MAX: Number = 1 << 14;
+const CHUNK: usize = 64;
+/// A run that never repeats a state is shown with so many timeouts, or so many deliveries.
+const SHOWN: (usize, usize) = (12, 40);
+
+/// The result for one property. A run is missing if no run confirms it, as may happen with merging.
+#[derive(Clone)]
+pub enum Finding {
+    /// The wait is `None` if the goal is never due.
+    Holds {
+        wait: Option<Wait>,
+        is_vacuous: bool,
+    },
+    Violated(Option<IdRun>),
+    /// After stabilisation, deliveries never end.
+    Endless(Option<IdRun>),
+    /// A condition of the method fails, for this reason.
+    Refused(String, Option<IdRun>),
+}
+
+pub struct Liveness<'a> {
+    goals: Goals<'a>,
+    is_symmetric: bool,
+    /// Whether every kept state is reachable.
+    replays: bool,
+    runners: Vec<Runner<'a>>,
+    graph: Graph,
+    search: SynchronousSearch,
+    /// The first kept state whose starts are not yet judged.
+    next: Number,
+    /// By bit: the waits from the starts that the symmetric search has judged.
+    waits: Vec<Option<Wait>>,
+    seen: Seen,
+    /// By position in [`Goals::properties`].
+    findings: Vec<Option<Finding>>,
+}
+
+/// Whether a permutation of the processes turns each run after stabilisation into another, apart from
+/// the order of campaigns.
+fn is_symmetric(subject: &dyn Subject) -> bool {
+    let tables = subject.system().tables;
+    let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
+    subject.reduction() == Reduction::Orbits
+        && tables.environment.campaigns == Campaigns::InTurn
+        && both.is_some_and(|(symmetry, settles)| {
+            let mut pairs = (symmetry.permutations.iter()).cartesian_product(&settles.tolerated);
+            pairs.all(|((to, _), down)| settles.tolerated.contains(&down.permuted(to)))
+        })
+}
+
+impl<'a> Liveness<'a> {
+    /// A search for the liveness properties among the first `count`. `None` if there is none.
+    pub fn new(
+        subject: &'a dyn Subject,
+        count: usize,
+        threads: usize,
+        replays: bool,
+    ) -> Result<Option<Self>, Declined> {
+        let goals = guarded(|| Goals::new(subject, count))??;
+        let is_symmetric = is_symmetric(subject);
+        Ok((!goals.properties.is_empty()).then(|| Self {
+            is_symmetric,
+            replays,
+            runners: (0..threads)
+                .map(|_| Runner::new(goals.clone(), is_symmetric))
+                .collect(),
+            graph: Graph::default(),
+            search: SynchronousSearch::new(goals.count(), !goals.lasting),
+            next: 0,
+            waits: vec![None; goals.count()],
+            seen: Seen::default(),
+            findings: vec![None; goals.properties.len()],
+            goals,
+        }))
+    }
+
+    /// The index of each property that has a finding, with that finding.
+    pub fn findings(&self) -> impl Iterator<Item = (usize, &Finding)> {
+        let all = self.goals.properties.iter().zip(&self.findings);
+        all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
+    }
+
+    /// The number of quiescent states.
+    pub fn states(&self) -> usize {
+        self.graph.states()
+    }
+
+    /// Judges the starts of the states that were kept since the last call, until `is_enough` accepts
+    /// the index of a property with a finding. Returns why it stopped early.
+    pub fn advance(
+        &mut self,
+        kept: &Antichains,
+        limit: &mut dyn FnMut(usize) -> Option<End>,
+        is_enough: &dyn Fn(usize) -> bool,
+    ) -> Result<Option<End>, Declined> {
+        while self.next < kept.next_number() && self.findings.iter().any(Option::is_none) {
+            // Small batches come first, so that an early violation costs little.
+            let end = (self.next + self.next.clamp(1, BATCH_MAX)).min(kept.next_number());
+            let numbers = (self.next..end)
+                .filter(|it| kept.is_maximal(*it))
+                .collect_vec();
+            let starts = map_chunks(&mut self.runners, (&numbers, CHUNK), |runner, numbers| {
+                let of = |number: &Number| (*number, runner.starts(kept.state(*number).0));
+                numbers.iter().map(of).collect_vec()
+            })?;
+            let mut origins = Vec::new();
+            for (number, places) in starts.into_iter().flatten() {
+                origins.extend(
+                    places
+                        .into_iter()
+                        .map(|it| (self.graph.node(it, None), number)),
+                );
+            }
+            let unfinished = match self.graph.complete(&self.goals, &mut self.runners, limit)? {
+                Some(Unfinished::Limit(end)) => return Ok(Some(end)),
+                None => origins.iter().find_map(|(start, _)| {
+                    let (_, trace) = self.search.visit(*start, &mut self.graph).err()?;
+                    Some(Unfinished::Grows(*trace.states.last()?))
+                }),
+                unfinished => unfinished,
+            };
+            let is_violated =
+                (self.search.found.properties.iter()).any(|it| it.violation.is_some());
+            if self.is_symmetric && (is_violated || unfinished.is_some()) {
+                self.drop_symmetry();
+                continue;
+            }
+            guarded(|| self.note_findings(kept, &origins, unfinished))?;
+            self.next = end;
+            if self.findings().any(|(index, _)| is_enough(index)) {
+                return Ok(Some(End::Found));
+            }
+        }
+        Ok(None)
+    }
+
+    fn drop_symmetry(&mut self) {
+        self.collect();
+        self.is_symmetric = false;
+        (self.runners).fill_with(|| Runner::new(self.goals.clone(), false));
+        self.graph = Graph::default();
+        self.search = SynchronousSearch::new(self.goals.count(), !self.goals.lasting);
+    }
+
+    /// Takes over what the runners and the search have seen.
+    fn collect(&mut self) {
+        self.runners.iter().for_each(|it| self.seen.add(it.seen()));
+        for (wait, found) in self.waits.iter_mut().zip(&self.search.found.properties) {
+            *wait = Wait::longer(*wait, found.wait);
+        }
+    }
+
+    fn note_findings(
+        &mut self,
+        kept: &Antichains,
+        origins: &[(Node, Number)],
+        unfinished: Option<Unfinished>,
+    ) {
+        let Self { goals, graph, .. } = &*self;
+        let follow = |trace: &Trace, bit: Mask| {
+            let start = trace.states[0];
+            let (_, number) = origins.iter().find(|it| self.replays && it.0 == start)?;
+            let target = goals.subject.system().tables.list(graph.state(start)?);
+            let mut replay = Replay::to_start(goals, kept, *number, target)?;
+            let cycle = replay.follow(graph, trace, bit)?;
+            Some((replay, cycle))
+        };
+        let to = |node: Node, leaps: usize| {
+            let trace = Trace {
+                states: graph
+                    .way_to(node)
+                    .into_iter()
+                    .take(leaps.saturating_add(1))
+                    .collect(),
+                cycle: None,
+                classes: Vec::new(),
+            };
+            follow(&trace, 0).map(|(replay, _)| replay)
+        };
+        let common = unfinished.map(|unfinished| match unfinished {
+            Unfinished::At(node, Trouble::Endless(mut actions, repeats)) => {
+                let run = to(node, usize::MAX).and_then(|mut replay| {
+                    let begins = repeats.map(|at| replay.len() + at);
+                    actions.truncate(repeats.map_or(SHOWN.1, |_| usize::MAX));
+                    // The last may be a delivery that changes nothing.
+                    actions.into_iter().for_each(|action| _ = replay.take(action));
+                    Some(replay.into_run(begins)).filter(IdRun::closes)
+                });
+                match repeats {
+                    Some(_) => Finding::Endless(run),
+                    None => Finding::Refused("After stabilisation, deliveries go on without a timeout or a repeated state.".to_owned(), run),
+                }
+            }
+            Unfinished::Grows(node) => Finding::Refused(
+                format!("After stabilisation, a run has {TIMEOUTS_MAX} timeouts without a repeated state: a term or a counter may grow forever."),
+                to(node, SHOWN.0).map(|replay| replay.into_run(None)),
+            ),
+            Unfinished::At(_, Trouble::Asymmetric) | Unfinished::Limit(_) => {
+                unreachable!("the caller has handled these")
+            }
+        });
+        let new = (goals.properties.iter().zip(&self.findings)).map(|((_, bits), known)| {
+            let found = &self.search.found.properties;
+            let violated = || {
+                let (bit, trace) =
+                    each(*bits).find_map(|bit| Some((bit, found[bit].violation.as_ref()?)))?;
+                let run = follow(trace, 1 << bit).map(|(replay, cycle)| replay.into_run(cycle));
+                Some(Finding::Violated(run))
+            };
+            known.clone().or_else(violated).or_else(|| common.clone())
+        });
+        self.findings = new.collect();
+    }
+
+    /// Checks the conditions, once the starts of every tuple are judged. Every property then has a
+    /// finding.
+    pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
+        self.collect();
+        let goals = &self.goals;
+        let mut open = (goals.properties.iter().zip(&self.findings)).filter(|it| it.1.is_none());
+        if open.any(|((_, bits), _)| bits & goals.with_trigger != 0) {
+            self.seen
+                .add(guarded(|| conditions::obligations(goals, kept))?);
+        }
+        for ((_, bits), finding) in goals.properties.iter().zip(&mut self.findings) {
+            finding.get_or_insert_with(|| match &endless {
+                Some(why) => Finding::Refused(why.clone(), None),
+                None if self.seen.dropped & bits != 0 => Finding::Refused(
+                    "A step makes the trigger false before the goal is reached. A search from tuples needs a trigger that stays true until then.".to_owned(),
+                    None,
+                ),
+                None => Finding::Holds {
+                    wait: each(*bits).map(|bit| self.waits[bit]).fold(None, Wait::longer),
+                    is_vacuous: self.seen.triggered & bits == 0,
+                },
+            });
+        }
+        Ok(())
+    }
+
+    /// Why the messages in flight at stabilisation may never be used up. The fewer steps the tables
+    /// have besides those of the kept states, the more precise this is.
+    pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
+        let subject = self.goals.subject;
+        let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);
+        Some(format!(
+            "Deliveries may never end, because this step can cause itself: {step}."
+        ))
+    }
+}

@@ -1,0 +1,192 @@
+//! Turns a way through the graph into one run of the system: the faults, stabilisation, and the rest.
+
+use std::collections::VecDeque;
+
+use foldhash::HashSet;
+use quorate_checker::subsumption::{Antichains, Number};
+use quorate_checker::synchronous::{Class, Mask, Trace};
+
+use super::goals::Goals;
+use super::graph::Graph;
+use super::runner::{class, stabilisation, start};
+use crate::ids::model::IdRun;
+use crate::ids::state::State;
+use crate::ids::subsumption::replay::way;
+use crate::ids::{Action, Id, IdSystem, Scratch};
+
+/// The view may change in the first turns of a cycle, if the search has ignored it.
+const TURNS_MAX: usize = 4;
+
+/// A run in the making.
+pub struct Replay<'a> {
+    goals: &'a Goals<'a>,
+    system: IdSystem<'a>,
+    states: Vec<State>,
+    actions: Vec<Action>,
+}
+
+impl<'a> Replay<'a> {
+    /// A short run that stabilises in `target`, which is a start of a kept state.
+    pub fn to_start(
+        goals: &'a Goals<'a>,
+        kept: &Antichains,
+        number: Number,
+        target: &[Id],
+    ) -> Option<Self> {
+        let system = goals.subject.system();
+        let down = system.down(target);
+        let of = |initial: &State, actions: &[Action]| {
+            let mut replay = Self {
+                goals,
+                system,
+                states: vec![initial.clone()],
+                actions: Vec::new(),
+            };
+            for action in actions {
+                replay.take(*action);
+            }
+            replay
+        };
+        let is_wanted =
+            |state: &[Id]| start(goals, &system, state, down).is_some_and(|it| *it == *target);
+        let (initial, _, actions) = way(goals.subject, kept, number)?;
+        let mut replay = of(&initial, &actions);
+        if !is_wanted(replay.last()) {
+            let permuted = |state: &State, at| {
+                let mut permuted = state.clone();
+                system.permute(state, at, &mut permuted);
+                permuted
+            };
+            let mut all = 1..system.tables.symmetry.as_ref()?.permutations.len();
+            let at = all.find(|at| is_wanted(&permuted(replay.last(), *at)))?;
+            let states: Vec<State> = replay.states.iter().map(|it| permuted(it, at)).collect();
+            replay = of(&states[0], &[]);
+            for next in &states[1..] {
+                let (action, _) = replay.steps(replay.last()).find(|(_, it)| it == next)?;
+                replay.take(action)?;
+            }
+        }
+        let mut length = usize::MAX;
+        while replay.actions.len() < std::mem::replace(&mut length, replay.actions.len()) {
+            for at in (0..length).rev() {
+                let mut actions = replay.actions.clone();
+                if at < actions.len() {
+                    actions.remove(at);
+                    let shorter = of(&replay.states[0], &actions);
+                    if is_wanted(shorter.last()) {
+                        replay = shorter;
+                    }
+                }
+            }
+        }
+        for action in stabilisation(&system, replay.last(), down)? {
+            replay.take(action)?;
+        }
+        Some(replay)
+    }
+
+    fn last(&self) -> &State {
+        &self.states[self.actions.len()]
+    }
+
+    fn steps<'b>(&'b self, state: &'b State) -> impl Iterator<Item = (Action, State)> + 'b {
+        let after = |action| self.system.after(state, action, &mut Scratch::default());
+        let enabled = self.system.enabled(state).into_iter();
+        enabled.filter_map(move |action| Some((action, after(action)?)))
+    }
+
+    /// Takes an action if it is a step.
+    pub fn take(&mut self, action: Action) -> Option<()> {
+        self.system
+            .enabled(self.last())
+            .contains(&action)
+            .then_some(())?;
+        let next = (self.system).after(self.last(), action, &mut Scratch::default())?;
+        self.states.push(next);
+        self.actions.push(action);
+        Some(())
+    }
+
+    /// Leaps to a quiescent state, by this class if one is given. If it can, it keeps `bit` due.
+    fn leap(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
+        let due = |state: &[Id]| self.goals.marks(state).due() & bit;
+        let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
+        queue.push_back((self.last().clone(), due(self.last()), Vec::new()));
+        let mut found = None;
+        while let Some((state, mask, actions)) = queue.pop_front() {
+            let mut arrivals = Vec::new();
+            self.system.arrivals(&state, &mut arrivals);
+            if arrivals.is_empty() && !actions.is_empty() {
+                let mut end = state;
+                self.goals.forget(&self.system, &mut end);
+                if *end == *target && (found.is_none() || mask == bit) {
+                    found = Some(actions);
+                    if mask == bit {
+                        break;
+                    }
+                }
+                continue;
+            }
+            for (action, next) in self.steps(&state) {
+                let is_class = |it: Class| {
+                    let own = class(action, it.kind == 1);
+                    (own.kind, own.action) == (it.kind, it.action)
+                };
+                let mask = self.goals.joined(mask, due(&next));
+                if (!actions.is_empty() || wanted.is_none_or(is_class))
+                    && seen.insert((next.clone(), mask))
+                {
+                    queue.push_back((next, mask, [&actions[..], &[action]].concat()));
+                }
+            }
+        }
+        found?.into_iter().try_for_each(|action| self.take(action))
+    }
+
+    /// Follows a trace from its start. Returns the number of steps before its cycle, if it has one.
+    pub fn follow(&mut self, graph: &Graph, trace: &Trace, bit: Mask) -> Option<Option<usize>> {
+        let (mut stem, mut cycle, mut class) = (Vec::new(), Vec::new(), None);
+        let begins = trace.cycle.unwrap_or(usize::MAX);
+        let mut states = trace.states.clone();
+        let mut classes = trace.classes.clone();
+        // A cycle may begin and end in the middle of a leap.
+        let is_late = trace
+            .cycle
+            .is_some_and(|at| graph.state(states[at]).is_none());
+        if is_late {
+            states.push(states[begins + 1]);
+            classes.rotate_left(1);
+        }
+        let begins = begins.saturating_add(is_late.into());
+        for (step, node) in states[1..].iter().enumerate() {
+            class = class.or(step.checked_sub(begins).and_then(|at| classes[at]));
+            if let Some(state) = graph.state(*node) {
+                let leaps = if step < begins { &mut stem } else { &mut cycle };
+                leaps.push((self.system.tables.list(state), class.take()));
+            }
+        }
+        (stem.iter()).try_for_each(|(target, class)| self.leap(target, *class, bit))?;
+        if trace.cycle.is_none() {
+            return Some(None);
+        }
+        for _ in 0..TURNS_MAX {
+            let begins = self.actions.len();
+            (cycle.iter()).try_for_each(|(target, class)| self.leap(target, *class, bit))?;
+            if self.states[begins] == *self.last() {
+                return Some(Some(begins));
+            }
+        }
+        None
+    }
+
+    pub fn len(&self) -> usize {
+        self.actions.len()
+    }
+
+    pub fn into_run(self, cycle: Option<usize>) -> IdRun {
+        IdRun {
+            cycle,
+            ..IdRun::of(self.states, self.actions)
+        }
+    }
+}

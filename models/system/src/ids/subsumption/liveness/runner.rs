@@ -1,0 +1,345 @@
+//! One thread's work: the starts of tuples, and the steps from one quiescent state to the next.
+
+use itertools::Itertools;
+use quorate::protocol::{Permute, ProcessSet};
+use quorate_checker::synchronous::{Class, Mask};
+use smallvec::SmallVec;
+
+use super::goals::{Goals, Marks, Seen};
+use super::turns::Round;
+use crate::ids::cache::{Cache, Key};
+use crate::ids::directory::Directory;
+use crate::ids::judge::{all_but_network, whole_key};
+use crate::ids::state::{Counters, State, parts, parts_mut};
+use crate::ids::{Action, Id, IdSystem, Scratch};
+
+/// So many deliveries and flushes without a timeout suggest that they never end.
+const DELIVERIES_MAX: usize = 500;
+
+/// A quiescent state.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub struct Place {
+    /// The id of its words as a list.
+    pub state: Id,
+    pub round: Round,
+    pub due: Mask,
+}
+
+/// A timeout or a retry, with all deliveries and flushes that it causes.
+pub struct Leap {
+    pub to: Place,
+    /// See [`Goals::joined`]. A bit is set if it is for some order of the deliveries.
+    pub due: Mask,
+    pub class: Class,
+    pub is_campaign: bool,
+}
+
+/// Why the steps from a quiescent state are not known.
+pub enum Trouble {
+    /// These actions lead to no quiescent state. The number says where they begin to repeat.
+    Endless(Vec<Action>, Option<usize>),
+    /// A goal tells interchangeable processes apart.
+    Asymmetric,
+}
+
+pub struct Runner<'a> {
+    directory: Directory<'a>,
+    steps: Steps<'a>,
+}
+
+struct Steps<'a> {
+    goals: Goals<'a>,
+    is_symmetric: bool,
+    scratch: Scratch,
+    marks: Cache<Marks>,
+    /// For a state, a list of the quiescent states that it leads to. Each has three words: its id,
+    /// and the two halves of its [`Leap::due`].
+    ends: Cache<Id>,
+    /// The tuples and the starts that were seen.
+    started: Cache<()>,
+    /// The states since the last timeout, and the actions that led to them.
+    way: Vec<(Key, Action)>,
+    seen: Seen,
+}
+
+/// The class of a timeout or a request.
+pub fn class(action: Action, is_campaign: bool) -> Class {
+    let (kind, process, id) = match action {
+        Action::Timeout(process, timer) => (u8::from(is_campaign), process, timer),
+        Action::Submit(process, request) => (2, process, request),
+        _ => unreachable!("nothing else waits for quiescence"),
+    };
+    Class {
+        kind,
+        action: u64::from(process.0) << 32 | u64::from(id),
+        permutes: false,
+    }
+}
+
+/// The actions that stabilise a state while these processes stay down.
+pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> Option<Vec<Action>> {
+    let already = system.down(state);
+    let crashes = down.without(already).iter().map(|id| system.crash(id));
+    (already.without(down).is_empty()).then(|| crashes.chain([Action::Stabilise]).collect())
+}
+
+/// The state after [`stabilisation`], if that is quiescent. Any other is followed by flushes, which are
+/// also steps before stabilisation.
+pub fn start(
+    goals: &Goals<'_>,
+    system: &IdSystem<'_>,
+    state: &[Id],
+    down: ProcessSet,
+) -> Option<State> {
+    let mut running = parts(state).0.iter().map(|id| system.process(*id));
+    if running.any(|it| it.has_pending && !down.contains(it.id)) {
+        return None;
+    }
+    let mut state = State::from_slice(state);
+    parts_mut(&mut state).1.fill(goals.empty_outbox);
+    match &goals.blanks {
+        // This is what the actions and forgetting do, at a fraction of the cost.
+        Some((_, blanks)) if system.down(&state).without(down).is_empty() => {
+            (down.iter()).for_each(|id| parts_mut(&mut state).0[id.index()] = blanks[id.index()]);
+            Counters::update(&mut state, |it| (it.stable, it.cut) = (true, 0));
+        }
+        _ => {
+            for action in stabilisation(system, &state, down)? {
+                state = system.after(&state, action, &mut Scratch::default())?;
+            }
+        }
+    }
+    goals.forget(system, &mut state);
+    Some(state)
+}
+
+impl<'a> Runner<'a> {
+    /// A symmetric runner finds canonical states and their [`Round`]s. Any other steps the system as
+    /// it is, from each permutation of a tuple.
+    pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
+        let steps = Steps {
+            scratch: Scratch {
+                keeps_view: goals.blanks.is_some(),
+                ignores_turns: is_symmetric,
+                ..Scratch::default()
+            },
+            goals,
+            is_symmetric,
+            marks: Cache::default(),
+            ends: Cache::default(),
+            started: Cache::default(),
+            way: Vec::new(),
+            seen: Seen::default(),
+        };
+        let directory = Directory::new();
+        Self { directory, steps }
+    }
+
+    pub fn seen(&self) -> Seen {
+        self.steps.seen
+    }
+
+    fn with_system<T>(&mut self, work: impl FnOnce(&mut Steps<'a>, &IdSystem<'_>) -> T) -> T {
+        let system = self.steps.goals.subject.system();
+        self.directory.update(system.tables);
+        let directory = &self.directory;
+        work(
+            &mut self.steps,
+            &IdSystem {
+                directory,
+                ..system
+            },
+        )
+    }
+
+    /// The starts of a tuple. It may leave out those that it has returned before.
+    pub fn starts(&mut self, tuple: &[Id]) -> Vec<Place> {
+        self.with_system(|steps, system| steps.starts(system, tuple))
+    }
+
+    pub fn leaps(&mut self, from: Place) -> Result<Vec<Leap>, Trouble> {
+        self.with_system(|steps, system| steps.leaps(system, from))
+    }
+}
+
+impl Steps<'_> {
+    #[inline]
+    fn marks(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Marks {
+        (self.marks).recall(all_but_network(system, state), || self.goals.marks(state))
+    }
+
+    #[inline]
+    fn due(&self, marks: Marks) -> Mask {
+        match self.is_symmetric && self.goals.with_trigger != 0 {
+            true => self.goals.without_cases(marks.due()),
+            false => marks.due(),
+        }
+    }
+
+    fn starts(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> Vec<Place> {
+        let mut tuple = State::from_slice(tuple);
+        self.goals.forget(system, &mut tuple);
+        let mut places = Vec::new();
+        if !self.is_new(system, &tuple) {
+            return places;
+        }
+        let symmetry = (system.tables.symmetry.as_ref()).filter(|_| !self.is_symmetric);
+        let mut permuted = tuple.clone();
+        for at in 0..symmetry.map_or(1, |it| it.permutations.len()) {
+            if at > 0 {
+                system.permute(&tuple, at, &mut permuted);
+            }
+            for &down in system.tables.settles.iter().flat_map(|it| &it.tolerated) {
+                let state = start(&self.goals, system, &permuted, down);
+                if let Some(state) = state.filter(|it| self.is_new(system, it)) {
+                    places.push(self.place(system, &state, Round::default()).0);
+                }
+            }
+        }
+        places
+    }
+
+    fn is_new(&mut self, system: &IdSystem<'_>, state: &[Id]) -> bool {
+        let mut is_new = false;
+        (self.started).recall(all_but_network(system, state), || is_new = true);
+        is_new
+    }
+
+    /// The place of a quiescent state, and whether it is permuted.
+    fn place(&mut self, system: &IdSystem<'_>, state: &[Id], mut round: Round) -> (Place, bool) {
+        let (mut state, mut at) = (State::from_slice(state), 0);
+        if self.is_symmetric {
+            let permutations = &system.symmetry().permutations;
+            let smallest = system.smallest_permutations(&state).into_iter();
+            let forms = smallest.map(|at| (round.permuted(&permutations[at].0), at));
+            (round, at) = forms.min().expect("a group has a permutation");
+            if at != 0 {
+                system.permute(&state.clone(), at, &mut state);
+            }
+        }
+        let marks = self.marks(system, &state);
+        self.seen.step(marks, marks);
+        let place = Place {
+            state: system.tables.intern_list(&state),
+            round,
+            due: self.due(marks),
+        };
+        (place, at != 0)
+    }
+
+    fn leaps(&mut self, system: &IdSystem<'_>, from: Place) -> Result<Vec<Leap>, Trouble> {
+        let (tables, mut leaps) = (system.tables, Vec::new());
+        let (state, mut actions) = (tables.list(from.state), Vec::new());
+        let marks = self.marks(system, state);
+        if self.is_symmetric {
+            let other = self.marks(system, &system.another(state));
+            if self.due(other) != from.due {
+                return Err(Trouble::Asymmetric);
+            }
+        }
+        system.actions(state, &mut self.scratch, &mut actions);
+        let campaigner = |action: &Action| match *action {
+            Action::Timeout(id, timer) if system.is_campaign(state, id, timer) => Some(id),
+            _ => None,
+        };
+        let able = actions.iter().filter_map(campaigner).collect();
+        for action in actions {
+            let campaigner = campaigner(&action);
+            let mut class = class(action, campaigner.is_some());
+            let mut rounds = SmallVec::from_slice(&[from.round]);
+            let Some(mut next) = system.after(state, action, &mut self.scratch) else {
+                continue;
+            };
+            if let Some(id) = campaigner.filter(|_| self.is_symmetric) {
+                // Only some campaign is sure to happen, because any one may be passed over.
+                (class.action, rounds) = (
+                    0,
+                    from.round.after(id, able, tables.process_ids().collect()),
+                );
+                Counters::update(&mut next, |it| it.campaigned = None);
+            }
+            if rounds.is_empty() {
+                continue;
+            }
+            self.way.clear();
+            let ends = self.ends(system, marks, action, &next)?;
+            let ends = unpacked(tables.list(ends)).map(|(end, due)| (tables.list(end), due));
+            // Ids depend on the timing of threads.
+            for (end, due) in ends.sorted_by_cached_key(|(end, _)| whole_key(system, end)) {
+                for &round in &rounds {
+                    let (to, permutes) = self.place(system, end, round);
+                    leaps.push(Leap {
+                        to,
+                        due: self.goals.joined(from.due, due),
+                        class: Class { permutes, ..class },
+                        is_campaign: campaigner.is_some(),
+                    });
+                }
+            }
+        }
+        Ok(leaps)
+    }
+
+    /// The list of the ends of `state`, to which an action leads from a state with these marks.
+    fn ends(
+        &mut self,
+        system: &IdSystem<'_>,
+        before: Marks,
+        action: Action,
+        state: &[Id],
+    ) -> Result<Id, Trouble> {
+        let key = whole_key(system, state);
+        if self.goals.with_trigger != 0 {
+            let marks = self.marks(system, state);
+            self.seen.step(before, marks);
+        }
+        if let Some(ends) = self.ends.get(key) {
+            return Ok(ends);
+        }
+        let repeats = self.way.iter().position(|(known, _)| *known == key);
+        self.way.push((key, action));
+        if repeats.is_some() || self.way.len() > DELIVERIES_MAX {
+            let actions = self.way.iter().map(|(_, action)| *action).collect();
+            return Err(Trouble::Endless(actions, repeats.map(|at| at + 1)));
+        }
+        let (tables, marks) = (system.tables, self.marks(system, state));
+        let (mut actions, mut next) = (Vec::new(), State::from_slice(state));
+        system.arrivals(state, &mut actions);
+        let mut lists = SmallVec::<[Id; 8]>::new();
+        for action in actions {
+            // A step that changes nothing is a cycle.
+            system.step(state, action, &mut next, &mut self.scratch);
+            let list = self.ends(system, marks, action, &next)?;
+            if !lists.contains(&list) {
+                lists.push(list);
+            }
+        }
+        let due = self.due(marks);
+        let ends = |list: &Id| unpacked(tables.list(*list));
+        let list = match lists[..] {
+            [] => tables.intern_list(&packed((tables.intern_list(state), due))),
+            [list] if ends(&list).all(|it| self.goals.joined(due, it.1) == it.1) => list,
+            _ => {
+                let all = lists.iter().flat_map(ends).sorted_unstable();
+                let united = all.coalesce(|one, next| match one.0 == next.0 {
+                    true => Ok((one.0, one.1 | next.1)),
+                    false => Err((one, next)),
+                });
+                let words =
+                    united.flat_map(|(end, later)| packed((end, self.goals.joined(due, later))));
+                tables.intern_list(&words.collect_vec())
+            }
+        };
+        self.way.pop();
+        self.ends.insert(key, list);
+        Ok(list)
+    }
+}
+
+fn packed((state, due): (Id, Mask)) -> [Id; 3] {
+    [state, due as Id, (due >> 32) as Id]
+}
+
+fn unpacked(words: &[Id]) -> impl Iterator<Item = (Id, Mask)> {
+    (words.chunks_exact(3)).map(|it| (it[0], Mask::from(it[1]) | Mask::from(it[2]) << 32))
+}

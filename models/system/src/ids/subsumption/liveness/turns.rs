@@ -1,0 +1,84 @@
+//! A symmetric form of "campaigns take turns".
+//!
+//! [`crate::ids::time`] goes round the processes by id, and passes over those that cannot campaign.
+//! A [`Round`] forgets the order. It allows every run that any order of the ids allows.
+
+use quorate::protocol::{Permute, ProcessId, ProcessSet};
+use smallvec::SmallVec;
+
+/// The processes that have had their turn since the round began.
+#[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
+pub struct Round {
+    campaigned: ProcessSet,
+    /// Those that could not campaign when another did. They may or may not have been passed over.
+    excused: ProcessSet,
+}
+
+impl Round {
+    /// The possible rounds after a campaign of `process`. There is none if it must wait.
+    pub fn after(
+        self,
+        process: ProcessId,
+        able: ProcessSet,
+        all: ProcessSet,
+    ) -> SmallVec<[Self; 2]> {
+        let continued = |round: Self| {
+            let campaigned = round.campaigned.iter().chain([process]).collect();
+            Self {
+                campaigned,
+                excused: round.excused.either(all.without(able)).without(campaigned),
+            }
+        };
+        let mut rounds = SmallVec::new();
+        if !self.campaigned.contains(process) {
+            rounds.push(continued(self));
+        }
+        if able
+            .without(self.campaigned.either(self.excused))
+            .is_empty()
+        {
+            rounds.push(continued(Self::default()));
+        }
+        rounds.dedup();
+        rounds
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use itertools::Itertools;
+
+    use super::*;
+
+    const ALL: [ProcessId; 3] = [ProcessId(0), ProcessId(1), ProcessId(2)];
+
+    #[test]
+    fn every_sequence_of_campaigns_in_the_order_of_ids_has_rounds() {
+        let all: ProcessSet = ALL.into_iter().collect();
+        let sets = ALL.into_iter().powerset().skip(1).collect_vec();
+        for sequence in std::iter::repeat_n(&sets, 5).multi_cartesian_product() {
+            let (mut last, mut rounds) = (None, BTreeSet::from([Round::default()]));
+            for able in &sequence {
+                last = able
+                    .iter()
+                    .copied()
+                    .min_by_key(|id| (Some(*id) <= last, *id));
+                let able = able.iter().copied().collect();
+                let next = rounds.iter().map(|it| it.after(last.unwrap(), able, all));
+                rounds = next.flatten().collect();
+                assert!(!rounds.is_empty(), "{sequence:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_process_does_not_campaign_twice_while_another_always_could() {
+        let all: ProcessSet = ALL.into_iter().collect();
+        let [round] = Round::default().after(ALL[0], all, all)[..] else {
+            panic!("there is one round");
+        };
+        assert!(round.after(ALL[0], all, all).is_empty());
+    }
+}

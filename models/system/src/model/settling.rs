@@ -1,0 +1,202 @@
+//! [`settle`]: partial synchrony for a system with an unreliable network.
+
+use std::sync::atomic::AtomicBool;
+
+use derive_where::derive_where;
+use quorate::protocol::{ProcessId, ProcessSet, Protocol};
+use quorate_checker::{Claimed, Condition, Fairness, OnState, OnStep, Property, Strength};
+
+use super::scoped::map_functions;
+use super::{Application, System, SystemState};
+use crate::environment::{Disk, Environment, NetworkKind, Timers};
+use crate::ids::scope::{address, ask, scoped};
+use crate::ids::settling::Settles;
+use crate::processes::Action;
+
+/// What may go on after a system has [settled](settle). By default, every process recovers and no
+/// request is retried.
+#[derive_where(Clone, Debug)]
+#[must_use]
+pub struct Settling<P: Protocol> {
+    tolerated: Vec<ProcessSet>,
+    is_retried: Option<fn(&P::Request) -> bool>,
+    prefers_merging: bool,
+}
+
+impl<P: Protocol> Default for Settling<P> {
+    fn default() -> Self {
+        Self {
+            tolerated: vec![ProcessSet::default()],
+            is_retried: None,
+            prefers_merging: false,
+        }
+    }
+}
+
+impl<P: Protocol> Settling<P> {
+    /// Lets at most `count` of these processes stay down forever, in addition to those of earlier
+    /// calls.
+    pub fn tolerating(mut self, count: usize, among: impl IntoIterator<Item = ProcessId>) -> Self {
+        let among: ProcessSet = among.into_iter().collect();
+        for id in among.iter() {
+            for at in 0..self.tolerated.len() {
+                let more: ProcessSet = self.tolerated[at].iter().chain([id]).collect();
+                if more.both(among).len() <= count && !self.tolerated.contains(&more) {
+                    self.tolerated.push(more);
+                }
+            }
+        }
+        self.tolerated.sort_by_key(|set| set.len());
+        self
+    }
+
+    /// Lets the application go on making these requests. Each is made when no message is in flight,
+    /// and none is put off forever.
+    pub fn retrying(mut self, is_retried: fn(&P::Request) -> bool) -> Self {
+        self.is_retried = Some(is_retried);
+        self
+    }
+
+    /// Makes merging the automatic search. It pays if the application has
+    /// [keys](Application::merge_key).
+    pub fn merging(mut self) -> Self {
+        self.prefers_merging = true;
+        self
+    }
+}
+
+impl Environment {
+    /// Why a system cannot [`settle`] in this environment, if it cannot.
+    ///
+    /// # Errors
+    ///
+    /// A sentence that names the parameter.
+    pub fn validate_settling(&self) -> Result<(), String> {
+        let needed = if self.network != NetworkKind::Set {
+            "--network set"
+        } else if self.drops > 0 {
+            "--drops 0, because its network may lose any message"
+        } else if self.timers != Timers::Asynchronous {
+            "--timers asynchronous"
+        } else if self.stabilises {
+            "--stabilises false, because it replaces that kind of partial synchrony"
+        } else if self.crashes > 0 && !self.recovery {
+            "--recovery true, because it chooses the processes that stay down"
+        } else if self.partitions > 0 && !self.heals {
+            "--heals true"
+        } else {
+            return Ok(());
+        };
+        Err(format!("--settles needs {needed}"))
+    }
+}
+
+/// Lets a system stabilise at any moment, and judges its liveness properties by the runs that do.
+///
+/// After stabilisation there are no faults, no duplicates and no new requests. Timers are accurate,
+/// and [`Application::permits`] and [`Application::withholds`] no longer bound them. Safety is judged
+/// before stabilisation, as without this call. This replaces the fairness assumptions.
+///
+/// The search finds every state of the processes by subsumption, and follows the synchronous runs
+/// from each. It works with [`orbits`](crate::orbits). `docs/reductions.md` has the argument.
+///
+/// # Panics
+///
+/// If the environment does not allow it: see [`Environment::validate_settling`].
+pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
+    checked: &mut Claimed<System<P, A>>,
+    settling: Settling<P>,
+) {
+    let system = &mut checked.model;
+    if let Err(why) = system.environment().validate_settling() {
+        panic!("{why}");
+    }
+    let count = system.tables.process_count;
+    let mut tolerated = settling.tolerated.iter().flat_map(|set| set.iter());
+    if let Some(id) = tolerated.find(|id| id.index() >= count) {
+        panic!("there is no process {id:?}: the protocol has {count}, numbered from 0");
+    }
+    system.is_retried = settling.is_retried;
+    system.tables.settles = Some(Settles {
+        tolerated: settling.tolerated,
+        retries: settling.is_retried.is_some(),
+        prefers_merging: settling.prefers_merging,
+        is_paused: AtomicBool::new(false),
+    });
+    checked.fairness = fairness(system.environment(), settling.is_retried);
+    let properties = std::mem::take(&mut checked.properties).into_iter();
+    checked.properties = properties.map(within_bounds).collect();
+    // A search for safety alone takes the first properties.
+    (checked.properties).sort_by_key(|it| it.condition.is_liveness());
+}
+
+fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
+    environment: &Environment,
+    is_retried: Option<fn(&P::Request) -> bool>,
+) -> Vec<Fairness<System<P, A>>> {
+    // What waits for quiescence is disabled again and again, and so is stabilisation by restarts.
+    let strong = |fairness| Fairness {
+        strength: Strength::Strong,
+        ..fairness
+    };
+    let stabilisation = Fairness::weak("stabilisation", |_, action| {
+        matches!(action, Action::Stabilise).then_some(0)
+    });
+    let mut all = vec![
+        strong(stabilisation),
+        System::deliveries(),
+        strong(System::timers()),
+    ];
+    all.extend((environment.disk == Disk::Buffered).then(System::flushes));
+    all.extend((environment.crashes > 0).then(System::recoveries));
+    all.extend(is_retried.map(|is_retried| {
+        let requests = System::requests().class;
+        strong(Fairness::weak(
+            "each retried request",
+            move |system, action| {
+                let counts = matches!(action, Action::Submit(_, request) if is_retried(request));
+                requests(system, action).filter(|_| counts)
+            },
+        ))
+    }));
+    all
+}
+
+/// A safety property without witnesses beyond the bounds, or a liveness property without a bound.
+fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
+    property: Property<System<P, A>>,
+) -> Property<System<P, A>> {
+    let neutral = match property.condition {
+        Condition::Always(_) | Condition::EveryStep(_) => true,
+        Condition::Sometimes(_) | Condition::SomeStep(_) => false,
+        _ => {
+            let bound = None;
+            return Property { bound, ..property };
+        }
+    };
+    let is_beyond = |system: &System<P, A>, state: &SystemState<P, A>| {
+        (system.tables).has_left_bounds(state.counters(), state.down())
+    };
+    let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
+        scoped!(
+            |system: &System<P, A>, state: &SystemState<P, A>| match is_beyond(system, state) {
+                true => neutral,
+                false => holds(system, state),
+            },
+            ask(address(&holds), &|| holds(system, state))
+        )
+    };
+    let on_step = |holds: OnStep<System<P, A>>| -> OnStep<System<P, A>> {
+        scoped!(
+            |system: &System<P, A>,
+             from: &SystemState<P, A>,
+             action: &Action<P>,
+             to: &SystemState<P, A>| match is_beyond(system, to) {
+                true => neutral,
+                false => holds(system, from, action, to),
+            },
+            ask(address(&holds), &|| holds(system, from, action, to))
+        )
+    };
+    map_functions(property, on_state, |on_case| on_case, on_step)
+}
