@@ -3,18 +3,21 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, Protocol};
+use quorate_checker::instances::Extended;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::program::Program;
 use quorate_checker::report::CheckReport;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
+use serde::Serialize;
 
 use super::TITLES;
 use super::entry::in_system;
 use crate::environment::{Disk, Environment, FullLinks, Timers};
 use crate::ids::scope::{Reads, scoped};
 use crate::model::script::Script;
-use crate::model::{Application, System, SystemState, scoped};
+use crate::model::{Application, Settling, System, SystemState, scoped, settle};
 use crate::processes::Action;
 
 const READS_BACK: &str = "The records on disk match Protocol::durable";
@@ -23,6 +26,14 @@ const READS_BACK: &str = "The records on disk match Protocol::durable";
 pub type ProtocolState<P> = SystemState<P, Script<P>>;
 
 type Model<P> = System<P, Script<P>>;
+
+/// The flags besides those of the environment.
+#[derive(Args, Clone, Serialize)]
+struct Added {
+    /// Check liveness on an unreliable network that eventually becomes synchronous
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    settles: bool,
+}
 
 /// A protocol with the requests to submit and the properties to check. `docs/tutorial.md` has a
 /// complete example.
@@ -46,6 +57,7 @@ pub struct ProtocolCheck<P: Protocol + 'static> {
     properties: Vec<Property<Model<P>>>,
     /// The assumptions that were added.
     fairness: Vec<Fairness<Model<P>>>,
+    settling: Option<Settling<P>>,
 }
 
 impl<P> ProtocolCheck<P>
@@ -60,6 +72,7 @@ where
             environment: Environment::default(),
             properties: vec![Property::holds(READS_BACK, scoped::recovery_reads_back())],
             fairness: Vec::new(),
+            settling: None,
         }
     }
 
@@ -153,6 +166,14 @@ where
         self
     }
 
+    /// Judges liveness under partial synchrony, from every state of the processes: see [`settle`].
+    /// The bounds on timers end at stabilisation, and every request is eventually submitted. The
+    /// added fairness assumptions do not apply. The flag `--settles` turns this on and off.
+    pub fn settles(mut self, settling: Settling<P>) -> Self {
+        self.settling = Some(settling);
+        self
+    }
+
     /// Runs the command line with the arguments of this process: `check` (the default),
     /// `simulate`, `explore` or `draw`. Each field of the [`Environment`] is a flag.
     pub fn main(self) -> ExitCode {
@@ -180,16 +201,25 @@ where
         self.program().assert_properties()
     }
 
-    fn program(self) -> Program<Environment> {
+    fn program(self) -> Program<Extended<Environment, Added>> {
+        let settles = self.settling.is_some();
         Program {
             name: None,
-            parameters: self.environment.clone(),
+            parameters: Extended::new(self.environment.clone(), Added { settles }),
             presentation: presentation(),
-            build: Box::new(move |environment| {
-                environment.validate(self.protocol.processes())?;
-                let check = self.clone().environment(environment.clone());
-                Ok(in_system(move || check.clone().build()))
-            }),
+            build: Box::new(
+                move |Extended {
+                          released, added, ..
+                      }| {
+                    released.validate(self.protocol.processes())?;
+                    let mut check = self.clone().environment(released.clone());
+                    check.settling = added.settles.then(|| check.settling.unwrap_or_default());
+                    if added.settles {
+                        released.validate_settling()?;
+                    }
+                    Ok(in_system(move || check.clone().build()))
+                },
+            ),
         }
     }
 
@@ -211,11 +241,15 @@ where
             fairness = self.fairness;
             fairness.extend(default_fairness(&self.environment));
         }
-        Claimed {
+        let mut checked = Claimed {
             model: System::new(self.protocol, self.script, self.environment),
             properties: self.properties,
             fairness,
+        };
+        if let Some(settling) = self.settling {
+            settle(&mut checked, settling.retrying(|_| true));
         }
+        checked
     }
 }
 
@@ -284,6 +318,7 @@ fn presentation() -> Presentation {
             ("recovery", false, "no recovery"),
             ("heals", false, "no healing"),
             ("stabilises", true, "partial synchrony"),
+            ("settles", true, "then partial synchrony"),
         ] {
             if environment[field] == unusual {
                 parts.push(text.to_owned());

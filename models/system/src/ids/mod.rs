@@ -226,6 +226,8 @@ pub struct Scratch {
     hides_network: bool,
     /// Whether the view stays as it is after the system has settled.
     keeps_view: bool,
+    /// Whether messages to processes that are down stay in flight after the system has settled.
+    holds_messages: bool,
     /// Whether every process that could campaign may do so, out of turn.
     ignores_turns: bool,
 }

@@ -163,7 +163,7 @@ impl IdSystem<'_> {
                 }
             });
             for &message in &self.outbox(*outbox).in_flight {
-                if !self.process(processes[message.to.index()]).is_up {
+                if !scratch.holds_messages && !self.process(processes[message.to.index()]).is_up {
                     *outbox = self.without(*outbox, message);
                 }
             }

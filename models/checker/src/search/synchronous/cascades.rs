@@ -3,15 +3,16 @@
 //! An endless run of deliveries eventually keeps each process in one component of its own graph of
 //! deliveries. It then has an endless chain of messages that cause each other within those
 //! components. The test looks for such a cycle in each tuple, because the messages of all tuples
-//! together have false cycles.
+//! together have false cycles. A message that no such cycle causes arrives only finitely often, so
+//! the test leaves it out and tries again, with smaller components.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 
-use super::tarjan::{components, sorted};
+use super::tarjan::components;
 
 /// A step of a process that needs no timeout. Each message has a number of its own.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Reaction {
     /// The states of the process before and after it.
     pub states: [usize; 2],
@@ -26,10 +27,59 @@ pub struct Reaction {
 pub struct Cascades {
     /// By state of a process.
     component: Vec<usize>,
-    /// By component: each message, with one that it causes.
-    causes: Vec<Vec<(usize, usize)>>,
+    /// By component: the reactions within it.
+    inner: Vec<Vec<Reaction>>,
     /// The tuples of components that have passed.
     passed: HashSet<Vec<usize>>,
+}
+
+/// The number of the component of each node, for a graph with these edges.
+fn component_of(edges: impl Iterator<Item = [usize; 2]>) -> HashMap<usize, usize> {
+    let (mut indexes, mut nodes) = (HashMap::default(), Vec::new());
+    let mut successors: Vec<Vec<usize>> = Vec::new();
+    for edge in edges {
+        let [from, to] = edge.map(|node| {
+            *indexes.entry(node).or_insert_with(|| {
+                nodes.push(node);
+                nodes.len() - 1
+            })
+        });
+        successors.resize(nodes.len(), Vec::new());
+        successors[from].push(to);
+    }
+    let numbered = components(&successors).into_iter().enumerate();
+    let nodes = &nodes;
+    let members =
+        numbered.flat_map(|(number, all)| all.into_iter().map(move |it| (nodes[it], number)));
+    members.collect()
+}
+
+/// A message that may cause itself forever by these reactions.
+fn endless(mut reactions: Vec<&Reaction>) -> Option<usize> {
+    loop {
+        let causes = reactions
+            .iter()
+            .flat_map(|it| it.sent.iter().map(|sent| [it.received, *sent]));
+        let component = component_of(causes.clone());
+        let cyclic = causes
+            .clone()
+            .filter(|[one, next]| component[one] == component[next]);
+        let mut open = cyclic.map(|[one, _]| one).collect_vec();
+        let (first, caused) = (*open.first()?, causes.map(<(_, _)>::from).into_group_map());
+        let mut recurring = HashSet::default();
+        while let Some(message) = open.pop() {
+            if recurring.insert(message) {
+                open.extend(caused.get(&message).into_iter().flatten());
+            }
+        }
+        let count = reactions.len();
+        reactions.retain(|it| recurring.contains(&it.received));
+        let component = component_of(reactions.iter().map(|it| it.states));
+        reactions.retain(|it| component[&it.states[0]] == component[&it.states[1]]);
+        if reactions.len() == count {
+            return Some(first);
+        }
+    }
 }
 
 impl Cascades {
@@ -43,16 +93,22 @@ impl Cascades {
         for (number, members) in components(&successors).into_iter().enumerate() {
             members.into_iter().for_each(|it| component[it] = number);
         }
-        let mut causes = vec![Vec::new(); states];
+        let mut inner = vec![Vec::new(); states];
         for reaction in reactions {
             let [before, after] = reaction.states.map(|state| component[state]);
             if before == after {
-                causes[before].extend(reaction.sent.iter().map(|sent| (reaction.received, *sent)));
+                inner[before].push(reaction.clone());
+            }
+        }
+        // A component that sends nothing causes nothing.
+        for reactions in &mut inner {
+            if reactions.iter().all(|it| it.sent.is_empty()) {
+                reactions.clear();
             }
         }
         Self {
             component,
-            causes,
+            inner,
             passed: HashSet::default(),
         }
     }
@@ -61,22 +117,44 @@ impl Cascades {
     pub fn endless(&mut self, states: &[u32]) -> Option<usize> {
         let components = states.iter().map(|state| self.component[*state as usize]);
         let components = components
-            .filter(|it| !self.causes[*it].is_empty())
+            .filter(|it| !self.inner[*it].is_empty())
             .collect_vec();
         if self.passed.contains(&components) {
             return None;
         }
-        let causes = components.iter().flat_map(|it| &self.causes[*it]);
-        let messages = causes.clone().map(|cause| cause.0).unique().collect_vec();
-        let index: HashMap<usize, usize> = messages.iter().copied().zip(0..).collect();
-        let mut successors = vec![Vec::new(); messages.len()];
-        for (received, sent) in causes {
-            successors[index[received]].extend(index.get(sent));
-        }
-        let cyclic = sorted(&successors).err();
-        if cyclic.is_none() {
+        let found = endless(components.iter().flat_map(|it| &self.inner[*it]).collect());
+        if found.is_none() {
             self.passed.insert(components);
         }
-        cyclic.map(|index| messages[index])
+        found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn reaction(states: [usize; 2], received: usize, sent: &[usize]) -> Reaction {
+        let sent = sent.to_vec();
+        Reaction {
+            states,
+            received,
+            sent,
+        }
+    }
+
+    #[test]
+    fn an_exchange_is_endless_only_if_the_message_that_resets_a_process_recurs_too() {
+        let (ping, pong, reset) = (0, 1, 2);
+        let with = |answer: &[usize]| {
+            let reactions = [
+                reaction([0, 1], ping, &[pong]),
+                reaction([1, 0], reset, &[]),
+                reaction([2, 2], pong, answer),
+            ];
+            Cascades::new(3, &reactions).endless(&[0, 2])
+        };
+        assert_eq!(with(&[ping]), None);
+        assert_eq!(with(&[ping, reset]), Some(ping));
     }
 }

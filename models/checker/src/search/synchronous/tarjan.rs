@@ -204,16 +204,3 @@ pub fn components(successors: &[Vec<usize>]) -> Vec<Vec<usize>> {
     }
     graph.1
 }
-
-/// All nodes, each after those that it leads to.
-///
-/// # Errors
-///
-/// A node on a cycle.
-pub fn sorted(successors: &[Vec<usize>]) -> Result<Vec<usize>, usize> {
-    let only_node = |component: Vec<usize>| match component[..] {
-        [node] if !successors[node].contains(&node) => Ok(node),
-        _ => Err(component[0]),
-    };
-    components(successors).into_iter().map(only_node).collect()
-}

@@ -3,7 +3,7 @@
 //! | module | job |
 //! | --- | --- |
 //! | `goals` | evaluates the properties |
-//! | `runner`, on `turns` | finds the starts of a tuple, and the leaps between quiescent states |
+//! | `runner`, on `deliveries` and `turns` | finds the starts of a tuple, and the leaps between quiescent states |
 //! | `graph` | collects them, on all threads, for [`SynchronousSearch`] |
 //! | `conditions` | checks the steps before the first timeout |
 //! | `replay` | turns a finding into a run |
@@ -24,12 +24,14 @@ use crate::environment::Campaigns;
 use crate::ids::model::{IdRun, Reduction, Subject};
 
 mod conditions;
+mod deliveries;
 mod goals;
 mod graph;
 mod replay;
 mod runner;
 mod turns;
 
+use deliveries::Endless;
 use goals::{Goals, Seen};
 use graph::{Graph, TIMEOUTS_MAX, Unfinished};
 use replay::Replay;
@@ -215,7 +217,7 @@ impl<'a> Liveness<'a> {
             follow(&trace, 0).map(|(replay, _)| replay)
         };
         let common = unfinished.map(|unfinished| match unfinished {
-            Unfinished::At(node, Trouble::Endless(mut actions, repeats)) => {
+            Unfinished::At(node, Trouble::Endless(Endless { mut actions, cycle: repeats })) => {
                 let run = to(node, usize::MAX).and_then(|mut replay| {
                     let begins = repeats.map(|at| replay.len() + at);
                     actions.truncate(repeats.map_or(SHOWN.1, |_| usize::MAX));

@@ -1,20 +1,17 @@
 //! One thread's work: the starts of tuples, and the steps from one quiescent state to the next.
 
-use itertools::Itertools;
 use quorate::protocol::{Permute, ProcessSet};
 use quorate_checker::synchronous::{Class, Mask};
 use smallvec::SmallVec;
 
-use super::goals::{Goals, Marks, Seen};
+use super::deliveries::{Deliveries, Endless};
+use super::goals::{Goals, Seen};
 use super::turns::Round;
-use crate::ids::cache::{Cache, Key};
+use crate::ids::cache::Cache;
 use crate::ids::directory::Directory;
-use crate::ids::judge::{all_but_network, whole_key};
+use crate::ids::judge::all_but_network;
 use crate::ids::state::{Counters, State, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Scratch};
-
-/// So many deliveries and flushes without a timeout suggest that they never end.
-const DELIVERIES_MAX: usize = 500;
 
 /// A quiescent state.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
@@ -28,7 +25,7 @@ pub struct Place {
 /// A timeout or a retry, with all deliveries and flushes that it causes.
 pub struct Leap {
     pub to: Place,
-    /// See [`Goals::joined`]. A bit is set if it is for some order of the deliveries.
+    /// See [`End`](super::deliveries::End).
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
@@ -36,8 +33,7 @@ pub struct Leap {
 
 /// Why the steps from a quiescent state are not known.
 pub enum Trouble {
-    /// These actions lead to no quiescent state. The number says where they begin to repeat.
-    Endless(Vec<Action>, Option<usize>),
+    Endless(Endless),
     /// A goal tells interchangeable processes apart.
     Asymmetric,
 }
@@ -48,18 +44,9 @@ pub struct Runner<'a> {
 }
 
 struct Steps<'a> {
-    goals: Goals<'a>,
-    is_symmetric: bool,
-    scratch: Scratch,
-    marks: Cache<Marks>,
-    /// For a state, a list of the quiescent states that it leads to. Each has three words: its id,
-    /// and the two halves of its [`Leap::due`].
-    ends: Cache<Id>,
+    deliveries: Deliveries<'a>,
     /// The tuples and the starts that were seen.
     started: Cache<()>,
-    /// The states since the last timeout, and the actions that led to them.
-    way: Vec<(Key, Action)>,
-    seen: Seen,
 }
 
 /// The class of a timeout or a request.
@@ -118,29 +105,19 @@ impl<'a> Runner<'a> {
     /// it is, from each permutation of a tuple.
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
-            scratch: Scratch {
-                keeps_view: goals.blanks.is_some(),
-                ignores_turns: is_symmetric,
-                ..Scratch::default()
-            },
-            goals,
-            is_symmetric,
-            marks: Cache::default(),
-            ends: Cache::default(),
+            deliveries: Deliveries::new(goals, is_symmetric),
             started: Cache::default(),
-            way: Vec::new(),
-            seen: Seen::default(),
         };
         let directory = Directory::new();
         Self { directory, steps }
     }
 
     pub fn seen(&self) -> Seen {
-        self.steps.seen
+        self.steps.deliveries.seen
     }
 
     fn with_system<T>(&mut self, work: impl FnOnce(&mut Steps<'a>, &IdSystem<'_>) -> T) -> T {
-        let system = self.steps.goals.subject.system();
+        let system = self.steps.deliveries.goals.subject.system();
         self.directory.update(system.tables);
         let directory = &self.directory;
         work(
@@ -163,34 +140,21 @@ impl<'a> Runner<'a> {
 }
 
 impl Steps<'_> {
-    #[inline]
-    fn marks(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Marks {
-        (self.marks).recall(all_but_network(system, state), || self.goals.marks(state))
-    }
-
-    #[inline]
-    fn due(&self, marks: Marks) -> Mask {
-        match self.is_symmetric && self.goals.with_trigger != 0 {
-            true => self.goals.without_cases(marks.due()),
-            false => marks.due(),
-        }
-    }
-
     fn starts(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> Vec<Place> {
         let mut tuple = State::from_slice(tuple);
-        self.goals.forget(system, &mut tuple);
+        self.deliveries.goals.forget(system, &mut tuple);
         let mut places = Vec::new();
         if !self.is_new(system, &tuple) {
             return places;
         }
-        let symmetry = (system.tables.symmetry.as_ref()).filter(|_| !self.is_symmetric);
+        let symmetry = (system.tables.symmetry.as_ref()).filter(|_| !self.deliveries.is_symmetric);
         let mut permuted = tuple.clone();
         for at in 0..symmetry.map_or(1, |it| it.permutations.len()) {
             if at > 0 {
                 system.permute(&tuple, at, &mut permuted);
             }
             for &down in system.tables.settles.iter().flat_map(|it| &it.tolerated) {
-                let state = start(&self.goals, system, &permuted, down);
+                let state = start(&self.deliveries.goals, system, &permuted, down);
                 if let Some(state) = state.filter(|it| self.is_new(system, it)) {
                     places.push(self.place(system, &state, Round::default()).0);
                 }
@@ -208,7 +172,7 @@ impl Steps<'_> {
     /// The place of a quiescent state, and whether it is permuted.
     fn place(&mut self, system: &IdSystem<'_>, state: &[Id], mut round: Round) -> (Place, bool) {
         let (mut state, mut at) = (State::from_slice(state), 0);
-        if self.is_symmetric {
+        if self.deliveries.is_symmetric {
             let permutations = &system.symmetry().permutations;
             let smallest = system.smallest_permutations(&state).into_iter();
             let forms = smallest.map(|at| (round.permuted(&permutations[at].0), at));
@@ -217,12 +181,12 @@ impl Steps<'_> {
                 system.permute(&state.clone(), at, &mut state);
             }
         }
-        let marks = self.marks(system, &state);
-        self.seen.step(marks, marks);
+        let marks = self.deliveries.marks(system, &state);
+        self.deliveries.seen.step(marks, marks);
         let place = Place {
             state: system.tables.intern_list(&state),
             round,
-            due: self.due(marks),
+            due: self.deliveries.due(marks),
         };
         (place, at != 0)
     }
@@ -230,14 +194,14 @@ impl Steps<'_> {
     fn leaps(&mut self, system: &IdSystem<'_>, from: Place) -> Result<Vec<Leap>, Trouble> {
         let (tables, mut leaps) = (system.tables, Vec::new());
         let (state, mut actions) = (tables.list(from.state), Vec::new());
-        let marks = self.marks(system, state);
-        if self.is_symmetric {
-            let other = self.marks(system, &system.another(state));
-            if self.due(other) != from.due {
+        let marks = self.deliveries.marks(system, state);
+        if self.deliveries.is_symmetric {
+            let other = self.deliveries.marks(system, &system.another(state));
+            if self.deliveries.due(other) != from.due {
                 return Err(Trouble::Asymmetric);
             }
         }
-        system.actions(state, &mut self.scratch, &mut actions);
+        system.actions(state, &mut self.deliveries.scratch, &mut actions);
         let campaigner = |action: &Action| match *action {
             Action::Timeout(id, timer) if system.is_campaign(state, id, timer) => Some(id),
             _ => None,
@@ -247,10 +211,10 @@ impl Steps<'_> {
             let campaigner = campaigner(&action);
             let mut class = class(action, campaigner.is_some());
             let mut rounds = SmallVec::from_slice(&[from.round]);
-            let Some(mut next) = system.after(state, action, &mut self.scratch) else {
+            let Some(mut next) = system.after(state, action, &mut self.deliveries.scratch) else {
                 continue;
             };
-            if let Some(id) = campaigner.filter(|_| self.is_symmetric) {
+            if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
                 // Only some campaign is sure to happen, because any one may be passed over.
                 (class.action, rounds) = (
                     0,
@@ -261,16 +225,13 @@ impl Steps<'_> {
             if rounds.is_empty() {
                 continue;
             }
-            self.way.clear();
-            let ends = self.ends(system, marks, action, &next)?;
-            let ends = unpacked(tables.list(ends)).map(|(end, due)| (tables.list(end), due));
-            // Ids depend on the timing of threads.
-            for (end, due) in ends.sorted_by_cached_key(|(end, _)| whole_key(system, end)) {
+            let ends = self.deliveries.ends(system, marks, action, &next);
+            for (end, due) in &ends.map_err(Trouble::Endless)? {
                 for &round in &rounds {
                     let (to, permutes) = self.place(system, end, round);
                     leaps.push(Leap {
                         to,
-                        due: self.goals.joined(from.due, due),
+                        due: self.deliveries.goals.joined(from.due, *due),
                         class: Class { permutes, ..class },
                         is_campaign: campaigner.is_some(),
                     });
@@ -279,67 +240,4 @@ impl Steps<'_> {
         }
         Ok(leaps)
     }
-
-    /// The list of the ends of `state`, to which an action leads from a state with these marks.
-    fn ends(
-        &mut self,
-        system: &IdSystem<'_>,
-        before: Marks,
-        action: Action,
-        state: &[Id],
-    ) -> Result<Id, Trouble> {
-        let key = whole_key(system, state);
-        if self.goals.with_trigger != 0 {
-            let marks = self.marks(system, state);
-            self.seen.step(before, marks);
-        }
-        if let Some(ends) = self.ends.get(key) {
-            return Ok(ends);
-        }
-        let repeats = self.way.iter().position(|(known, _)| *known == key);
-        self.way.push((key, action));
-        if repeats.is_some() || self.way.len() > DELIVERIES_MAX {
-            let actions = self.way.iter().map(|(_, action)| *action).collect();
-            return Err(Trouble::Endless(actions, repeats.map(|at| at + 1)));
-        }
-        let (tables, marks) = (system.tables, self.marks(system, state));
-        let (mut actions, mut next) = (Vec::new(), State::from_slice(state));
-        system.arrivals(state, &mut actions);
-        let mut lists = SmallVec::<[Id; 8]>::new();
-        for action in actions {
-            // A step that changes nothing is a cycle.
-            system.step(state, action, &mut next, &mut self.scratch);
-            let list = self.ends(system, marks, action, &next)?;
-            if !lists.contains(&list) {
-                lists.push(list);
-            }
-        }
-        let due = self.due(marks);
-        let ends = |list: &Id| unpacked(tables.list(*list));
-        let list = match lists[..] {
-            [] => tables.intern_list(&packed((tables.intern_list(state), due))),
-            [list] if ends(&list).all(|it| self.goals.joined(due, it.1) == it.1) => list,
-            _ => {
-                let all = lists.iter().flat_map(ends).sorted_unstable();
-                let united = all.coalesce(|one, next| match one.0 == next.0 {
-                    true => Ok((one.0, one.1 | next.1)),
-                    false => Err((one, next)),
-                });
-                let words =
-                    united.flat_map(|(end, later)| packed((end, self.goals.joined(due, later))));
-                tables.intern_list(&words.collect_vec())
-            }
-        };
-        self.way.pop();
-        self.ends.insert(key, list);
-        Ok(list)
-    }
-}
-
-fn packed((state, due): (Id, Mask)) -> [Id; 3] {
-    [state, due as Id, (due >> 32) as Id]
-}
-
-fn unpacked(words: &[Id]) -> impl Iterator<Item = (Id, Mask)> {
-    (words.chunks_exact(3)).map(|it| (it[0], Mask::from(it[1]) | Mask::from(it[2]) << 32))
 }

@@ -1,0 +1,222 @@
+//! The quiescent states that a timeout leads to, in every order of the deliveries and flushes.
+
+use itertools::Itertools;
+use quorate::protocol::ProcessSet;
+use quorate_checker::synchronous::Mask;
+use smallvec::SmallVec;
+
+use super::goals::{Goals, Marks, Seen};
+use crate::ids::cache::{Cache, Key};
+use crate::ids::judge::{all_but_network, whole_key};
+use crate::ids::state::{Counters, State, parts, parts_mut};
+use crate::ids::{Action, Id, IdSystem, Input, Scratch};
+
+/// So many deliveries and flushes without a timeout suggest that they never end.
+const DELIVERIES_MAX: usize = 500;
+
+/// Actions that lead to no quiescent state.
+pub struct Endless {
+    pub actions: Vec<Action>,
+    /// The number of actions before the cycle, if they have one.
+    pub cycle: Option<usize>,
+}
+
+/// A quiescent state, and what the runs to it say about the goals: see [`Goals::joined`]. A bit is set
+/// if it is for some run.
+pub type End = (State, Mask);
+
+pub struct Deliveries<'a> {
+    pub goals: Goals<'a>,
+    /// Whether the cases of a property count as one.
+    pub is_symmetric: bool,
+    pub scratch: Scratch,
+    pub seen: Seen,
+    marks: Cache<Marks>,
+    /// For a state, the list of its ends. Each has three words: the id of its state as a list, and
+    /// the two halves of its mask.
+    ends: Cache<Id>,
+    /// The same for the states that [`Self::ends_by_parts`] begins with, which recur most.
+    parts: Cache<Id>,
+    /// The states since the last timeout, and the actions that led to them.
+    way: Vec<(Key, Action)>,
+}
+
+impl<'a> Deliveries<'a> {
+    pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
+        Self {
+            scratch: Scratch {
+                keeps_view: goals.blanks.is_some(),
+                ignores_turns: is_symmetric,
+                ..Scratch::default()
+            },
+            goals,
+            is_symmetric,
+            seen: Seen::default(),
+            marks: Cache::default(),
+            ends: Cache::default(),
+            parts: Cache::default(),
+            way: Vec::new(),
+        }
+    }
+
+    #[inline]
+    pub fn marks(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Marks {
+        (self.marks).recall(all_but_network(system, state), || self.goals.marks(state))
+    }
+
+    #[inline]
+    pub fn due(&self, marks: Marks) -> Mask {
+        match self.is_symmetric && self.goals.with_trigger != 0 {
+            true => self.goals.without_cases(marks.due()),
+            false => marks.due(),
+        }
+    }
+
+    /// The ends of `next`, to which an action leads from a quiescent state with these marks. Their
+    /// order does not depend on ids.
+    pub fn ends(
+        &mut self,
+        system: &IdSystem<'_>,
+        marks: Marks,
+        action: Action,
+        next: &[Id],
+    ) -> Result<Vec<End>, Endless> {
+        // If every goal is due already, the states on the way say nothing more.
+        let is_blind = self.goals.blanks.is_some() && marks.reached == 0;
+        let by_parts = is_blind.then(|| self.ends_by_parts(system, action, next));
+        let mut ends = match by_parts.flatten() {
+            Some(ends) => ends.into_iter().map(|end| (end, marks.due())).collect_vec(),
+            None => {
+                self.way.clear();
+                let list = self.search(system, Some(marks), action, next)?;
+                let ends = unpacked(system.tables.list(list));
+                ends.map(|(end, due)| (system.tables.list(end).into(), due))
+                    .collect()
+            }
+        };
+        ends.sort_by_cached_key(|(end, _)| whole_key(system, end));
+        ends.dedup();
+        Ok(ends)
+    }
+
+    /// Steps only the processes that take part, so that the result serves all states of the others.
+    ///
+    /// The others get their messages last. That is a real order, and it stands for all orders if none
+    /// of them sends anything, or gets two messages that change it. Otherwise it takes part too.
+    fn ends_by_parts(
+        &mut self,
+        system: &IdSystem<'_>,
+        action: Action,
+        state: &[Id],
+    ) -> Option<Vec<State>> {
+        let (tables, mut inside) = (system.tables, ProcessSet::from_iter(action.process()));
+        loop {
+            let (mut part, (_, blanks)) = (State::from_slice(state), self.goals.blanks.as_ref()?);
+            for id in tables.process_ids().filter(|id| !inside.contains(*id)) {
+                parts_mut(&mut part).0[id.index()] = blanks[id.index()];
+            }
+            Counters::update(&mut part, |it| it.campaigned = None);
+            let key = whole_key(system, &part);
+            let list = self.parts.get(key).or_else(|| {
+                self.way.clear();
+                self.scratch.holds_messages = true;
+                let list = self.search(system, None, action, &part);
+                self.scratch.holds_messages = false;
+                list.ok().inspect(|list| self.parts.insert(key, *list))
+            })?;
+            let (before, mut ends) = (inside, Vec::new());
+            for (end, _) in unpacked(tables.list(list)) {
+                let (processes, outboxes) = parts(tables.list(end));
+                let mut whole = State::from_slice(state);
+                let (own, own_outboxes) = parts_mut(&mut whole);
+                own_outboxes.fill(self.goals.empty_outbox);
+                (before.iter()).for_each(|id| own[id.index()] = processes[id.index()]);
+                let held = || outboxes.iter().flat_map(|it| &system.outbox(*it).in_flight);
+                for message in
+                    held().filter(|it| system.process(parts(state).0[it.to.index()]).is_up)
+                {
+                    let receiver = parts(state).0[message.to.index()];
+                    let outcome = system.outcome(receiver, Input::Receive(message.id));
+                    let is_alone = || held().filter(|it| it.to == message.to).count() == 1;
+                    if outcome.sent.is_some()
+                        || system.process(outcome.process).has_pending
+                        || outcome.process != receiver && !is_alone()
+                    {
+                        inside.insert(message.to);
+                    }
+                    own[message.to.index()] = outcome.process;
+                }
+                ends.push(whole);
+            }
+            if inside == before {
+                return Some(ends);
+            }
+        }
+    }
+
+    /// The list of the ends of `state`, to which an action leads from a state with these marks. Without
+    /// marks, the goals are not evaluated.
+    fn search(
+        &mut self,
+        system: &IdSystem<'_>,
+        before: Option<Marks>,
+        action: Action,
+        state: &[Id],
+    ) -> Result<Id, Endless> {
+        let mut key = whole_key(system, state);
+        key[0] ^= u64::from(before.is_none());
+        if let Some(before) = before.filter(|_| self.goals.with_trigger != 0) {
+            let marks = self.marks(system, state);
+            self.seen.step(before, marks);
+        }
+        if let Some(ends) = self.ends.get(key) {
+            return Ok(ends);
+        }
+        let repeats = self.way.iter().position(|(known, _)| *known == key);
+        self.way.push((key, action));
+        if repeats.is_some() || self.way.len() > DELIVERIES_MAX {
+            return Err(Endless {
+                actions: self.way.iter().map(|(_, action)| *action).collect(),
+                cycle: repeats.map(|at| at + 1),
+            });
+        }
+        let (tables, marks) = (system.tables, before.map(|_| self.marks(system, state)));
+        let (mut actions, mut next) = (Vec::with_capacity(8), State::from_slice(state));
+        system.arrivals(state, &mut actions);
+        let mut lists = SmallVec::<[Id; 8]>::new();
+        for action in actions {
+            // A step that changes nothing is a cycle.
+            system.step(state, action, &mut next, &mut self.scratch);
+            let list = self.search(system, marks, action, &next)?;
+            if !lists.contains(&list) {
+                lists.push(list);
+            }
+        }
+        let due = marks.map_or(0, |marks| self.due(marks));
+        let (ends, goals) = (|list: &Id| unpacked(tables.list(*list)), &self.goals);
+        let list = match lists[..] {
+            [] => tables.intern_list(&packed((tables.intern_list(state), due))),
+            [list] if ends(&list).all(|it| goals.joined(due, it.1) == it.1) => list,
+            _ => {
+                let all = lists.iter().flat_map(ends).sorted_unstable();
+                let united = all.coalesce(|one, next| match one.0 == next.0 {
+                    true => Ok((one.0, one.1 | next.1)),
+                    false => Err((one, next)),
+                });
+                let words = united.flat_map(|(end, later)| packed((end, goals.joined(due, later))));
+                tables.intern_list(&words.collect_vec())
+            }
+        };
+        self.way.pop();
+        self.ends.insert(key, list);
+        Ok(list)
+    }
+}
+
+fn packed((state, due): (Id, Mask)) -> [Id; 3] {
+    [state, due as Id, (due >> 32) as Id]
+}
+
+fn unpacked(words: &[Id]) -> impl Iterator<Item = (Id, Mask)> {
+    (words.chunks_exact(3)).map(|it| (it[0], Mask::from(it[1]) | Mask::from(it[2]) << 32))
+}
