@@ -1,7 +1,7 @@
 //! The quiescent states that a timeout leads to, in every order of the deliveries and flushes.
 
 use itertools::Itertools;
-use quorate::protocol::ProcessSet;
+use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::synchronous::Mask;
 use smallvec::SmallVec;
 
@@ -25,6 +25,30 @@ pub struct Endless {
 /// if it is for some run.
 pub type End = (State, Mask);
 
+#[derive(Clone, Copy)]
+enum Mode {
+    /// All processes are stepped. These are the marks of the previous state.
+    Whole(Marks),
+    /// See [`Deliveries::ends_by_parts`]. These processes are taken for unchanging.
+    Part(ProcessSet),
+}
+
+impl Mode {
+    #[inline]
+    fn key(self, system: &IdSystem<'_>, state: &[Id]) -> Key {
+        let [low, high] = whole_key(system, state);
+        match self {
+            Self::Whole(_) => [low, high],
+            Self::Part(set) => [set.iter().fold(!low, |bits, id| bits ^ 1 << id.0), high],
+        }
+    }
+}
+
+enum Halt {
+    Endless(Endless),
+    Changes(ProcessId),
+}
+
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
     /// Whether the cases of a property count as one.
@@ -35,8 +59,8 @@ pub struct Deliveries<'a> {
     /// For a state, the list of its ends. Each has three words: the id of its state as a list, and
     /// the two halves of its mask.
     ends: Cache<Id>,
-    /// The same for the states that [`Self::ends_by_parts`] begins with, which recur most.
-    parts: Cache<Id>,
+    /// The results of [`Self::search_part`], which recur most.
+    parts: Cache<(Id, Option<ProcessId>)>,
     /// The states since the last timeout, and the actions that led to them.
     way: Vec<(Key, Action)>,
 }
@@ -88,7 +112,11 @@ impl<'a> Deliveries<'a> {
             Some(ends) => ends.into_iter().map(|end| (end, marks.due())).collect_vec(),
             None => {
                 self.way.clear();
-                let list = self.search(system, Some(marks), action, next)?;
+                let list = match self.search(system, Mode::Whole(marks), action, next) {
+                    Ok(list) => list,
+                    Err(Halt::Endless(endless)) => return Err(endless),
+                    Err(Halt::Changes(_)) => unreachable!("no process is taken for unchanging"),
+                };
                 let ends = unpacked(system.tables.list(list));
                 ends.map(|(end, due)| (system.tables.list(end).into(), due))
                     .collect()
@@ -101,8 +129,12 @@ impl<'a> Deliveries<'a> {
 
     /// Steps only the processes that take part, so that the result serves all states of the others.
     ///
-    /// The others get their messages last. That is a real order, and it stands for all orders if none
-    /// of them sends anything, or gets two messages that change it. Otherwise it takes part too.
+    /// * A process outside gets its messages last. That is a real order, and it stands for all orders
+    ///   if the process sends nothing, and its messages are equal or leave it as it is.
+    /// * A process inside that no message changes gets each at once, because its answers can still be
+    ///   delayed.
+    ///
+    /// Each process begins outside, and moves on when the search shows that it must.
     fn ends_by_parts(
         &mut self,
         system: &IdSystem<'_>,
@@ -110,20 +142,15 @@ impl<'a> Deliveries<'a> {
         state: &[Id],
     ) -> Option<Vec<State>> {
         let (tables, mut inside) = (system.tables, ProcessSet::from_iter(action.process()));
+        let mut unchanging = ProcessSet::default();
         loop {
-            let (mut part, (_, blanks)) = (State::from_slice(state), self.goals.blanks.as_ref()?);
-            for id in tables.process_ids().filter(|id| !inside.contains(*id)) {
-                parts_mut(&mut part).0[id.index()] = blanks[id.index()];
-            }
-            Counters::update(&mut part, |it| it.campaigned = None);
-            let key = whole_key(system, &part);
-            let list = self.parts.get(key).or_else(|| {
-                self.way.clear();
-                self.scratch.holds_messages = true;
-                let list = self.search(system, None, action, &part);
-                self.scratch.holds_messages = false;
-                list.ok().inspect(|list| self.parts.insert(key, *list))
-            })?;
+            let list = match self.search_part(system, action, state, (inside, unchanging))? {
+                (_, Some(changed)) => {
+                    unchanging.remove(changed);
+                    continue;
+                }
+                (list, None) => list,
+            };
             let (before, mut ends) = (inside, Vec::new());
             for (end, _) in unpacked(tables.list(list)) {
                 let (processes, outboxes) = parts(tables.list(end));
@@ -132,19 +159,23 @@ impl<'a> Deliveries<'a> {
                 own_outboxes.fill(self.goals.empty_outbox);
                 (before.iter()).for_each(|id| own[id.index()] = processes[id.index()]);
                 let held = || outboxes.iter().flat_map(|it| &system.outbox(*it).in_flight);
-                for message in
-                    held().filter(|it| system.process(parts(state).0[it.to.index()]).is_up)
-                {
-                    let receiver = parts(state).0[message.to.index()];
+                for message in held() {
+                    let (to, receiver) = (message.to, own[message.to.index()]);
+                    if inside.contains(to) || !system.process(receiver).is_up {
+                        continue;
+                    }
                     let outcome = system.outcome(receiver, Input::Receive(message.id));
-                    let is_alone = || held().filter(|it| it.to == message.to).count() == 1;
+                    let changes = outcome.process != receiver;
                     if outcome.sent.is_some()
                         || system.process(outcome.process).has_pending
-                        || outcome.process != receiver && !is_alone()
+                        || changes && held().any(|it| it.to == to && it != message)
                     {
-                        inside.insert(message.to);
+                        inside.insert(to);
+                        if !changes {
+                            unchanging.insert(to);
+                        }
                     }
-                    own[message.to.index()] = outcome.process;
+                    own[to.index()] = outcome.process;
                 }
                 ends.push(whole);
             }
@@ -154,18 +185,51 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// The list of the ends of `state`, to which an action leads from a state with these marks. Without
-    /// marks, the goals are not evaluated.
+    /// The ends of the processes inside, with the messages to the others still in flight. Or else a
+    /// process that changes although it was taken for unchanging. `None` if deliveries do not end.
+    fn search_part(
+        &mut self,
+        system: &IdSystem<'_>,
+        action: Action,
+        state: &[Id],
+        (inside, unchanging): (ProcessSet, ProcessSet),
+    ) -> Option<(Id, Option<ProcessId>)> {
+        let (mut part, (_, blanks)) = (State::from_slice(state), self.goals.blanks.as_ref()?);
+        for id in system
+            .tables
+            .process_ids()
+            .filter(|id| !inside.contains(*id))
+        {
+            parts_mut(&mut part).0[id.index()] = blanks[id.index()];
+        }
+        Counters::update(&mut part, |it| it.campaigned = None);
+        let mode = Mode::Part(unchanging);
+        let key = mode.key(system, &part);
+        self.parts.get(key).or_else(|| {
+            self.way.clear();
+            self.scratch.holds_messages = true;
+            let searched = self.search(system, mode, action, &part);
+            self.scratch.holds_messages = false;
+            let result = match searched {
+                Ok(list) => (list, None),
+                Err(Halt::Changes(process)) => (0, Some(process)),
+                Err(Halt::Endless(_)) => return None,
+            };
+            self.parts.insert(key, result);
+            Some(result)
+        })
+    }
+
+    /// The list of the ends of `state`, to which an action leads.
     fn search(
         &mut self,
         system: &IdSystem<'_>,
-        before: Option<Marks>,
+        mode: Mode,
         action: Action,
         state: &[Id],
-    ) -> Result<Id, Endless> {
-        let mut key = whole_key(system, state);
-        key[0] ^= u64::from(before.is_none());
-        if let Some(before) = before.filter(|_| self.goals.with_trigger != 0) {
+    ) -> Result<Id, Halt> {
+        let key = mode.key(system, state);
+        if let (Mode::Whole(before), 1..) = (mode, self.goals.with_trigger) {
             let marks = self.marks(system, state);
             self.seen.step(before, marks);
         }
@@ -175,24 +239,41 @@ impl<'a> Deliveries<'a> {
         let repeats = self.way.iter().position(|(known, _)| *known == key);
         self.way.push((key, action));
         if repeats.is_some() || self.way.len() > DELIVERIES_MAX {
-            return Err(Endless {
+            return Err(Halt::Endless(Endless {
                 actions: self.way.iter().map(|(_, action)| *action).collect(),
                 cycle: repeats.map(|at| at + 1),
-            });
+            }));
         }
-        let (tables, marks) = (system.tables, before.map(|_| self.marks(system, state)));
-        let (mut actions, mut next) = (Vec::with_capacity(8), State::from_slice(state));
+        let (tables, mut next) = (system.tables, State::from_slice(state));
+        let mut actions = Vec::with_capacity(8);
         system.arrivals(state, &mut actions);
+        let (mode, due) = match mode {
+            Mode::Whole(_) => {
+                let marks = self.marks(system, state);
+                (Mode::Whole(marks), self.due(marks))
+            }
+            Mode::Part(unchanging) => {
+                let mut inputs = actions.iter().filter_map(|it| Some((*it, it.input()?)));
+                if let Some((first, (id, input))) = inputs.find(|(_, it)| unchanging.contains(it.0))
+                {
+                    let process = parts(state).0[id.index()];
+                    if system.outcome(process, input).process != process {
+                        return Err(Halt::Changes(id));
+                    }
+                    actions = vec![first];
+                }
+                (mode, 0)
+            }
+        };
         let mut lists = SmallVec::<[Id; 8]>::new();
         for action in actions {
             // A step that changes nothing is a cycle.
             system.step(state, action, &mut next, &mut self.scratch);
-            let list = self.search(system, marks, action, &next)?;
+            let list = self.search(system, mode, action, &next)?;
             if !lists.contains(&list) {
                 lists.push(list);
             }
         }
-        let due = marks.map_or(0, |marks| self.due(marks));
         let (ends, goals) = (|list: &Id| unpacked(tables.list(*list)), &self.goals);
         let list = match lists[..] {
             [] => tables.intern_list(&packed((tables.intern_list(state), due))),
