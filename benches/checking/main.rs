@@ -7,8 +7,8 @@
 //! crashes and a buffered disk, and Gray and Lamport's abstract two-phase commit with 8 resource
 //! managers, a model that knows nothing of Quorate.
 //!
-//! One group compares the full search, subsumption and Stateright on one instance of Raft, and one
-//! compares the searches of a user's `ActorModel`.
+//! One group compares the full search, subsumption and Stateright on one instance of Raft, one
+//! compares the two searches for liveness, and one compares the searches of a user's `ActorModel`.
 //!
 //! All searches share one allocator: the system's.
 
@@ -25,7 +25,7 @@ use criterion::{
     criterion_main,
 };
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
-use quorate_checker::entry::no_flags;
+use quorate_checker::entry::{no_flags, parsed_flags};
 use quorate_checker::report::{Engine, Outcome};
 use quorate_checker::{
     Claimed, Condition, Exploration, Fairness, Options, Property, Search, Settings,
@@ -268,6 +268,34 @@ fn subsumption(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// The time to decide the safety and the liveness of one instance on an unreliable network.
+fn liveness(criterion: &mut Criterion) {
+    let mut group = group(criterion, "raft liveness");
+    let raft = catalogue::model("raft").expect("a listed model");
+    let flags = parsed_flags(
+        raft,
+        "--terms 1 --crashes 1 --settles true --symmetry false",
+    );
+    let flags = flags.expect("valid flags");
+    for (name, search) in [
+        ("full search", Search::Full),
+        ("from tuples", Search::Subsumption),
+    ] {
+        let mut settings = Settings::default();
+        (settings.options.threads, settings.search) = (2, search);
+        group.bench_function(name, |bencher| {
+            bencher.iter(|| {
+                let report = raft.check_with("replication", &flags, Engine::Quorate, &settings);
+                let report = report.expect("a listed instance");
+                assert_eq!(report.outcome(), Outcome::AsExpected);
+                assert_eq!(report.tuples().is_some(), search == Search::Subsumption);
+                assert!(report.unchecked.is_empty());
+            });
+        });
+    }
+    group.finish();
+}
+
 fn actor_model_of_a_user(criterion: &mut Criterion) {
     let (mut group, mut states) = (group(criterion, "paxos register"), None);
     for (name, search) in actors::SEARCHES {
@@ -281,5 +309,12 @@ fn actor_model_of_a_user(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, small, large, subsumption, actor_model_of_a_user);
+criterion_group!(
+    benches,
+    small,
+    large,
+    subsumption,
+    liveness,
+    actor_model_of_a_user
+);
 criterion_main!(benches);

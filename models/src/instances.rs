@@ -60,6 +60,12 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         };
         self.released.get_or_init(select).clone()
     }
+
+    /// Whether this is one of these instances, but no released program can check it.
+    pub fn is_unreleased(&self, name: &str) -> bool {
+        self.all().iter().any(|it| it.name == name)
+            && self.released().iter().all(|it| it.name != name)
+    }
 }
 
 /// An instance with another type of parameters.

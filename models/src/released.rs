@@ -9,6 +9,7 @@ use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
 use crate::declaration::{Built, Declaration, Declared};
+use crate::refinable::settles::SETTLES;
 
 macro_rules! released_families {
     ($($model:ident::$entry:ident),*) => {$(
@@ -40,7 +41,9 @@ macro_rules! released_families {
             }
 
             fn mutants() -> Vec<MutantSummary> {
-                Declared::<Self>::mutants()
+                let mut all = Declared::<Self>::mutants();
+                all.retain(|it| !Self::INSTANCES.is_unreleased(it.instance));
+                all
             }
 
             fn mutant(parameters: &Self::Parameters, name: &str) -> Built {
@@ -52,7 +55,9 @@ macro_rules! released_families {
             }
 
             fn liveness_assumptions(parameters: &Self::Parameters) -> Vec<String> {
-                Declared::<Self>::liveness_assumptions(&parameters.clone().into())
+                let mut all = Declared::<Self>::liveness_assumptions(&parameters.clone().into());
+                all.retain(|flags| !flags.starts_with(SETTLES));
+                all
             }
 
             fn tables(checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {

@@ -77,22 +77,38 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
     );
 }
 
-/// Most of these instances are checked by default: `tools/checks` does that.
-#[test]
-fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
+/// Checks the instances of the mutants that belong to `--deep`, or those that belong to no run.
+/// `tools/checks` checks the default ones.
+fn check_instances_of_mutants(is_deep: bool) {
     for model in MODELS {
         let flags = model.flags(Command::new("flags"));
         let flags = flags.get_matches_from(["flags"]);
-        let instances = model.instances().into_iter();
-        let by_default = instances.filter(|listed| listed.by_default);
-        let by_default: BTreeSet<&str> = by_default.map(|listed| listed.instance).collect();
-        let instances: BTreeSet<&str> = model.mutants().iter().map(|m| m.instance).collect();
-        for instance in instances.difference(&by_default) {
-            let check = model.check(instance, &flags, Engine::Quorate, &Options::default());
-            let report = check.expect("a listed instance");
-            assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
+        let (mutants, placements) = (model.mutants(), model.placements());
+        for listed in model.instances().iter().filter(|it| !it.by_default) {
+            let name = listed.instance;
+            if mutants.iter().any(|it| it.instance == name)
+                && placements
+                    .iter()
+                    .any(|it| it.instance == name && it.is_deep)
+                    == is_deep
+            {
+                let check = model.check(name, &flags, Engine::Quorate, &Options::default());
+                let report = check.expect("a listed instance");
+                assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
+            }
         }
     }
+}
+
+#[test]
+fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
+    check_instances_of_mutants(false);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_published_protocol_breaks_nothing_in_the_deep_instances_of_the_mutants() {
+    check_instances_of_mutants(true);
 }
 
 /// What of its claims does not come out as expected.

@@ -11,7 +11,7 @@ use super::abstraction::Mapping;
 use super::ballots::ballots;
 use super::bounded_liveness::{ALL_LEARN, reserve_ballots};
 use super::cost::{ACCEPTORS, costs};
-use super::liveness::{LIVELOCK, PROGRESS};
+use super::liveness::LIVELOCK;
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Added, INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
@@ -210,13 +210,13 @@ impl Declaration for PaxosEntry {
             (Group::Protocol, "phase-1 phase-2 inquiries"),
             (Group::Timing, "live-ballots ballots-left"),
         ];
-        let first = "default three-ballots-crash back-off-three duel actors";
+        let first = "default three-ballots-crash early-inquiries duel actors";
         let mut shown = presentation::new(&TITLES, &flags, first);
         shown.heading = Some("Paxos");
         shown.headlines = vec![
             Headline::holds(AGREEMENT, "agreement").with_bounds_of("three-ballots-crash"),
             Headline::holds(VALIDITY, "validity").with_bounds_of("three-ballots-crash"),
-            Headline::holds(PROGRESS, "partial synchrony").with_bounds_of("back-off-three"),
+            Headline::holds(settling::LEARNS, "all learn").with_bounds_of("three-ballots-crash"),
             Headline::violated_in(
                 LIVELOCK,
                 "duel",
@@ -225,7 +225,7 @@ impl Declaration for PaxosEntry {
             actors::headline("agreement"),
             actors::headline("a proposed value leads to a decision"),
         ];
-        shown.shared = Some(presentation::refinement());
+        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
         shown.actor_instance = Some("actor-three");
         shown
     }

@@ -1,7 +1,7 @@
 //! Bugs of Paxos, each with the property that it must break and the instance that shows it.
 
-use quorate::paxos::{Ballot, Paxos, Phase, Published, Quorums, Record, Rules, Timer};
-use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::paxos::{Ballot, Message, Paxos, Phase, Published, Quorums, Record, Rules, Timer};
+use quorate::protocol::{Effect, ProcessId, ProcessSet};
 
 use super::application::Value;
 use super::parameters::Parameters;
@@ -335,6 +335,24 @@ pub const MUTANTS: &[Mutant] = &[
         breaks: properties::LINEARIZABLE,
         instance: "register",
         bug: OneIsEnough::BUG,
+    },
+    Mutant {
+        name: "proposes-empty-value",
+        summary: "a proposer sends an empty value in phase 2",
+        breaks: properties::VALIDITY,
+        instance: "two-ballots",
+        bug: Bug::Effects(|_, _, mut effects| {
+            for effect in &mut effects {
+                if let Effect::Send {
+                    message: Message::Accept { value, .. },
+                    ..
+                } = effect
+                {
+                    *value = 0;
+                }
+            }
+            effects
+        }),
     },
     Mutant {
         name: "never-resends",

@@ -71,11 +71,7 @@ impl<'a> Sizes<'a> {
     /// Adds the faults, the network, the disks and the timers.
     pub fn bounds(mut self) -> Bounds {
         let parameters = self.parameters;
-        self.brief.extend(match parameters["any_restarts"] == true {
-            true => Some("any restarts".to_owned()),
-            false => count(parameters, "crashes", "crash"),
-        });
-        (self.brief).extend((parameters["network"] == "fifo").then(|| "FIFO".to_owned()));
+        self.brief.extend(environment_briefly(parameters));
         let disk = match parameters["disk"] == "buffered" {
             true => "buffered disks",
             false => "atomic disks",
@@ -91,6 +87,32 @@ impl<'a> Sizes<'a> {
             full: format!("{sizes}; {faults}; {network}; {disk}; {timers}{framework}"),
         }
     }
+}
+
+/// The faults of an instance, and where its environment is kinder than an unreliable network.
+fn environment_briefly(parameters: &Value) -> Vec<String> {
+    let network = parameters["network"].as_str();
+    let mut parts = Vec::from_iter(match parameters["any_restarts"] == true {
+        true => Some("any restarts".to_owned()),
+        false => count(parameters, "crashes", "crash"),
+    });
+    let has_crash = !parts.is_empty();
+    parts.extend(count(parameters, "partitions", "partition"));
+    parts.extend(count(parameters, "drops", "loss"));
+    let is_reliable = matches!(network, Some("fifo" | "bag")) && parameters["link_max"] == 0;
+    let is_faultless = is_reliable && parts.is_empty();
+    let others = [
+        (is_faultless, "no faults"),
+        (
+            !is_faultless && !has_crash && parameters["crashes"] == 0,
+            "no crash",
+        ),
+        (network == Some("fifo"), "FIFO"),
+        (network == Some("bag") && !is_faultless, "no duplicates"),
+        (parameters["timers"] == "accurate", "synchrony"),
+    ];
+    parts.extend(others.iter().filter(|it| it.0).map(|it| it.1.to_owned()));
+    parts
 }
 
 /// A number, or the length of a list, with its noun.

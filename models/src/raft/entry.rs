@@ -16,7 +16,7 @@ use super::properties::{
 };
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
-use super::{batches, liveness, model, settling, unbounded_model};
+use super::{batches, model, settling, unbounded_model};
 use crate::actor_mutants::Exception;
 use crate::actors;
 use crate::declaration::{All, Built, Declaration, features};
@@ -93,6 +93,12 @@ impl Declaration for RaftEntry {
         },
         Exception::Moved {
             mutant: "never-refuses",
+            instance: "catches-up",
+            flags: "--terms 1 --terms-left 2",
+            breaks: CATCHES_UP,
+        },
+        Exception::Moved {
+            mutant: "heartbeat-without-commit",
             instance: "catches-up",
             flags: "--terms 1 --terms-left 2",
             breaks: CATCHES_UP,
@@ -226,7 +232,7 @@ impl Declaration for RaftEntry {
             (Group::Timing, "terms-left ahead-max"),
         ];
         let first =
-            "replication two-commands three-terms four-terms elected-recovering split-votes actors";
+            "replication two-commands three-terms four-terms as-deployed split-votes actors";
         let mut shown = presentation::new(&TITLES, &flags, first);
         shown.heading = Some("Raft");
         shown.headlines = vec![
@@ -235,8 +241,7 @@ impl Declaration for RaftEntry {
                 .with_bounds_of("three-terms"),
             Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety")
                 .with_bounds_of("two-commands"),
-            Headline::holds(liveness::ELECTED, "an election under partial synchrony")
-                .with_bounds_of("elected-recovering"),
+            Headline::holds(settling::SETTLES, "one leader commits").with_bounds_of("two-commands"),
             Headline::violated_in(
                 SPLIT_VOTES,
                 "split-votes",
@@ -245,13 +250,14 @@ impl Declaration for RaftEntry {
             actors::headline("State Machine Safety"),
             actors::headline("all running servers commit one leader's log"),
         ];
-        shown.shared = Some(presentation::refinement().with_bounds_of("refinement-three-terms"));
+        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
         shown.actor_instance = Some("actor-three");
         shown
     }
 
     fn bounds(parameters: &Value) -> Bounds {
         let mut sizes = with_workload(Sizes::of(parameters).main("servers", "server"))
+            .briefly((parameters["commands"] == 0).then(|| "no commands".to_owned()))
             .phrase("absent", "server", |it| it + " always down")
             .left("terms_left", "term")
             .when("terms", 0, "any number of terms");

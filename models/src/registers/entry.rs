@@ -51,7 +51,8 @@ impl Declaration for RegistersEntry {
             (Group::Protocol, "decisions reads-again"),
         ];
         let mut shown = presentation::new(&TITLES, &flags, "default read read-crash");
-        shown.headlines = vec![Headline::holds(LINEARIZABLE, "linearizable on Paxos")];
+        let headline = Headline::holds(LINEARIZABLE, "linearizable on Paxos");
+        shown.headlines = vec![headline.with_bounds_of("read-crash")];
         shown
     }
 

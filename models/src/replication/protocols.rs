@@ -92,7 +92,7 @@ replication! {
     TConnected in t_connected, objects: Registers, published: cores::t_connected::Published;
     flags: [(Group::Main, "processes clients timers partitions crashes")],
     first: "default timely cut",
-    headline: Headline::holds_in("linearizable", "timely", "linearizable if messages are timely"),
+    headline: Headline::holds_in("linearizable", "timely", "linearizable"),
     reason: "A process answers from its own copy after a timeout, so a slow or lost message \
              makes a read stale.";
     const NAME: &'static str = "t-connected";
@@ -119,7 +119,7 @@ replication! {
     LogBased in log_based, objects: Registers, published: cores::log_based::Published;
     flags: [(Group::Main, "processes reads terms clients crashes")],
     first: "default local-reads cut",
-    headline: Headline::holds_in("linearizable", "default", "linearizable on a Raft log"),
+    headline: Headline::holds_in("linearizable", "crash", "linearizable"),
     reason: "A replica answers a read from its own copy, which can lag behind the committed log.";
     const NAME: &'static str = "log-based";
     const SUMMARY: &'static str = "registers on a replicated log (Raft)";
@@ -130,7 +130,7 @@ replication! {
     WriteOnce in write_once, objects: WriteOnceRegisters, published: paxos::Published;
     flags: [(Group::Main, "nodes terms clients crashes partitions")],
     first: "default timely cut",
-    headline: Headline::holds_in("linearizable", "default", "linearizable on Paxos decrees");
+    headline: Headline::holds_in("linearizable", "default", "linearizable on Paxos");
     const NAME: &'static str = "write-once";
     const SUMMARY: &'static str = "consistency of write-once registers (Paxos)";
     const CAMPAIGNS: bool = true;

@@ -60,7 +60,7 @@ impl Declaration for RosterEntry {
         let mut shown =
             presentation::new(&TITLES, &flags, "add replace remove-leader wiped-member");
         let headline = Headline::holds(NO_WRITE_LOST, "operators lose no write");
-        shown.headlines = vec![headline.with_bounds_of("replace")];
+        shown.headlines = vec![headline.with_bounds_of("wiped-founder-peers")];
         shown
     }
 

@@ -116,9 +116,8 @@ impl Declaration for ThreePhaseCommitEntry {
         let mut shown = presentation::new(&TITLES, &flags, "default three partition");
         (shown.heading, shown.alias) = (Some("Three-phase commit"), Some("3pc"));
         shown.headlines = vec![
-            Headline::holds(AGREEMENT, "agreement with accurate timeouts").with_bounds_of("three"),
-            Headline::holds(NON_BLOCKING, "non-blocking with accurate timeouts")
-                .with_bounds_of("three"),
+            Headline::holds(AGREEMENT, "agreement").with_bounds_of("three"),
+            Headline::holds(NON_BLOCKING, "non-blocking").with_bounds_of("three"),
             Headline::violated_in(
                 AGREEMENT_PARTED,
                 "partition",

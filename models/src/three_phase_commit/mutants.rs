@@ -224,6 +224,13 @@ pub const MUTANTS: &[Mutant] = &[
         bug: Bug::Forgotten(|timer| matches!(timer, Timer::Resend { .. })),
     },
     Mutant {
+        name: "never-suspects",
+        summary: "no process suspects a failed coordinator",
+        breaks: properties::NON_BLOCKING,
+        instance: "three",
+        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Suspect { .. })),
+    },
+    Mutant {
         name: "any-yes-pre-commits",
         summary: "the coordinator pre-commits on the first Yes vote",
         breaks: atomic_commit::VALIDITY,

@@ -9,7 +9,7 @@ use quorate_checker::report::AddedTable;
 use serde_json::Value;
 
 use super::abstraction::Mapping;
-use super::liveness::{BLOCKS, IN_DOUBT_DECIDES, NON_BLOCKING};
+use super::liveness::{BLOCKS, DOUBT_ENDS, NON_BLOCKING};
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Added, INSTANCES, Parameters};
 use super::{liveness, model, promises, properties};
@@ -130,8 +130,7 @@ impl Declaration for TwoPhaseCommitEntry {
             Headline::holds(AGREEMENT, "agreement").with_bounds_of("five"),
             Headline::holds(VALIDITY, "validity").with_bounds_of("five"),
             Headline::holds(STABILITY, "stability").with_bounds_of("five"),
-            Headline::holds(IN_DOUBT_DECIDES, "the prepared decide if all recover")
-                .with_bounds_of("buffered-disk"),
+            Headline::holds(DOUBT_ENDS, "nobody stays in doubt").with_bounds_of("five"),
             Headline::violated_in(
                 NON_BLOCKING,
                 "gone-for-good",
@@ -140,7 +139,7 @@ impl Declaration for TwoPhaseCommitEntry {
             actors::headline("agreement"),
             actors::headline("nobody stays in doubt"),
         ];
-        shown.shared = Some(presentation::refinement());
+        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
         shown.actor_instance = Some("actor-three");
         shown
     }

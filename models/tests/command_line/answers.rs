@@ -28,11 +28,40 @@ fn a_check_under_partial_synchrony_says_that_it_skipped_liveness_and_names_the_f
     assert!(text.ends_with("Liveness was not checked. Add --liveness to check it.\n"));
     let text = report(&format!("{check} --liveness"), 0);
     assert!(
-        text.starts_with("--liveness adds --timers campaigns-asynchronous --ballots 0 "),
+        text.starts_with("--liveness falls back to the full search: --settles needs --stabilises")
+            && text.contains("\n--liveness adds --timers campaigns-asynchronous --ballots 0 "),
         "{text}"
     );
     assert!(text.contains("Liveness assumes fairness of:"), "{text}");
     assert!(text.ends_with("Liveness was checked.\n"), "{text}");
+}
+
+#[test]
+fn the_flag_keeps_the_unreliable_network_and_reports_the_most_timeouts_with_the_assumptions() {
+    let check = "check raft --terms 1 --crashes 1 --liveness";
+    let text = report(check, 0);
+    assert!(
+        text.starts_with("--liveness adds --settles true --symmetry true\n"),
+        "{text}"
+    );
+    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    for part in [
+        "network that delays, duplicates and reorders",
+        "the goal takes at most 2 timeouts (2 campaigns)",
+        "at most 1 process that the model tolerates stays down",
+    ] {
+        assert!(words.contains(part), "{text}");
+    }
+    let output = super::models(
+        &format!("{check} --format json")
+            .split(' ')
+            .collect::<Vec<_>>(),
+    );
+    let settled = &super::json_lines(&output)[0]["settled"][0];
+    for (field, value) in [("timeouts", 2), ("campaigns", 2), ("down_max", 1)] {
+        assert_eq!(settled[field], value, "{settled}");
+    }
+    assert_eq!(settled["assumptions"][3], "campaigns take turns");
 }
 
 #[test]
@@ -41,20 +70,20 @@ fn a_model_without_liveness_says_so_and_lists_no_fairness() {
     assert!(text.ends_with("These parameters have no liveness property.\n"));
     assert!(!text.contains("fairness"), "{text}");
     assert_refused(
-        &["check", "ledger", "--liveness"],
+        &["check", "registers", "--liveness"],
         &["no liveness property"],
     );
     assert_refused(&["check", "--liveness"], &["needs a model"]);
-    let conflict = ["check", "raft", "--liveness", "--heartbeats", "false"];
+    let conflict = "check raft --liveness --network fifo --heartbeats false";
     assert_refused(
-        &conflict,
+        &conflict.split(' ').collect::<Vec<_>>(),
         &["needs --heartbeats", "--liveness adds these flags"],
     );
 }
 
 #[test]
 fn the_flag_finds_a_liveness_property_in_every_model_that_has_one_and_at_other_sizes() {
-    let without = ["ledger", "registers", "sketches"];
+    let without = ["registers", "sketches"];
     let names = MODELS.iter().map(|model| model.name());
     let sizes = [
         "paxos --proposers 4 --acceptors 5",
@@ -78,7 +107,10 @@ fn the_added_flags_make_liveness_hold() {
     for model in [
         "paxos --acceptors 1 --proposers 3",
         "paxos --acceptors 1 --ballots 2 --crashes 1",
+        "paxos --acceptors 1 --ballots 2 --crashes 1 --network fifo",
         "raft --servers 2",
+        "raft --servers 2 --network fifo",
+        "ledger",
         "membership",
         "3pc",
         "log-based --clients 0:wx",

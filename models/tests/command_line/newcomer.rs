@@ -90,7 +90,10 @@ fn explore_accepts_the_flags_of_check_before_and_after_the_model() {
     ] {
         let subject = Explorer::start(arguments).json("GET /api/subject");
         let mut claims = subject["claims"].as_array().unwrap().iter();
-        assert!(claims.any(|it| it["kind"] == "leads to"), "{arguments}");
+        assert!(
+            claims.any(|it| it["kind"] == "eventually always"),
+            "{arguments}"
+        );
     }
     assert_refused(&words("explore --liveness"), &["--liveness needs a model"]);
     assert_refused(
@@ -130,8 +133,8 @@ fn an_error_says_which_of_its_flags_come_from_the_instance() {
             "which has --any-restarts true:",
         ),
         (
-            "check raft --instance two-commands --liveness",
-            "which has --any-restarts true",
+            "check raft --instance two-commands --network fifo",
+            "--settles true",
         ),
         (
             "simulate log-based --processes 1",

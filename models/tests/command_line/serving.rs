@@ -141,6 +141,27 @@ fn the_front_page_has_cards_unless_the_command_line_names_a_model() {
 }
 
 #[test]
+fn the_explorer_opens_a_violation_after_stabilisation() {
+    let mutant = "--mutant heartbeat-without-commit";
+    let text = models(
+        &format!("mutants raft {mutant}")
+            .split(' ')
+            .collect::<Vec<_>>(),
+    )
+    .stdout;
+    let text = String::from_utf8(text).unwrap();
+    let run = text.split_once("#/steps/").unwrap().1.trim_end();
+    let run = run.lines().next().unwrap();
+    let shown = Explorer::start(&format!("raft {mutant}")).json(&format!("GET /api/run/{run}"));
+    assert!(
+        shown.to_string().contains("the system stabilises"),
+        "{shown}"
+    );
+    let last = shown["states"].as_array().unwrap().last().unwrap();
+    assert!(last["claims"].to_string().contains("violated"), "{last}");
+}
+
+#[test]
 fn a_printed_link_opens_its_run_in_an_explorer_of_another_model() {
     let check = "check raft --instance split-votes --ahead-max 4";
     let text = models(&check.split(' ').collect::<Vec<_>>()).stdout;

@@ -179,10 +179,12 @@ impl Report {
             steps: self.steps.or(described_steps),
             seconds: self.check.seconds,
             summary: mutant.summary,
-            complete: matches!(
-                self.stop,
-                None | Some(Stop::Search(End::Found) | Stop::Decided)
-            ),
+            // A bound, or a condition of a reduction, can leave the property undecided.
+            complete: (holds.is_some() || reason.is_empty())
+                && matches!(
+                    self.stop,
+                    None | Some(Stop::Search(End::Found) | Stop::Decided)
+                ),
             counterexample,
             reason,
             address,

@@ -191,4 +191,10 @@ impl Headline {
             ..Self::holds_in(property, instance, text)
         }
     }
+
+    /// If it is expected to hold: the property, and the instance whose bounds its line shows.
+    #[doc(hidden)]
+    pub fn example(&self) -> Option<(&'static str, Option<&'static str>)> {
+        (self.expected).then_some((self.property, self.bounds_of.or(self.instance)))
+    }
 }

@@ -1,0 +1,68 @@
+//! Each ✓ of the summary can fail: a mutant violates its property in its instance.
+//!
+//! `tests/actors/check.rs` shows that for the lines about `ActorModel`.
+
+use quorate_checker::Settings;
+use quorate_checker::entry::MutantSummary;
+use quorate_models::catalogue::MODELS;
+
+/// For each model, a mutant for each of its lines, in their order. Refinement comes last.
+const MUTANTS: &[(&str, &str)] = &[
+    (
+        "two-phase-commit",
+        "any-yes-commits in-doubt-commits yes-after-abort no-inquiry in-doubt-commits",
+    ),
+    (
+        "paxos",
+        "one-is-a-quorum proposes-empty-value never-resends skips-phase-1",
+    ),
+    (
+        "raft",
+        "ignores-voted-for commits-alone half-is-a-quorum heartbeat-without-commit ignores-voted-for",
+    ),
+    (
+        "three-phase-commit",
+        "commits-over-uncertain never-suspects",
+    ),
+    ("membership", "skips-joint"),
+    ("roster", "never-yields"),
+    ("registers", "chosen-forgotten"),
+    ("primary-backup", "repeated-write-applied"),
+    ("t-connected", "repeated-own-write-applied"),
+    ("quorum-registers", "number-reused"),
+    ("log-based", "server-forgets"),
+    ("write-once", "each-node-alone"),
+    ("operation-based", "delivered-twice"),
+    ("state-based", "removal-forgotten"),
+    ("ledger", "work-not-written"),
+    ("sketches", ""),
+];
+
+#[test]
+fn a_mutant_violates_each_property_of_the_summary_in_the_instance_whose_bounds_it_shows() {
+    let mut survivors = Vec::new();
+    for entry in MODELS {
+        let presentation = entry.presentation();
+        let lines = presentation.headlines.iter().chain(&presentation.shared);
+        let lines = lines.filter_map(|it| it.example());
+        let lines: Vec<_> = lines.filter(|it| it.1 != Some("actors")).collect();
+        let (_, names) = MUTANTS.iter().find(|it| it.0 == entry.name()).unwrap();
+        assert_eq!(names.split_whitespace().count(), lines.len(), "{lines:?}");
+        for ((breaks, instance), name) in lines.into_iter().zip(names.split_whitespace()) {
+            let instance = instance.expect("each line names its instance");
+            let mut instances = entry.instances().into_iter();
+            assert!(instances.any(|it| it.instance == instance && it.by_default));
+            let listed = entry.mutants().into_iter().find(|it| it.mutant == name);
+            let moved = MutantSummary {
+                instance,
+                breaks,
+                ..listed.unwrap()
+            };
+            let report = entry.check_mutant_in(&moved, "", &Settings::default());
+            if report.unwrap().counterexample.is_none() {
+                survivors.push((name, instance, breaks));
+            }
+        }
+    }
+    assert_eq!(survivors, []);
+}
