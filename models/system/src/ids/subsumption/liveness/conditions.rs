@@ -25,7 +25,9 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     for process in tables.all_processes() {
         for (input, outcome) in tables.process(process).known_steps() {
             let received = match input {
-                _ if outcome.process == process && outcome.sent.is_none() => continue,
+                Input::Receive(_) if outcome.process == process && outcome.sent.is_none() => {
+                    continue;
+                }
                 Input::Receive(message) => Some(message),
                 Input::Flush => None,
                 _ => continue,
@@ -65,7 +67,7 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     let reactions = steps.into_iter().map(|(states, received, sent)| {
         let after = tables.process(states[1]);
         let flush = messages + after.id.index();
-        let writes = after.has_pending && states[0] != states[1];
+        let writes = after.has_pending && (states[0] != states[1] || received.is_none());
         Reaction {
             states: states.map(|id| id as usize),
             received: received.map_or(flush, |id| id as usize),
