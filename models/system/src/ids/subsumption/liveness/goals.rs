@@ -27,7 +27,7 @@ impl Marks {
 /// What the marks of some states and steps have shown.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
-    pub triggered: Mask,
+    pub due: Mask,
     /// The bits that a step has made no longer due, without reaching their goal.
     pub dropped: Mask,
 }
@@ -35,12 +35,12 @@ pub struct Seen {
 impl Seen {
     #[inline]
     pub fn step(&mut self, from: Marks, to: Marks) {
-        self.triggered |= from.triggered | to.triggered;
+        self.due |= from.due() | to.due();
         self.dropped |= from.due() & !to.triggered & !to.reached;
     }
 
     pub fn add(&mut self, other: Self) {
-        self.triggered |= other.triggered;
+        self.due |= other.due;
         self.dropped |= other.dropped;
     }
 }

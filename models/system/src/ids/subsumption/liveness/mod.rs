@@ -270,7 +270,7 @@ impl<'a> Liveness<'a> {
                 ),
                 None => Finding::Holds {
                     wait: each(*bits).map(|bit| self.waits[bit]).fold(None, Wait::longer),
-                    is_vacuous: self.seen.triggered & bits == 0,
+                    is_vacuous: (self.seen.due | !goals.with_trigger) & bits == 0,
                 },
             });
         }
