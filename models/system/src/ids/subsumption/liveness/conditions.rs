@@ -88,10 +88,26 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
+    let mut judge = |state: &[Id]| {
+        cache.recall(all_but_network(system, state), || {
+            let marks = goals.marks(state);
+            (marks, goals.tell_apart(system, state, marks))
+        })
+    };
     let mut note = |from: &[Id], to: &[Id]| {
-        let [from, to] =
-            [from, to].map(|it| cache.recall(all_but_network(system, it), || goals.marks(it)));
-        seen.step(from, to);
+        let [before, after] = [from, to].map(&mut judge);
+        seen.step(before.0, after.0);
+        // A kept state stands for its permutations only if the goals treat them alike.
+        if before.1 || after.1 {
+            for at in 1..system.symmetry().permutations.len() {
+                let [before, after] = [from, to].map(|state| {
+                    let mut permuted = State::from_slice(state);
+                    system.permute(state, at, &mut permuted);
+                    judge(&permuted).0
+                });
+                seen.step(before, after);
+            }
+        }
     };
     // The search keeps no state in which a crash is unnoticed, so each is made here.
     let environment = &tables.environment;

@@ -53,6 +53,8 @@ pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
     /// Whether the cases of a property count as one.
     pub is_symmetric: bool,
+    /// Whether the search is symmetric, and a goal has told interchangeable processes apart.
+    pub has_seen_asymmetry: bool,
     pub scratch: Scratch,
     pub seen: Seen,
     marks: Cache<Marks>,
@@ -75,6 +77,7 @@ impl<'a> Deliveries<'a> {
             },
             goals,
             is_symmetric,
+            has_seen_asymmetry: false,
             seen: Seen::default(),
             marks: Cache::default(),
             ends: Cache::default(),
@@ -85,7 +88,12 @@ impl<'a> Deliveries<'a> {
 
     #[inline]
     pub fn marks(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Marks {
-        (self.marks).recall(all_but_network(system, state), || self.goals.marks(state))
+        (self.marks).recall(all_but_network(system, state), || {
+            let marks = self.goals.marks(state);
+            self.has_seen_asymmetry |=
+                self.is_symmetric && self.goals.tell_apart(system, state, marks);
+            marks
+        })
     }
 
     #[inline]

@@ -1,13 +1,17 @@
 //! The liveness properties of a subject as bits: one for each case of each.
 
+use quorate::protocol::Permutation;
 use quorate_checker::stepper::Plane;
 use quorate_checker::synchronous::Mask;
 
 use crate::ids::model::{Class, Kind, Network, Predicate, Subject, outlines};
 use crate::ids::scope::Reads;
-use crate::ids::state::{Counters, VIEW, parts_mut};
+use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::{Id, IdSystem};
+
+/// In a larger group, the goals are compared only under the exchanges of two processes.
+const PERMUTATIONS_MAX: usize = 6;
 
 /// What a state says about each bit.
 #[derive(Clone, Copy, Default)]
@@ -123,6 +127,29 @@ impl<'a> Goals<'a> {
             reached: evaluate(&self.goals),
             triggered: triggered | all & !self.with_trigger,
         }
+    }
+
+    /// Whether a permutation of a state with these marks has others, apart from the order of cases.
+    pub fn tell_apart(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
+        let Some(symmetry) = &system.tables.symmetry else {
+            return false;
+        };
+        let is_tried = |to: &Permutation| {
+            let moved = system.tables.process_ids().filter(|id| to.of(*id) != *id);
+            symmetry.permutations.len() <= PERMUTATIONS_MAX || moved.count() == 2
+        };
+        let counts = |marks: Marks, bits: Mask| {
+            [marks.reached, marks.triggered, marks.due()].map(|it| (it & bits).count_ones())
+        };
+        let (mut permuted, all) = (State::from_slice(state), &symmetry.permutations);
+        (1..all.len()).filter(|at| is_tried(&all[*at].0)).any(|at| {
+            system.permute(state, at, &mut permuted);
+            *permuted != *state && {
+                let other = self.marks(&permuted);
+                let mut all = self.properties.iter();
+                all.any(|(_, bits)| counts(marks, *bits) != counts(other, *bits))
+            }
+        })
     }
 
     /// The first bit of each property that has any of these bits. A permutation exchanges cases.

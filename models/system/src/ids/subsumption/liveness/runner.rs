@@ -195,12 +195,6 @@ impl Steps<'_> {
         let (tables, mut leaps) = (system.tables, Vec::new());
         let (state, mut actions) = (tables.list(from.state), Vec::new());
         let marks = self.deliveries.marks(system, state);
-        if self.deliveries.is_symmetric {
-            let other = self.deliveries.marks(system, &system.another(state));
-            if self.deliveries.due(other) != from.due {
-                return Err(Trouble::Asymmetric);
-            }
-        }
         system.actions(state, &mut self.deliveries.scratch, &mut actions);
         let campaigner = |action: &Action| match *action {
             Action::Timeout(id, timer) if system.is_campaign(state, id, timer) => Some(id),
@@ -238,6 +232,9 @@ impl Steps<'_> {
                 }
             }
         }
-        Ok(leaps)
+        match self.deliveries.has_seen_asymmetry {
+            true => Err(Trouble::Asymmetric),
+            false => Ok(leaps),
+        }
     }
 }
