@@ -15,7 +15,7 @@ use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
 /// The view may change in the first turns of a cycle, if the search has ignored it.
-const TURNS_MAX: usize = 4;
+const TURNS_MAX: usize = 8;
 
 /// A run in the making.
 pub struct Replay<'a> {
@@ -169,11 +169,43 @@ impl<'a> Replay<'a> {
         if trace.cycle.is_none() {
             return Some(None);
         }
+        let begins = self.repeat(|replay| {
+            replay.take_forgotten();
+            cycle.iter().try_for_each(|(target, class)| {
+                replay.leap(target, *class, bit)?;
+                replay.take_forgotten();
+                Some(())
+            })
+        });
+        begins.map(Some)
+    }
+
+    /// Takes the steps that change only what the search forgets, because fairness demands them.
+    fn take_forgotten(&mut self) {
+        let forgotten = |mut state: State| {
+            self.goals.forget(&self.system, &mut state);
+            state
+        };
+        let here = forgotten(self.last().clone());
+        let steps = self.steps(self.last());
+        let actions =
+            steps.filter_map(|(action, next)| (forgotten(next) == here).then_some(action));
+        for action in actions.collect::<Vec<_>>() {
+            self.take(action);
+        }
+    }
+
+    /// Takes turns until one ends where any began. Returns the number of steps before that cycle.
+    fn repeat(&mut self, mut turn: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
+        let mut beginnings = Vec::new();
         for _ in 0..TURNS_MAX {
-            let begins = self.actions.len();
-            (cycle.iter()).try_for_each(|(target, class)| self.leap(target, *class, bit))?;
-            if self.states[begins] == *self.last() {
-                return Some(Some(begins));
+            beginnings.push(self.actions.len());
+            turn(self)?;
+            if let Some(begins) = beginnings
+                .iter()
+                .find(|at| self.states[**at] == *self.last())
+            {
+                return Some(*begins);
             }
         }
         None
