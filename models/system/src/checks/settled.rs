@@ -86,17 +86,17 @@ pub(super) fn add_verdicts<'a>(
             }
             Some(Finding::Endless(run)) => {
                 refuse(ENDLESS);
-                notes.endless = run.as_ref().map(|run| PropertyReport {
+                notes.endless = Some(PropertyReport {
                     name: DELIVERIES_END,
                     kind: KIND,
                     expected: true,
                     holds: Some(false),
                     vacuous: false,
-                    counterexample: Some(subject.describe(run)),
+                    counterexample: Some(subject.describe(&run)),
                     reason: Vec::new(),
                     address: None,
                 });
-                run
+                Some(run)
             }
             Some(Finding::Refused(why, run)) => {
                 refuse(&why);

@@ -182,13 +182,6 @@ impl IdRun {
             cycle: None,
         }
     }
-
-    /// Whether it has no cycle, or ends in the state in which its cycle begins.
-    pub fn closes(&self) -> bool {
-        let states = || std::iter::once(&self.initial).chain(self.steps.iter().map(|it| &it.1));
-        self.cycle
-            .is_none_or(|at| states().nth(at) == states().last())
-    }
 }
 
 /// A state that hashes as its typed form does.

@@ -42,6 +42,11 @@ const CHUNK: usize = 64;
 /// A run that never repeats a state is shown with so many timeouts, or so many deliveries.
 const SHOWN: (usize, usize) = (12, 40);
 
+const UNREPEATED: &str =
+    "After stabilisation, deliveries go on without a timeout or a repeated state.";
+const UNFAIR: &str = "After stabilisation, some deliveries can repeat while another message is delayed. \
+    A search from tuples needs deliveries that end in every order.";
+
 /// The result for one property. A run is missing if no run confirms it, as may happen with merging.
 #[derive(Clone)]
 pub enum Finding {
@@ -52,7 +57,7 @@ pub enum Finding {
     },
     Violated(Option<IdRun>),
     /// After stabilisation, deliveries never end.
-    Endless(Option<IdRun>),
+    Endless(IdRun),
     /// A condition of the method fails, for this reason.
     Refused(String, Option<IdRun>),
 }
@@ -217,18 +222,21 @@ impl<'a> Liveness<'a> {
             follow(&trace, 0).map(|(replay, _)| replay)
         };
         let common = unfinished.map(|unfinished| match unfinished {
-            Unfinished::At(node, Trouble::Endless(Endless { mut actions, cycle: repeats })) => {
-                let run = to(node, usize::MAX).and_then(|mut replay| {
-                    let begins = repeats.map(|at| replay.len() + at);
-                    actions.truncate(repeats.map_or(SHOWN.1, |_| usize::MAX));
-                    // The last may be a delivery that changes nothing.
-                    actions.into_iter().for_each(|action| _ = replay.take(action));
-                    Some(replay.into_run(begins)).filter(IdRun::closes)
+            Unfinished::At(node, Trouble::Endless(Endless { actions, cycle })) => {
+                let after = |count: usize| {
+                    let mut replay = to(node, usize::MAX)?;
+                    (actions.iter().take(count)).for_each(|action| _ = replay.take(*action));
+                    Some(replay)
+                };
+                let fair = cycle.and_then(|at| {
+                    let mut replay = after(at)?;
+                    let begins = replay.repeat_fairly(&actions[at..])?;
+                    Some(Finding::Endless(replay.into_run(Some(begins))))
                 });
-                match repeats {
-                    Some(_) => Finding::Endless(run),
-                    None => Finding::Refused("After stabilisation, deliveries go on without a timeout or a repeated state.".to_owned(), run),
-                }
+                fair.unwrap_or_else(|| {
+                    let why = cycle.map_or(UNREPEATED, |_| UNFAIR).to_owned();
+                    Finding::Refused(why, after(SHOWN.1).map(|replay| replay.into_run(None)))
+                })
             }
             Unfinished::Grows(node) => Finding::Refused(
                 format!("After stabilisation, a run has {TIMEOUTS_MAX} timeouts without a repeated state: a term or a counter may grow forever."),

@@ -211,8 +211,21 @@ impl<'a> Replay<'a> {
         None
     }
 
-    pub fn len(&self) -> usize {
-        self.actions.len()
+    /// Repeats these deliveries and flushes, with all others that they would put off forever. Returns
+    /// the number of steps before the cycle, or `None` if the others end it.
+    pub fn repeat_fairly(&mut self, cycle: &[Action]) -> Option<usize> {
+        self.repeat(|replay| {
+            let mut waiting = replay.system.enabled(replay.last());
+            for action in cycle {
+                let enabled = replay.system.enabled(replay.last());
+                enabled.contains(action).then_some(())?;
+                waiting.retain(|it| it != action && enabled.contains(it));
+                // It may change nothing.
+                replay.take(*action);
+            }
+            waiting.into_iter().for_each(|it| _ = replay.take(it));
+            Some(())
+        })
     }
 
     pub fn into_run(self, cycle: Option<usize>) -> IdRun {
