@@ -4,7 +4,7 @@ use quorate_checker::quotient::Quotient;
 use quorate_checker::report::PropertyReport;
 use quorate_checker::request::Report;
 use quorate_checker::settled::Settled;
-use quorate_checker::{Answer, Verdict, validate};
+use quorate_checker::{Answer, Condition, Verdict, validate};
 
 use crate::environment::Campaigns;
 use crate::ids::model::{IdModel, Parts, lifted};
@@ -19,6 +19,8 @@ const DELIVERIES_END: &str = "after stabilisation, deliveries end";
 const ENDLESS: &str = "After stabilisation, deliveries go on forever, so no timer fires again.";
 const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
+const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
+    A search from tuples needs a goal that lasts or recurs.";
 
 /// What a report says beyond the verdicts.
 #[derive(Default)]
@@ -80,6 +82,9 @@ pub(super) fn add_verdicts<'a>(
                 let run = run.filter(is_valid);
                 match run {
                     Some(_) => verdict.answer = Answer::Fails,
+                    None if matches!(property.condition, Condition::Eventually(_)) => {
+                        refuse(REACHED_BEFORE)
+                    }
                     None => refuse(UNCONFIRMED),
                 }
                 run
