@@ -125,7 +125,8 @@ pub(crate) fn explore_ids<'a>(
         settles.then(|| subsumed::explore(claimed.parts(), Mode::Exact, &settings, None));
     match from_tuples {
         Some(Ok((exploration, _))) => exploration,
-        _ => subsumed::search_in_full(claimed.parts(), &settings),
+        Some(Err(_)) => subsumed::search_instead(claimed.parts(), &settings),
+        None => subsumed::search_in_full(claimed.parts(), &settings),
     }
 }
 

@@ -177,6 +177,22 @@ fn without_liveness<'p, 'a>(
     &properties[..first.unwrap_or(properties.len())]
 }
 
+/// [`search_in_full`] in place of a search that was declined. What it leaves out is undecided.
+pub(super) fn search_instead<'a>(
+    parts @ (_, properties, _): Parts<'_, 'a>,
+    settings: &Settings<'_>,
+) -> Exploration<IdModel<'a>> {
+    let mut exploration = search_in_full(parts, settings);
+    let left_out = properties.iter().skip(exploration.verdicts.len());
+    exploration.verdicts.extend(left_out.map(|it| Verdict {
+        property: it.clone(),
+        answer: Answer::Undecided,
+        is_vacuous: false,
+        witness: None,
+    }));
+    exploration
+}
+
 /// Visits every state. The orbits of a system that settles are no basis for liveness, so that gets no
 /// verdict there.
 pub(super) fn search_in_full<'a>(

@@ -26,6 +26,7 @@ use crate::reductions::reduction::{self, Forgetful, INTERCHANGEABLE, KIND, SPENT
 
 const SHORTENED: &str =
     "This run was shortened by removing steps. --search full finds a shortest one.";
+const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without symmetry.";
 
 /// A system with its properties, of any type.
 pub(crate) trait Built {
@@ -100,6 +101,7 @@ fn run_on_ids<'a>(
 ) -> Report {
     let (parts, tables) = (claimed.parts(), claimed.model.model.0.system().tables);
     let (model, mut notes, mut last_states) = (&claimed.model, None, Vec::new());
+    let mut declined = None;
     let mut report = run(request, parts, describe, |settings| {
         let mut search = || {
             let inspect = inspect.as_mut().map(|it| &mut **it as &mut dyn FnMut(bool));
@@ -108,14 +110,17 @@ fn run_on_ids<'a>(
                     notes = Some(found);
                     return exploration;
                 }
-                Some(Err(Declined(why))) => settings.decline(&why),
+                Some(Err(Declined(why))) => settings.decline(declined.insert(why)),
                 None => {}
             }
             // A search that was declined may have counted some orbits.
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            subsumed::search_in_full(parts, settings)
+            match declined {
+                Some(_) => subsumed::search_instead(parts, settings),
+                None => subsumed::search_in_full(parts, settings),
+            }
         };
         let mut walk_or_search =
             || walk_or(parts, &settings.clone().with_stuttering(), &mut search);
@@ -135,6 +140,15 @@ fn run_on_ids<'a>(
     for verdict in &mut report.check.properties {
         if let Some((name, state)) = last_states.iter().find(|it| it.0 == verdict.name) {
             (verdict.reason).extend(facts::of_invariant(model.model.0, name, state));
+        }
+    }
+    if let Some(why) = declined.filter(|_| tables.settles.is_some() && tables.symmetry.is_some()) {
+        let verdicts = report.check.properties.iter_mut();
+        let liveness = (claimed.properties.iter()).filter(|it| it.condition.is_liveness());
+        for verdict in verdicts.filter(|it| liveness.clone().any(|own| own.name == it.name)) {
+            verdict.reason = vec![format!(
+                "The search from tuples does not apply: {why}. {WITHOUT_SYMMETRY}"
+            )];
         }
     }
     if let Some(Notes {
