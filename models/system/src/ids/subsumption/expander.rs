@@ -329,7 +329,7 @@ impl<'a> Steps<'a> {
             && !(self.catalogue).is_spent(system, tuple, id, &mut self.scratch)
     }
 
-    /// Takes every delivery and timeout that only adds messages, and reports each to `taken`.
+    /// Takes every step that only adds messages, and reports each to `taken`.
     pub fn close(
         &mut self,
         system: &IdSystem<'_>,
@@ -343,7 +343,6 @@ impl<'a> Steps<'a> {
         let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
         actions.clear();
         system.inputs(tuple, &mut actions);
-        actions.retain(|action| matches!(action, Action::Deliver(_)));
         system.timeouts(tuple, &mut self.scratch, &mut actions);
         let mut seen = 0;
         while !actions.is_empty() || seen < messages.len() {
