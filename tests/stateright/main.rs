@@ -16,9 +16,12 @@ mod same_search;
 mod scopes;
 mod scripted;
 mod searches;
+mod settling;
+mod settling_random;
 mod stuttering;
 mod subsumption;
 mod synchrony;
+mod tabled;
 mod three_models;
 mod view;
 
