@@ -225,6 +225,19 @@ fn the_first_quiescent_states_of_a_lossy_network_without_duplicates_are_among_th
 }
 
 #[test]
+fn the_full_search_checks_spent_messages_only_within_the_bounds() {
+    let entry = model("raft").unwrap();
+    let flags = parsed_flags(entry, "--servers 2 --terms 1 --crashes 1 --settles true").unwrap();
+    let report = entry.check_with("replication", &flags, Engine::Quorate, &Settings::default());
+    let report = report.unwrap();
+    assert_eq!(
+        (report.outcome(), report.tuples()),
+        (Outcome::AsExpected, None)
+    );
+    assert!(report.properties.iter().any(|it| it.name == RAFT));
+}
+
+#[test]
 fn only_a_search_by_subsumption_judges_liveness_on_orbits() {
     let entry = model("paxos").unwrap();
     let flags = parsed_flags(entry, "--acceptors 2 --inquiries false").unwrap();

@@ -204,7 +204,12 @@ pub(super) fn search_in_full<'a>(
     match tables.settles.is_some()
         && (subject.reduction() != Reduction::None || safety.len() == properties.len())
     {
-        true => tables.within_bounds(|| stepper::search(model, safety, &[], settings)),
+        true => {
+            let mut settings = settings.clone();
+            let stop_at = &mut settings.options.stop_at;
+            stop_at.take_if(|name| safety.iter().all(|it| it.name != *name));
+            tables.within_bounds(|| stepper::search(model, safety, &[], &settings))
+        }
         false => stepper::search(model, properties, fairness, settings),
     }
 }

@@ -1,6 +1,6 @@
 //! What a command line does with a system: checks, mutants and the Explorer, all on ids.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -102,10 +102,24 @@ fn run_on_ids<'a>(
     let (parts, tables) = (claimed.parts(), claimed.model.model.0.system().tables);
     let (model, mut notes, mut last_states) = (&claimed.model, None, Vec::new());
     let mut declined = None;
+    let is_liveness =
+        |name| (parts.1.iter()).any(|it| it.name == name && it.condition.is_liveness());
+    let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
+    let leaves_bounds = settles && tables.symmetry.is_none();
+    // The full search of orbits could not find such a mutant.
+    let needs_tuples = settles && !leaves_bounds && request.target.is_some_and(is_liveness);
+    let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
+        let is_inspected = Cell::new(false);
+        let mut inspect = inspect.as_mut().map(|inspect| {
+            |is_exhausted| {
+                is_inspected.set(true);
+                inspect(is_exhausted);
+            }
+        });
         let mut search = || {
-            let inspect = inspect.as_mut().map(|it| &mut **it as &mut dyn FnMut(bool));
-            match mode.map(|mode| subsumed::explore(parts, mode, settings, inspect)) {
+            let own = inspect.as_mut().map(|it| it as &mut dyn FnMut(bool));
+            match mode.map(|mode| subsumed::explore(parts, mode, settings, own)) {
                 Some(Ok((exploration, found))) => {
                     notes = Some(found);
                     return exploration;
@@ -116,6 +130,13 @@ fn run_on_ids<'a>(
             // A search that was declined may have counted some orbits.
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
+            }
+            // The steps after stabilisation would mislead the checks of the reductions.
+            if let Some(inspect) = inspect
+                .as_mut()
+                .filter(|_| leaves_bounds && !is_inspected.get())
+            {
+                inspect(subsumed::search_in_full((model, &[], &[]), settings).exhausted());
             }
             match declined {
                 Some(_) => subsumed::search_instead(parts, settings),
@@ -128,7 +149,10 @@ fn run_on_ids<'a>(
             Some(_) => tables.within_bounds(walk_or_search),
             None => walk_or_search(),
         };
-        if let Some(inspect) = inspect.filter(|_| notes.is_none()) {
+        if let Some(inspect) = inspect
+            .as_mut()
+            .filter(|_| notes.is_none() && !(tables.settles.is_some() && is_inspected.get()))
+        {
             inspect(searched.0.exhausted());
         }
         for verdict in &searched.0.verdicts {

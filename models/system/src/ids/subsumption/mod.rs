@@ -8,6 +8,8 @@
 //! States are expanded in batches. The threads only read the kept states, and their results are
 //! inserted in the order of the batch, so nothing depends on the number of threads.
 
+use std::sync::{Mutex, PoisonError};
+
 use quorate_checker::stepper::Monitor;
 use quorate_checker::subsumption::{Antichains, Candidate, Number, Queue};
 use quorate_checker::{End, Progress, Settings};
@@ -185,18 +187,19 @@ impl Search<'_> {
         let Some(liveness) = liveness else {
             return Ok(None);
         };
-        let mut limit = |states: usize| {
-            let mut all = Progress {
+        let monitor = Mutex::new(&mut self.monitor);
+        let limit = |states: usize| {
+            let mut monitor = monitor.lock().unwrap_or_else(PoisonError::into_inner);
+            monitor.report(&mut Progress {
                 unique: progress.unique + states,
                 ..*progress
-            };
-            self.monitor.report(&mut all);
-            self.monitor.limit(states, 0)
+            });
+            monitor.limit(states, 0)
         };
         let is_enough = |index: usize| {
             self.mode == Mode::Exact && ends_search(self.settings, &self.outlines[index])
         };
-        liveness.advance(kept, &mut limit, &is_enough)
+        liveness.advance(kept, &limit, &is_enough)
     }
 
     fn has_found_enough(&self) -> bool {

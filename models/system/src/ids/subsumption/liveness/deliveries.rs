@@ -1,5 +1,6 @@
 //! The quiescent states that a timeout leads to, in every order of the deliveries and flushes.
 
+use foldhash::HashMap;
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::synchronous::Mask;
@@ -13,6 +14,9 @@ use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
 /// So many deliveries and flushes without a timeout suggest that they never end.
 const DELIVERIES_MAX: usize = 500;
+/// With more states than this, the next exchange begins without those of earlier ones.
+const REMEMBERED_MAX: usize = 200_000;
+const CHECK_EVERY: usize = 1 << 14;
 
 /// Actions that lead to no quiescent state.
 pub struct Endless {
@@ -20,6 +24,19 @@ pub struct Endless {
     /// The number of actions before the cycle, if they have one.
     pub cycle: Option<usize>,
 }
+
+/// Why the steps from a quiescent state are not known.
+pub enum Trouble {
+    Endless(Endless),
+    /// A goal tells interchangeable processes apart.
+    Asymmetric,
+    Limit(quorate_checker::End),
+}
+
+/// The limit that stops the search, if one is reached.
+pub type Limit<'a> = &'a dyn Fn() -> Option<quorate_checker::End>;
+
+type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
 /// A quiescent state, and what the runs to it say about the goals: see [`Goals::joined`]. A bit is set
 /// if it is for some run.
@@ -45,7 +62,7 @@ impl Mode {
 }
 
 enum Halt {
-    Endless(Endless),
+    Trouble(Trouble),
     Changes(ProcessId),
 }
 
@@ -60,7 +77,7 @@ pub struct Deliveries<'a> {
     marks: Cache<Marks>,
     /// For a state, the list of its ends. Each has three words: the id of its state as a list, and
     /// the two halves of its mask.
-    ends: Cache<Id>,
+    ends: HashMap<Key, Id>,
     /// The results of [`Self::search_part`], which recur most.
     parts: Cache<(Id, Option<ProcessId>)>,
     /// The states since the last timeout, and the actions that led to them.
@@ -80,7 +97,7 @@ impl<'a> Deliveries<'a> {
             has_seen_asymmetry: false,
             seen: Seen::default(),
             marks: Cache::default(),
-            ends: Cache::default(),
+            ends: HashMap::default(),
             parts: Cache::default(),
             way: Vec::new(),
         }
@@ -108,21 +125,24 @@ impl<'a> Deliveries<'a> {
     /// order does not depend on ids.
     pub fn ends(
         &mut self,
-        system: &IdSystem<'_>,
+        context @ (system, _): Context<'_>,
         marks: Marks,
         action: Action,
         next: &[Id],
-    ) -> Result<Vec<End>, Endless> {
+    ) -> Result<Vec<End>, Trouble> {
+        if self.ends.len() > REMEMBERED_MAX {
+            self.ends.clear();
+        }
         // If every goal is due already, the states on the way say nothing more.
         let is_blind = self.goals.blanks.is_some() && marks.reached == 0;
-        let by_parts = is_blind.then(|| self.ends_by_parts(system, action, next));
+        let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
         let mut ends = match by_parts.flatten() {
             Some(ends) => ends.into_iter().map(|end| (end, marks.due())).collect_vec(),
             None => {
                 self.way.clear();
-                let list = match self.search(system, Mode::Whole(marks), action, next) {
+                let list = match self.search(context, Mode::Whole(marks), action, next) {
                     Ok(list) => list,
-                    Err(Halt::Endless(endless)) => return Err(endless),
+                    Err(Halt::Trouble(trouble)) => return Err(trouble),
                     Err(Halt::Changes(_)) => unreachable!("no process is taken for unchanging"),
                 };
                 let ends = unpacked(system.tables.list(list));
@@ -145,14 +165,14 @@ impl<'a> Deliveries<'a> {
     /// Each process begins outside, and moves on when the search shows that it must.
     fn ends_by_parts(
         &mut self,
-        system: &IdSystem<'_>,
+        context @ (system, _): Context<'_>,
         action: Action,
         state: &[Id],
     ) -> Option<Vec<State>> {
         let (tables, mut inside) = (system.tables, ProcessSet::from_iter(action.process()));
         let mut unchanging = ProcessSet::default();
         loop {
-            let list = match self.search_part(system, action, state, (inside, unchanging))? {
+            let list = match self.search_part(context, action, state, (inside, unchanging))? {
                 (_, Some(changed)) => {
                     unchanging.remove(changed);
                     continue;
@@ -194,10 +214,10 @@ impl<'a> Deliveries<'a> {
     }
 
     /// The ends of the processes inside, with the messages to the others still in flight. Or else a
-    /// process that changes although it was taken for unchanging. `None` if deliveries do not end.
+    /// process that changes although it was taken for unchanging. `None` if there is trouble.
     fn search_part(
         &mut self,
-        system: &IdSystem<'_>,
+        context @ (system, _): Context<'_>,
         action: Action,
         state: &[Id],
         (inside, unchanging): (ProcessSet, ProcessSet),
@@ -216,12 +236,12 @@ impl<'a> Deliveries<'a> {
         self.parts.get(key).or_else(|| {
             self.way.clear();
             self.scratch.holds_messages = true;
-            let searched = self.search(system, mode, action, &part);
+            let searched = self.search(context, mode, action, &part);
             self.scratch.holds_messages = false;
             let result = match searched {
                 Ok(list) => (list, None),
                 Err(Halt::Changes(process)) => (0, Some(process)),
-                Err(Halt::Endless(_)) => return None,
+                Err(Halt::Trouble(_)) => return None,
             };
             self.parts.insert(key, result);
             Some(result)
@@ -231,7 +251,7 @@ impl<'a> Deliveries<'a> {
     /// The list of the ends of `state`, to which an action leads.
     fn search(
         &mut self,
-        system: &IdSystem<'_>,
+        context @ (system, _): Context<'_>,
         mode: Mode,
         action: Action,
         state: &[Id],
@@ -241,16 +261,21 @@ impl<'a> Deliveries<'a> {
             let marks = self.marks(system, state);
             self.seen.step(before, marks);
         }
-        if let Some(ends) = self.ends.get(key) {
-            return Ok(ends);
+        if let Some(ends) = self.ends.get(&key) {
+            return Ok(*ends);
+        }
+        if (self.ends.len() + 1).is_multiple_of(CHECK_EVERY)
+            && let Some(end) = context.1()
+        {
+            return Err(Halt::Trouble(Trouble::Limit(end)));
         }
         let repeats = self.way.iter().position(|(known, _)| *known == key);
         self.way.push((key, action));
         if repeats.is_some() || self.way.len() > DELIVERIES_MAX {
-            return Err(Halt::Endless(Endless {
+            return Err(Halt::Trouble(Trouble::Endless(Endless {
                 actions: self.way.iter().map(|(_, action)| *action).collect(),
                 cycle: repeats.map(|at| at + 1),
-            }));
+            })));
         }
         let (tables, mut next) = (system.tables, State::from_slice(state));
         let mut actions = Vec::with_capacity(8);
@@ -277,7 +302,7 @@ impl<'a> Deliveries<'a> {
         for action in actions {
             // A step that changes nothing is a cycle.
             system.step(state, action, &mut next, &mut self.scratch);
-            let list = self.search(system, mode, action, &next)?;
+            let list = self.search(context, mode, action, &next)?;
             if !lists.contains(&list) {
                 lists.push(list);
             }

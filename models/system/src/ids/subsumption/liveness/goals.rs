@@ -141,7 +141,9 @@ impl<'a> Goals<'a> {
         let counts = |marks: Marks, bits: Mask| {
             [marks.reached, marks.triggered, marks.due()].map(|it| (it & bits).count_ones())
         };
-        let (mut permuted, all) = (State::from_slice(state), &symmetry.permutations);
+        let mut state = State::from_slice(state);
+        parts_mut(&mut state).1.fill(self.empty_outbox);
+        let (state, mut permuted, all) = (&state[..], state.clone(), &symmetry.permutations);
         (1..all.len()).filter(|at| is_tried(&all[*at].0)).any(|at| {
             system.permute(state, at, &mut permuted);
             *permuted != *state && {

@@ -6,8 +6,9 @@ use foldhash::HashMap;
 use quorate_checker::End;
 use quorate_checker::synchronous::{Edge, Mask, Node, Stop, Synchronous};
 
+use super::deliveries::Trouble;
 use super::goals::Goals;
-use super::runner::{Place, Runner, Trouble};
+use super::runner::{Place, Runner};
 use crate::ids::Id;
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::subsumption::parallel::map_chunks;
@@ -102,7 +103,7 @@ impl Graph {
         &mut self,
         goals: &Goals<'_>,
         runners: &mut [Runner<'_>],
-        limit: &mut dyn FnMut(usize) -> Option<End>,
+        limit: &(dyn Fn(usize) -> Option<End> + Sync),
     ) -> Result<Option<Unfinished>, Declined> {
         while let Some(&newest) = self.unexpanded.last() {
             let size = match self.vertices[newest as usize].depth {
@@ -118,11 +119,14 @@ impl Graph {
                 let places = nodes
                     .iter()
                     .filter_map(|it| self.vertices[*it as usize].place);
-                places.map(|place| runner.leaps(place)).collect::<Vec<_>>()
+                places
+                    .map(|place| runner.leaps(place, &|| limit(self.states())))
+                    .collect::<Vec<_>>()
             })?;
             for (&from, leaps) in batch.iter().zip(leaps.into_iter().flatten()) {
                 let leaps = match leaps {
                     Ok(leaps) => leaps,
+                    Err(Trouble::Limit(end)) => return Ok(Some(Unfinished::Limit(end))),
                     Err(trouble) => return Ok(Some(Unfinished::At(from, trouble))),
                 };
                 let mut edges = Vec::with_capacity(leaps.len());

@@ -31,11 +31,11 @@ mod replay;
 mod runner;
 mod turns;
 
-use deliveries::Endless;
+use deliveries::{Endless, Trouble};
 use goals::{Goals, Seen};
 use graph::{Graph, TIMEOUTS_MAX, Unfinished};
 use replay::Replay;
-use runner::{Runner, Trouble};
+use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
@@ -134,7 +134,7 @@ impl<'a> Liveness<'a> {
     pub fn advance(
         &mut self,
         kept: &Antichains,
-        limit: &mut dyn FnMut(usize) -> Option<End>,
+        limit: &(dyn Fn(usize) -> Option<End> + Sync),
         is_enough: &dyn Fn(usize) -> bool,
     ) -> Result<Option<End>, Declined> {
         while self.next < kept.next_number() && self.findings.iter().any(Option::is_none) {
@@ -242,7 +242,7 @@ impl<'a> Liveness<'a> {
                 format!("After stabilisation, a run has {TIMEOUTS_MAX} timeouts without a repeated state: a term or a counter may grow forever."),
                 to(node, SHOWN.0).map(|replay| replay.into_run(None)),
             ),
-            Unfinished::At(_, Trouble::Asymmetric) | Unfinished::Limit(_) => {
+            Unfinished::At(_, Trouble::Asymmetric | Trouble::Limit(_)) | Unfinished::Limit(_) => {
                 unreachable!("the caller has handled these")
             }
         });

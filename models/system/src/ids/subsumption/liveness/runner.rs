@@ -2,9 +2,8 @@
 
 use quorate::protocol::{Permute, ProcessSet};
 use quorate_checker::synchronous::{Class, Mask};
-use smallvec::SmallVec;
 
-use super::deliveries::{Deliveries, Endless};
+use super::deliveries::{Deliveries, Limit, Trouble};
 use super::goals::{Goals, Seen};
 use super::turns::Round;
 use crate::ids::cache::Cache;
@@ -29,13 +28,6 @@ pub struct Leap {
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-}
-
-/// Why the steps from a quiescent state are not known.
-pub enum Trouble {
-    Endless(Endless),
-    /// A goal tells interchangeable processes apart.
-    Asymmetric,
 }
 
 pub struct Runner<'a> {
@@ -134,8 +126,8 @@ impl<'a> Runner<'a> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
 
-    pub fn leaps(&mut self, from: Place) -> Result<Vec<Leap>, Trouble> {
-        self.with_system(|steps, system| steps.leaps(system, from))
+    pub fn leaps(&mut self, from: Place, limit: Limit<'_>) -> Result<Vec<Leap>, Trouble> {
+        self.with_system(|steps, system| steps.leaps(system, from, limit))
     }
 }
 
@@ -191,7 +183,12 @@ impl Steps<'_> {
         (place, at != 0)
     }
 
-    fn leaps(&mut self, system: &IdSystem<'_>, from: Place) -> Result<Vec<Leap>, Trouble> {
+    fn leaps(
+        &mut self,
+        system: &IdSystem<'_>,
+        from: Place,
+        limit: Limit<'_>,
+    ) -> Result<Vec<Leap>, Trouble> {
         let (tables, mut leaps) = (system.tables, Vec::new());
         let (state, mut actions) = (tables.list(from.state), Vec::new());
         let marks = self.deliveries.marks(system, state);
@@ -204,7 +201,7 @@ impl Steps<'_> {
         for action in actions {
             let campaigner = campaigner(&action);
             let mut class = class(action, campaigner.is_some());
-            let mut rounds = SmallVec::from_slice(&[from.round]);
+            let mut rounds = vec![from.round];
             let Some(mut next) = system.after(state, action, &mut self.deliveries.scratch) else {
                 continue;
             };
@@ -219,8 +216,8 @@ impl Steps<'_> {
             if rounds.is_empty() {
                 continue;
             }
-            let ends = self.deliveries.ends(system, marks, action, &next);
-            for (end, due) in &ends.map_err(Trouble::Endless)? {
+            let ends = self.deliveries.ends((system, limit), marks, action, &next);
+            for (end, due) in &ends? {
                 for &round in &rounds {
                     let (to, permutes) = self.place(system, end, round);
                     leaps.push(Leap {

@@ -4,7 +4,6 @@
 //! A [`Round`] forgets the order. It allows every run that any order of the ids allows.
 
 use quorate::protocol::{Permute, ProcessId, ProcessSet};
-use smallvec::SmallVec;
 
 /// The processes that have had their turn since the round began.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
@@ -16,12 +15,7 @@ pub struct Round {
 
 impl Round {
     /// The possible rounds after a campaign of `process`. There is none if it must wait.
-    pub fn after(
-        self,
-        process: ProcessId,
-        able: ProcessSet,
-        all: ProcessSet,
-    ) -> SmallVec<[Self; 2]> {
+    pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();
             Self {
@@ -29,7 +23,7 @@ impl Round {
                 excused: round.excused.either(all.without(able)).without(campaigned),
             }
         };
-        let mut rounds = SmallVec::new();
+        let mut rounds = Vec::new();
         if !self.campaigned.contains(process) {
             rounds.push(continued(self));
         }
