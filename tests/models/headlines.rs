@@ -25,7 +25,7 @@ const MUTANTS: &[(&str, &str)] = &[
         "commits-over-uncertain never-suspects",
     ),
     ("membership", "skips-joint"),
-    ("roster", "never-yields"),
+    ("roster", "admits-any-disk"),
     ("registers", "chosen-forgotten"),
     ("primary-backup", "repeated-write-applied"),
     ("t-connected", "repeated-own-write-applied"),

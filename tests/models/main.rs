@@ -47,6 +47,9 @@ mod three_phase_commit_parameters;
 mod three_phase_commit_partition;
 mod time;
 mod tours;
+// `quorate-system` has no unit tests of its own, which saves building it twice.
+#[path = "../../models/system/src/ids/subsumption/liveness/turns.rs"]
+mod turns;
 mod two_phase_commit_liveness;
 mod two_phase_commit_properties;
 mod two_phase_commit_random;

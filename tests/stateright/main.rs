@@ -23,9 +23,6 @@ mod subsumption;
 mod synchrony;
 mod tabled;
 mod three_models;
-// `quorate-system` has no unit tests of its own, which saves building it twice.
-#[path = "../../models/system/src/ids/subsumption/liveness/turns.rs"]
-mod turns;
 mod view;
 
 fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {

@@ -6,7 +6,7 @@ use quorate_checker::check::shown_model;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::About;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::mutants::{self, Bug};
 use super::parameters::{Parameters, bounds};
@@ -15,7 +15,7 @@ use super::shown::InWords;
 use super::world::Cluster;
 use crate::declaration::{All, Built, Declaration};
 use crate::instances::{Instances, NothingAdded};
-use crate::presentation::{self, Bounds, Group, Sizes, Titles};
+use crate::presentation::{self, Bounds, Group, Sizes, Titles, count};
 
 static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
 
@@ -60,14 +60,17 @@ impl Declaration for RosterEntry {
         let mut shown =
             presentation::new(&TITLES, &flags, "add replace remove-leader wiped-member");
         let headline = Headline::holds(NO_WRITE_LOST, "operators lose no write");
-        shown.headlines = vec![headline.with_bounds_of("wiped-founder-peers")];
+        shown.headlines = vec![headline.with_bounds_of("wiped-member-forced")];
         shown
     }
 
     fn bounds(parameters: &Value) -> Bounds {
+        let before = parameters["before"].as_str().unwrap_or_default();
+        let added = before.split(',').filter(|it| *it == "add").count() as u64;
+        let nodes = json!({ "nodes": parameters["nodes"].as_u64().map(|it| it + added) });
         let sizes = Sizes::of(parameters)
-            .main("nodes", "node")
-            .main("commands", "command");
+            .briefly(count(&nodes, "nodes", "node"))
+            .briefly((parameters["wipes"] != "none").then(|| "a wiped disk".to_owned()));
         Bounds {
             full: bounds(parameters),
             ..sizes.bounds()

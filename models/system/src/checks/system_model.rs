@@ -105,9 +105,10 @@ fn run_on_ids<'a>(
     let is_liveness =
         |name| (parts.1.iter()).any(|it| it.name == name && it.condition.is_liveness());
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
-    let leaves_bounds = settles && tables.symmetry.is_none();
+    let is_on_orbits = settles && tables.symmetry.is_some();
+    let leaves_bounds = settles && !is_on_orbits;
     // The full search of orbits could not find such a mutant.
-    let needs_tuples = settles && !leaves_bounds && request.target.is_some_and(is_liveness);
+    let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
         let is_inspected = Cell::new(false);
@@ -151,7 +152,7 @@ fn run_on_ids<'a>(
         };
         if let Some(inspect) = inspect
             .as_mut()
-            .filter(|_| notes.is_none() && !(tables.settles.is_some() && is_inspected.get()))
+            .filter(|_| notes.is_none() && !(settles && is_inspected.get()))
         {
             inspect(searched.0.exhausted());
         }
@@ -166,10 +167,9 @@ fn run_on_ids<'a>(
             (verdict.reason).extend(facts::of_invariant(model.model.0, name, state));
         }
     }
-    if let Some(why) = declined.filter(|_| tables.settles.is_some() && tables.symmetry.is_some()) {
+    if let Some(why) = declined.filter(|_| is_on_orbits) {
         let verdicts = report.check.properties.iter_mut();
-        let liveness = (claimed.properties.iter()).filter(|it| it.condition.is_liveness());
-        for verdict in verdicts.filter(|it| liveness.clone().any(|own| own.name == it.name)) {
+        for verdict in verdicts.filter(|it| is_liveness(it.name)) {
             verdict.reason = vec![format!(
                 "The search from tuples does not apply: {why}. {WITHOUT_SYMMETRY}"
             )];

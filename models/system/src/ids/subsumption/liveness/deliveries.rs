@@ -82,6 +82,8 @@ pub struct Deliveries<'a> {
     parts: Cache<(Id, Option<ProcessId>)>,
     /// The states since the last timeout, and the actions that led to them.
     way: Vec<(Key, Action)>,
+    /// Buffers that are not in use.
+    spare: Vec<Vec<Action>>,
 }
 
 impl<'a> Deliveries<'a> {
@@ -100,6 +102,7 @@ impl<'a> Deliveries<'a> {
             ends: HashMap::default(),
             parts: Cache::default(),
             way: Vec::new(),
+            spare: Vec::new(),
         }
     }
 
@@ -278,7 +281,8 @@ impl<'a> Deliveries<'a> {
             })));
         }
         let (tables, mut next) = (system.tables, State::from_slice(state));
-        let mut actions = Vec::with_capacity(8);
+        let mut actions = self.spare.pop().unwrap_or_default();
+        actions.clear();
         system.arrivals(state, &mut actions);
         let (mode, due) = match mode {
             Mode::Whole(_) => {
@@ -293,20 +297,23 @@ impl<'a> Deliveries<'a> {
                     if system.outcome(process, input).process != process {
                         return Err(Halt::Changes(id));
                     }
-                    actions = vec![first];
+                    actions.clear();
+                    actions.push(first);
                 }
                 (mode, 0)
             }
         };
         let mut lists = SmallVec::<[Id; 8]>::new();
-        for action in actions {
+        for &action in &actions {
             // A step that changes nothing is a cycle.
-            system.step(state, action, &mut next, &mut self.scratch);
+            next.copy_from_slice(state);
+            system.apply_settled(&mut next, action, &mut self.scratch);
             let list = self.search(context, mode, action, &next)?;
             if !lists.contains(&list) {
                 lists.push(list);
             }
         }
+        self.spare.push(actions);
         let (ends, goals) = (|list: &Id| unpacked(tables.list(*list)), &self.goals);
         let list = match lists[..] {
             [] => tables.intern_list(&packed((tables.intern_list(state), due))),
