@@ -232,7 +232,8 @@ fn a_scoped_property_is_evaluated_for_few_states_and_a_wrapper_of_it_for_all() {
     };
     let (evaluated, states) = count(scoped);
     assert!(evaluated < states / 4, "{evaluated} of {states}");
-    assert_eq!(count(wrapped), (states, states));
+    // The search also asks it once for its scope.
+    assert_eq!(count(wrapped), (states + 1, states));
 }
 
 #[test]

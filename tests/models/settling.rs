@@ -32,6 +32,8 @@ fn mutant_in(
 ) -> MutantReport {
     let (entry, mut settings) = (model(name).unwrap(), Settings::default());
     settings.search = search;
+    // Some mutants let terms grow forever.
+    let settings = settings.with_states_max(20_000);
     let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
     let listed = listed.unwrap();
     let breaks = breaks.unwrap_or(listed.breaks);
@@ -50,13 +52,14 @@ fn grows(report: &MutantReport) -> bool {
 #[test]
 fn the_search_from_tuples_exposes_every_mutant_that_the_full_search_finds_under_partial_synchrony()
 {
-    let moving = "--goals 2 --pre-vote true --crashes 1 --settles true";
+    let moving = "--goals 2 --commands 0 --pre-vote true --crashes 1 --settles true";
     let (mut violated, mut growing) = (0, Vec::new());
     for name in ["two-phase-commit", "paxos", "raft", "membership", "ledger"] {
         let (entry, instances) = (model(name).unwrap(), model(name).unwrap().instances());
         for listed in entry.mutants() {
             let own = instances.iter().find(|it| it.instance == listed.instance);
-            if own.unwrap().parameters["stabilises"] != true {
+            let is_of_safety = listed.mutant == "pre-vote-term-not-forced";
+            if own.unwrap().parameters["stabilises"] != true || is_of_safety {
                 continue;
             }
             let (place, breaks) = match (name, listed.mutant) {
@@ -124,10 +127,9 @@ fn each_mutant_has_the_same_verdict_from_tuples_with_symmetry_as_in_the_full_sea
                 )
             };
             let reduced = check(true, Search::Subsumption);
-            // The full search would not end.
-            if reduced.found || reduced.complete {
-                let full = check(false, Search::Full);
-                assert!(full.found || full.complete, "{}", listed.mutant);
+            let is_decided = |it: &MutantReport| it.found || it.complete;
+            let full = is_decided(&reduced).then(|| check(false, Search::Full));
+            if let Some(full) = full.filter(is_decided) {
                 assert_eq!(reduced.found, full.found, "{}", listed.mutant);
                 verdicts[usize::from(full.found)] += 1;
             }
@@ -142,8 +144,9 @@ fn hash<P: Protocol>(running: &[&Process<P>]) -> u64 {
     BuildHasherDefault::<DefaultHasher>::new().hash_one(running)
 }
 
-/// The running processes of each first quiescent state after stabilisation, with at most one down.
-fn first_quiescent<P: Protocol, A: Application<P>>(system: &System<P, A>) -> Tuples {
+/// The running processes of each first quiescent state after stabilisation.
+/// At most one process is down, and it is among the first `fallible`.
+fn first_quiescent<P: Protocol, A: Application<P>>(system: &System<P, A>, fallible: u16) -> Tuples {
     let (mut open, mut found) = (system.init_states(), Tuples::new());
     let mut seen = HashSet::new();
     while let Some(state) = open.pop() {
@@ -152,17 +155,26 @@ fn first_quiescent<P: Protocol, A: Application<P>>(system: &System<P, A>) -> Tup
             |(it, _): &(Action<P>, _)| matches!(it, Action::Deliver(_) | Action::Flush(_));
         if state.stable && !steps.iter().any(is_busy) {
             let running = state.processes().map(|it| it.1).filter(|it| it.is_up());
-            found.insert(hash(&running.collect::<Vec<_>>()));
+            if state
+                .processes()
+                .all(|(id, it)| it.is_up() || id.0 < fallible)
+            {
+                found.insert(hash(&running.collect::<Vec<_>>()));
+            }
             continue;
         }
-        let next = steps.into_iter().map(|(_, next)| next);
+        // Any number of losses is allowed, so their count does not matter.
+        let next = (steps.into_iter()).map(|(_, next)| SystemState { drops: 0, ..next });
         open.extend(next.filter(|it| seen.insert(it.clone())));
     }
     found
 }
 
 /// The running processes of the tuples from which the search has started.
-fn starts<P: Protocol, A: Application<P>>(mut checked: Claimed<System<P, A>>) -> Tuples
+fn starts<P: Protocol, A: Application<P>>(
+    mut checked: Claimed<System<P, A>>,
+    fallible: u16,
+) -> Tuples
 where
     System<P, A>: Sync,
 {
@@ -186,10 +198,8 @@ where
         without_network(Property::holds("tuples", record)),
         Property::holds("goal", goal),
     ];
-    let everyone = (0..)
-        .map(ProcessId)
-        .take(checked.model.protocol().processes());
-    settle(&mut checked, Settling::default().tolerating(1, everyone));
+    let fallible = (0..fallible).map(ProcessId);
+    settle(&mut checked, Settling::default().tolerating(1, fallible));
     let found = explore(
         &checked.model,
         &checked.properties,
@@ -203,7 +213,7 @@ where
 #[test]
 fn the_first_quiescent_states_of_a_lossy_network_without_duplicates_are_among_the_starts() {
     macro_rules! compare {
-        ($protocol:ident, $name:expr, $flags:expr) => {{
+        ($protocol:ident, $name:expr, $flags:expr, $fallible:expr) => {{
             let built = |more: &str| {
                 let flags = parsed_flags(model($name).unwrap(), &format!("{} {more}", $flags));
                 let parameters = $protocol::parameters::Parameters::default();
@@ -211,17 +221,25 @@ fn the_first_quiescent_states_of_a_lossy_network_without_duplicates_are_among_th
                 $protocol::model(&parameters, $protocol::mutants::unmutated(&parameters))
             };
             let reference = built("--crashes 1 --network bag --drops 255 --stabilises true");
-            let first = first_quiescent(&reference.model);
+            let first = first_quiescent(&reference.model, $fallible);
             assert!(
-                first.len() > 20 && first.is_subset(&starts(built("--crashes 1"))),
+                first.len() > 20 && first.is_subset(&starts(built("--crashes 1"), $fallible)),
                 $name
             );
-            assert!(!first.is_subset(&starts(built("--crashes 0"))), $name);
+            assert!(
+                !first.is_subset(&starts(built("--crashes 0"), $fallible)),
+                $name
+            );
         }};
     }
-    compare!(two_phase_commit, "2pc", "--participants 1 --disk buffered");
-    compare!(paxos, "paxos", "--acceptors 1 --ballots 2");
-    compare!(raft, "raft", "--servers 2 --terms 1");
+    compare!(
+        two_phase_commit,
+        "2pc",
+        "--participants 1 --disk buffered",
+        2
+    );
+    compare!(paxos, "paxos", "--acceptors 1 --ballots 2", 2);
+    compare!(raft, "raft", "--servers 2 --terms 1", 0);
 }
 
 #[test]

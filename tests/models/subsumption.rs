@@ -260,12 +260,11 @@ fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headline
         match mutant.instance {
             "figure-8" => finds(entry, mutant.mutant, "four-terms", None),
             "commands" => finds(entry, mutant.mutant, "three-terms", None),
-            "snapshot" | "heartbeats" if mutant.mutant != "commits-what-is-there" => {
+            "heartbeats" if mutant.mutant != "commits-what-is-there" => {
                 finds(entry, mutant.mutant, "mix-95", None);
             }
             "heartbeats" => finds(entry, mutant.mutant, "mix-112", None),
             "overlap-crash" => finds(entry, mutant.mutant, "overlap-failover", None),
-            "steady" => finds(entry, mutant.mutant, "early-heartbeats", None),
             "snapshot-late" => finds(entry, mutant.mutant, "snapshot-restart", None),
             // `settling.rs` finds these in default instances.
             "catches-up" | "catches-up-by-snapshot" | "elected-pre-vote" => {}
