@@ -396,7 +396,13 @@ impl<'a> Story<'a> {
                     self.line(envelope.from, LineKind::Lost, text);
                 }
                 EventText::PushedOut(envelope) => {
-                    self.lose(envelope.from, &envelope, " (link full)");
+                    // Without a limit on links, stabilisation has lost it.
+                    let why = if self.environment.link_max > 0 {
+                        " (link full)"
+                    } else {
+                        ""
+                    };
+                    self.lose(envelope.from, &envelope, why);
                 }
                 EventText::Told(id, output) => self.line(id, LineKind::Told, output),
                 // A line across all lanes tells it.
