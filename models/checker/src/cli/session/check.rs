@@ -248,6 +248,7 @@ impl Session<'_> {
             let samples = watch.finish();
             if let Ok(report) = &report
                 && count > 1
+                && !interrupt::is_set()
                 && (logs_all || report.outcome() != Outcome::AsExpected)
             {
                 let (result, search) = (output::result(report), output::search_line(report));
