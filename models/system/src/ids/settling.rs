@@ -10,26 +10,14 @@
 //! A message that would arrive between stabilisation and the next timeout can as well arrive just
 //! before stabilisation, so the loss in step 3 leaves out no run's tail.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
 use super::derived::Derived;
 use super::state::{Counters, VIEW, parts, parts_mut};
-use super::tables::Tables;
+use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
-
-/// How a system settles.
-pub struct Settles {
-    /// The sets of processes that may stay down. Each subset of one is listed too.
-    pub tolerated: Vec<ProcessSet>,
-    /// Whether some requests are retried.
-    pub retries: bool,
-    /// Whether the search for safety should merge states.
-    pub prefers_merging: bool,
-    /// Whether the steps that lead to stabilisation are withheld.
-    pub is_paused: AtomicBool,
-}
 
 impl Tables {
     /// Whether a state of a system that settles is past step 1. Safety is not judged there.

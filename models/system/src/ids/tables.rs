@@ -4,7 +4,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 
-use quorate::protocol::{ProcessId, TimerKind};
+use quorate::protocol::{ProcessId, ProcessSet, TimerKind};
 use smallvec::SmallVec;
 
 use super::derived::Derived;
@@ -13,7 +13,6 @@ use super::interned::content_hash;
 use super::number_tables::NumberTables;
 use super::permutations::Symmetry;
 use super::row::Row;
-use super::settling::Settles;
 use super::{Id, IdSystem, Input, Message, News, Outcome, link};
 use crate::environment::{Environment, NetworkKind};
 
@@ -42,6 +41,18 @@ pub struct Tables {
     pub messages: boxcar::Vec<MessageRecord>,
     pub outboxes: Records<OutboxRecord>,
     lists: Records<Box<[Id]>>,
+}
+
+/// How a system [settles](super::settling).
+pub struct Settles {
+    /// The sets of processes that may stay down. Each subset of one is listed too.
+    pub tolerated: Vec<ProcessSet>,
+    /// Whether some requests are retried.
+    pub retries: bool,
+    /// Whether the search for safety should merge states.
+    pub prefers_merging: bool,
+    /// Whether the steps that lead to stabilisation are withheld.
+    pub is_paused: AtomicBool,
 }
 
 /// Which messages are removed from states.

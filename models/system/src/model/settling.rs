@@ -10,7 +10,7 @@ use super::scoped::map_functions;
 use super::{Application, System, SystemState};
 use crate::environment::{Disk, Environment, NetworkKind, Timers};
 use crate::ids::scope::{address, ask, scoped};
-use crate::ids::settling::Settles;
+use crate::ids::tables::Settles;
 use crate::processes::Action;
 
 /// What may go on after a system has [settled](settle). By default, every process recovers and no
