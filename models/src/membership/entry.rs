@@ -31,7 +31,11 @@ impl Declaration for MembershipEntry {
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
-    const SWARM: &'static str = include_str!("swarm.txt");
+    const SWARM: &'static str = concat!(
+        include_str!("swarm.txt"),
+        "# Walks check no liveness.\nnever: --settles\n"
+    );
+    const RELEASED_SWARM: &'static str = include_str!("swarm.txt");
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()?;

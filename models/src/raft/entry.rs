@@ -46,7 +46,8 @@ impl Declaration for RaftEntry {
         include_str!("swarm.txt"),
         "sometimes: --refinement true | --refinement true --servers 7\n",
         "sometimes: --batches true\n",
-        "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n"
+        "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n",
+        "# Walks check no liveness.\nnever: --settles\n"
     );
     const RELEASED_SWARM: &'static str = include_str!("swarm.txt");
     const RELEASED_COMBINATIONS: &'static str = "";
