@@ -60,7 +60,7 @@ where
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
 /// The choices of `--liveness` for a protocol that needs partial synchrony, with its `own` flags.
-/// The first has short FIFO links, because liveness needs every state.
+/// The first has short FIFO links, because the full search needs every state.
 pub(crate) fn liveness_choices(
     environment: &Environment,
     symmetry: bool,

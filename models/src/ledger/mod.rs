@@ -220,27 +220,27 @@ pub fn model<P: AnyLedger>(
 }
 
 properties! {
-    /// The name of the claim that transfers are atomic.
+    /// Atomicity, judged when no transaction is in progress.
     pub ATOMIC = "when all is at rest each transfer is done on all accounts or on none",
         title "Each transfer is applied to all accounts or to none";
     /// Atomicity, which a ledger above three-phase commit loses where suspicions are wrong.
     pub ATOMIC_ERRING = "each transfer is done on all accounts or on none, though suspicions err",
         title "Transfers are atomic despite false suspicion",
         reason "Three-phase commit is atomic only if timeouts are accurate.";
-    /// The name of the claim that shards agree.
+    /// Agreement on every outcome that a shard has reported (AC1).
     pub AGREEMENT = "no transaction is committed at one shard and aborted at another (AC1)",
         title "Shards agree on the outcome of each transaction (AC1)";
     /// Agreement, which such a ledger loses in the same way.
     pub AGREEMENT_ERRING = "shards agree on each transaction, though suspicions err",
         title "Shards agree on each outcome despite false suspicion",
         reason "Three-phase commit is atomic only if timeouts are accurate.";
-    /// The name of the claim that there is no debt.
+    /// Overdrafts are declined.
     pub NO_DEBT = "no account has less than nothing",
         title "No balance is negative";
-    /// The name of the claim that balances are not out of date.
+    /// Reads are not stale.
     pub UP_TO_DATE = "a balance has what was done before it was asked for",
         title "A read includes every transfer acknowledged before it";
-    /// The name of the claim that a disk has what it has promised.
+    /// The records on disk match the durable state.
     pub HAS_WORK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
     UNLOCKS = "every running shard releases all locks",

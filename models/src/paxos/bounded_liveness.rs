@@ -17,7 +17,7 @@ use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, System, SystemState, Timers};
 
 properties! {
-    /// Progress: of proposers and learners.
+    /// Liveness of a single proposer and the learners, without an assumption on timing.
     pub ALL_LEARN = "a proposal leads to a decision, and whoever is up learns it",
         title "A value is eventually learned (single proposer)",
         reason "The faults of this instance can use up the ballots, remove a quorum, or lose a \

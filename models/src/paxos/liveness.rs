@@ -31,15 +31,15 @@ pub fn unbounded<P: AnyPaxos>(model: Model<P>) -> Unbounded<P> {
 }
 
 properties! {
-    /// Progress without assumptions about time: proposers may thwart each other for ever.
+    /// Liveness under asynchrony. Proposers can pre-empt each other forever.
     pub LIVELOCK = "a proposal leads to a decision, whatever delays are (FLP: it need not)",
         title "A value is eventually learned (asynchrony)",
         reason "Without an assumption on timing, each proposer can pre-empt the other's ballot \
                 forever (FLP).";
-    /// Progress: with one campaign at a time.
+    /// Liveness if proposers campaign one at a time.
     pub PROGRESS = "once campaigns come one at a time, whoever is up and asks learns",
         title "A value is eventually learned (partial synchrony)";
-    /// Progress: with one stable proposer.
+    /// Liveness if one proposer leads permanently.
     pub PROGRESS_OF_LEADER = "once one proposer leads, it and all learners that are up learn",
         title "A value is eventually learned (stable leader)";
 }

@@ -41,7 +41,7 @@ properties! {
     /// A ballot proposes one value.
     pub ONE_VALUE_A_BALLOT = "a ballot proposes one value",
         title "Each ballot proposes at most one value";
-    /// An acceptor tells that it has promised, or accepted, only once that is on its disk.
+    /// An acceptor sends a promise or a vote only after it is durable.
     pub ANSWERS_ARE_DURABLE = "what an acceptor has answered is on its disk",
         title "An acceptor persists its state before it responds";
     /// Promises never decrease, also across a crash.

@@ -17,16 +17,16 @@ use crate::system::scoped::without_network;
 use crate::system::{Action, Disk, System};
 
 properties! {
-    /// Progress: one leads, and goes on.
+    /// One server eventually leads permanently.
     pub LEADS_FOR_GOOD = "once faults end, all that are up come to follow one leader",
         title "Once faults end, all running servers follow one leader";
-    /// Progress: of followers that lag, by what is in the log and by snapshots.
+    /// Lagging followers catch up from the log or from a snapshot.
     pub CATCHES_UP = "once faults end, whoever is up comes to have what is committed",
         title "Once faults end, every running server catches up";
-    /// Progress: of logs.
+    /// A leader's log is eventually committed on all running servers.
     pub COMMITS = "once faults end, all commit what a leader takes, or it leads no more",
         title "Once faults end, a leader commits its entries or steps down";
-    /// Progress: of commands.
+    /// A retried command is eventually applied.
     pub APPLIES = "once faults end, what is asked again is applied by all that are up",
         title "Once faults end, running servers apply every retried command";
     pub(super) ANSWERS_READS = "once faults end, a leader answers or rejects each read",

@@ -24,12 +24,12 @@ pub fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
 }
 
 properties! {
-    /// Progress without assumptions about time: votes may be split for ever (§5.2; FLP).
+    /// Liveness under asynchrony. Votes can split forever (§5.2; FLP).
     pub SPLIT_VOTES = "a leader is elected, whatever delays are (split votes: none need be)",
         title "A leader is eventually elected (asynchrony)",
         reason "Without an assumption on timing, servers can time out together and split the vote \
                 in every term (FLP).";
-    /// Progress: with one campaign at a time.
+    /// Liveness if servers campaign one at a time.
     pub ELECTED = "once campaigns come one at a time, a leader is elected",
         title "A leader is eventually elected (partial synchrony)",
         reason "Too few servers stay up, or no server is connected to a majority that may vote \

@@ -73,10 +73,10 @@ properties! {
     /// A session's command is applied once, however often it is sent.
     pub APPLIED_ONCE = "a session's command is applied once",
         title "A session's command is applied at most once";
-    /// A client's session is its own: nobody who guesses its index uses it.
+    /// A client cannot use another client's session by guessing its index.
     pub NOT_FORGED = "a stranger's command in a client's session is not applied",
         title "A forged command in a client's session is never applied";
-    /// Somebody leads.
+    /// Some server is elected.
     pub LEADS = "a leader is elected",
         reason "No server is connected to a majority that may vote for it.";
     /// Something that a client proposed is committed.

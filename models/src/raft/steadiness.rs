@@ -13,7 +13,7 @@ use crate::presentation::properties;
 use crate::system::{Action, Timers};
 
 properties! {
-    /// Progress despite a cut: a majority follows a leader that is connected with it in both directions.
+    /// Despite a partition, a majority follows a leader that is connected with it in both directions.
     pub LED_DESPITE_CUT =
         "once the network is cut for good, a majority comes to follow a leader that hears it",
         title "A majority eventually has a leader (permanent partition)",

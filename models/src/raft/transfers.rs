@@ -10,7 +10,7 @@ use crate::presentation::properties;
 use crate::system::{Action, Timers};
 
 properties! {
-    /// A leader does not reject proposals for ever because of a transfer.
+    /// A leader does not reject proposals forever because of a transfer.
     pub ENDS = "a transfer ends: with another leader, or the leader takes proposals again",
         title "Every leadership transfer eventually ends (accurate timers)";
     /// Without crashes and cuts, a transfer succeeds, also if a message is lost.

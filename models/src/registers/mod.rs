@@ -260,13 +260,13 @@ impl<P: AnyRegisters> Application<P> for Clients {
 pub type Model<P> = System<P, Clients>;
 
 properties! {
-    /// The name of the claim that is the point of it.
+    /// The clients' history is linearizable.
     pub LINEARIZABLE = "what clients are told is linearizable",
         title "The register is linearizable";
-    /// The name of the claim that nodes agree.
+    /// Nodes agree on the chosen value.
     pub AGREEMENT = "no two nodes know, or have written down, that different values were chosen",
         title "Agreement: no two nodes learn different values";
-    /// The name of the claim that a disk has what its node believes.
+    /// The records on disk match the durable state.
     pub READS_BACK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
     /// All nodes hold the same value at every moment. This is sometimes called strong consistency; a linearizable register does not

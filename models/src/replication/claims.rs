@@ -18,7 +18,7 @@ use crate::system::{Disk, Process, System, SystemState, Timers};
 pub type Model<P, O = Registers> = System<P, Clients<O>>;
 
 properties! {
-    /// The name of the claim that a disk has what its process believes.
+    /// The records on disk match the durable state.
     pub READS_BACK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
     COMPLETES = "the clients of some workload come to an end",

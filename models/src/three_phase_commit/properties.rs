@@ -48,10 +48,10 @@ properties! {
     /// Non-blocking, its safety half: no process is committed while an operational one is uncertain.
     pub NONE_UNCERTAIN = "nobody commits while an operational process is uncertain (NB)",
         title "No process commits while an operational one is uncertain";
-    /// Non-blocking: whoever takes part and does not fail decides, whoever else has failed.
+    /// Non-blocking: every process that takes part and does not fail decides, despite other failures.
     pub NON_BLOCKING = "whoever does not fail decides: non-blocking",
         title "Every operational process eventually decides (non-blocking)";
-    /// Recovery: whoever has failed and come back decides (AC5).
+    /// Recovery: a recovered process eventually decides (AC5).
     pub RECOVERED_LEARN = "whoever has failed and come back learns the outcome (AC5)",
         title "Every recovered process eventually learns the outcome (AC5)",
         reason "If all processes crash while they are undecided, none of them knows the outcome \

@@ -22,10 +22,10 @@ pub(super) const BLOCKS: &str = "A prepared participant may neither commit nor a
 properties! {
     pub(super) DOUBT_ENDS = "no running participant stays in doubt",
         title "No running participant stays in doubt (partial synchrony)";
-    /// AC5: if failures are repaired, whoever has promised decides: it tells an outcome, and has it on disk.
+    /// AC5: if failures are repaired, every prepared participant outputs an outcome and stores it.
     pub IN_DOUBT_DECIDES = "whoever is in doubt decides (AC5)",
         title "Every prepared participant eventually decides (AC5)";
-    /// Presumed abort: a commit need not be remembered for ever.
+    /// Presumed abort: a commit need not be remembered forever.
     pub COMMIT_FORGOTTEN = "a commit is forgotten when all have acknowledged it",
         title "The coordinator eventually forgets every commit";
     /// Non-blocking: no participant that has promised waits for a process that is down. Two-phase commit does not have this property.

@@ -35,7 +35,7 @@ properties! {
     /// The coordinator does not go back on a decision while it is up.
     pub DECISION_NEVER_UNDONE = "a coordinator's decision is never undone",
         title "A running coordinator never reverses a decision";
-    /// A participant that has told commit never promises again.
+    /// A participant that has output a commit never prepares that transaction again.
     pub COMMITTED_NEVER_PREPARED = "a committed transaction is never prepared again";
     IN_DOUBT = "a participant in doubt",
         title "A participant is in doubt";

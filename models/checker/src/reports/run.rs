@@ -14,15 +14,15 @@ use crate::properties::validate::steps;
 #[doc(hidden)]
 pub const LINK_IS_FULL: &str = "the link is full";
 
-/// A run: a state, and how one step after the other leads on from it.
+/// An initial state, and the steps from it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct RunReport {
     /// The state in which it begins, line by line.
     pub initial: Vec<String>,
     /// Its steps.
     pub steps: Vec<StepReport>,
-    /// Of a run that goes on for ever: after how many of the steps its cycle begins. The steps from there on are repeated; if
-    /// there are none, nothing happens any more.
+    /// For an infinite run, the number of steps before its cycle. The remaining steps repeat forever.
+    /// If there are none, the run stutters in its last state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cycle: Option<usize>,
 }
@@ -60,7 +60,7 @@ impl RunReport {
         self.lines(false)
     }
 
-    /// The run for people, line by line: the actions, what came of each, and the state at the end.
+    /// The run for people, line by line: the actions, their events, and the final state.
     pub fn narrated(&self) -> Vec<String> {
         let mut lines = self.lines(true);
         lines.extend(listed("Final state:", [self.final_state()]));

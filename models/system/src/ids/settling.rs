@@ -2,7 +2,7 @@
 //!
 //! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
 //! 2. Some tolerated set of processes may then crash, even if no crash is left.
-//! 3. The system stabilises. This loses the messages in flight, and whoever is down stays down.
+//! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
 //! 4. From then on, each message to a running process arrives once, in any order. Timers are accurate
 //!    ([`super::time`]), and no guard bounds them. A retried request waits for quiescence, as a timer
 //!    does. There are no other requests, and no faults.

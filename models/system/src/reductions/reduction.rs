@@ -226,7 +226,7 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
     let mut found = symmetry(&system.tables, exploration.exhausted(), || {
         system.check_symmetry()
     })?;
-    // A search counts each orbit once, unless the orbits turn out to be wrong. Walks come to one again and again.
+    // A search counts each orbit once, unless the orbits turn out to be wrong. Walks revisit orbits.
     let is_counted = exploration
         .verdict(SAME_STEPS)
         .is_some_and(|verdict| verdict.answer != Answer::Fails)
