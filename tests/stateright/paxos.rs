@@ -1,5 +1,7 @@
 //! The subcommands of `examples/stateright_paxos.rs`.
 
+use std::fs::File;
+use std::io::Read;
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -21,8 +23,8 @@ fn address_of(socket: &UdpSocket) -> String {
 }
 
 /// Repeats a proposal until it has a response.
-fn propose(cluster: &mut Running, proposer: &str, value: char) -> String {
-    let (socket, start) = (udp_socket(), Instant::now());
+fn propose(cluster: &mut Running, socket: &UdpSocket, proposer: &str, value: char) -> String {
+    let start = Instant::now();
     let request = format!("{{\"Propose\":\"{value}\"}}\n");
     let timeout = Duration::from_millis(100);
     socket.set_read_timeout(Some(timeout)).unwrap();
@@ -71,18 +73,34 @@ fn explore_serves_staterights_explorer() {
 }
 
 #[test]
-fn a_spawned_cluster_keeps_its_value_across_a_restart() {
+fn a_spawned_cluster_keeps_its_value_across_a_kill_and_never_rewrites_a_file_in_place() {
     let directory = tempfile::tempdir().unwrap();
+    let clients = [udp_socket(), udp_socket()];
     let addresses = [(); 6].map(|()| udp_socket()).each_ref().map(address_of);
-    for (proposer, value) in [(0, 'X'), (1, 'Y')] {
+    let run_once = |proposer: usize, value| {
         let mut command = Command::new(PAXOS);
         command
             .current_dir(&directory)
             .arg("spawn")
             .args(&addresses);
         let mut cluster = Running::start(&mut command);
-        let response = propose(&mut cluster, &addresses[proposer], value);
+        let (client, proposer) = (&clients[proposer], &addresses[proposer]);
+        let response = propose(&mut cluster, client, proposer, value);
         assert_eq!(response, r#"{"Chosen":"X"}"#);
+    };
+    run_once(0, 'X');
+    let paths = addresses
+        .iter()
+        .map(|address| directory.path().join(format!("{address}.storage")));
+    let files: Vec<_> = paths
+        .filter_map(|path| Some((File::open(&path).ok()?, std::fs::read(&path).ok()?, path)))
+        .collect();
+    assert!(files.len() >= 3, "a proposer and a quorum have records");
+    run_once(1, 'Y');
+    for (mut file, before, path) in files {
+        let mut after = Vec::new();
+        file.read_to_end(&mut after).unwrap();
+        assert_eq!(after, before, "a kill could have truncated {path:?}");
     }
 }
 

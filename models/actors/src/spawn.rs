@@ -1,8 +1,8 @@
 //! Runs a model's actors over UDP, with [`stateright::actor::spawn`].
 //!
 //! A datagram is one [`Message`] as JSON. Each process keeps its records in the file
-//! `IP:PORT.storage` in the current directory. Stateright does not sync those files, and the network
-//! is not authenticated, so this is for experiments. `quorate cluster` runs durable nodes.
+//! `IP:PORT.storage` in the current directory. These files survive a kill, but are not synced, and the
+//! network is not authenticated, so this is for experiments. `quorate cluster` runs durable nodes.
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
@@ -83,8 +83,7 @@ impl Cluster {
                     |bytes: &[u8]| serde_json::from_slice(bytes),
                     serde_json::to_vec,
                 );
-                let save = |disk: &P::Durable| serde_json::to_vec(&disk.records());
-                stateright::actor::spawn(write, read, save, restored::<P>, actors).is_ok()
+                stateright::actor::spawn(write, read, encoded::<P>, restored::<P>, actors).is_ok()
             }),
         })
     }
@@ -108,6 +107,23 @@ impl Debug for Cluster {
     }
 }
 
+fn file_of(address: SocketAddrV4) -> String {
+    format!("{address}.storage")
+}
+
+fn encoded<P: Protocol>(disk: &P::Durable) -> serde_json::Result<Vec<u8>> {
+    serde_json::to_vec(&disk.records())
+}
+
+/// Replaces the file in one step. Stateright's own `save` truncates it first, so a kill could erase
+/// all records.
+fn save<P: Protocol>(address: SocketAddrV4, disk: &P::Durable) -> std::io::Result<()> {
+    let file = file_of(address);
+    let temporary = format!("{file}.new");
+    std::fs::write(&temporary, encoded::<P>(disk)?)?;
+    std::fs::rename(temporary, file)
+}
+
 fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
     let (records, mut disk): (Vec<RecordOf<P>>, _) =
         (serde_json::from_slice(bytes)?, P::Durable::default());
@@ -122,7 +138,7 @@ fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
             "{address}: an id needs a specific address and port"
         ));
     }
-    let file = format!("{address}.storage");
+    let file = file_of(*address);
     match std::fs::read(&file).map(|bytes| restored::<P>(&bytes)) {
         Ok(Err(error)) => Err(format!(
             "{file} is damaged, or belongs to another protocol: {error}"
@@ -183,7 +199,12 @@ impl<P: Protocol + Clone> Addressed<P> {
                     _ => out.set_timer(timer, TIMEOUT),
                 },
                 Command::CancelTimer(timer) => out.cancel_timer(timer),
-                Command::Save(disk) => out.save(disk),
+                Command::Save(disk) => {
+                    let address = self.ids[usize::from(self.me)].into();
+                    if let Err(error) = save::<P>(address, &disk) {
+                        panic!("{}: {error}", file_of(address));
+                    }
+                }
                 Command::ChooseRandom(..) => unreachable!("a node makes no random choice"),
             }
         }
