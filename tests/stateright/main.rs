@@ -18,6 +18,7 @@ mod scripted;
 mod searches;
 mod settling;
 mod settling_random;
+mod stuck_transfer;
 mod stuttering;
 mod subsumption;
 mod synchrony;
