@@ -66,6 +66,8 @@
 //! | [`cluster`] | An in-memory cluster for examples and tests |
 //! | [`paxos`] | Single-decree Paxos |
 //! | [`raft`] | Raft, which replicates a state machine |
+//! | [`multi_paxos`] | Multi-Paxos, which replicates the same state machines |
+//! | [`replicated_log`] | The state machine, sessions, snapshots and limits that both share |
 //! | [`roster`] | The members of a Raft cluster: addresses, disks, admission and changes |
 //! | [`two_phase_commit`] | Two-phase commit with presumed abort |
 //! | [`three_phase_commit`] | Three-phase commit with its termination protocol |
@@ -85,10 +87,12 @@ pub mod atomic_commit;
 pub mod cluster;
 pub mod consistency;
 pub mod ledger;
+pub mod multi_paxos;
 pub mod paxos;
 pub mod protocol;
 pub mod raft;
 pub mod registers;
+pub mod replicated_log;
 pub mod replication;
 pub mod roster;
 pub mod three_phase_commit;

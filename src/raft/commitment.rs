@@ -1,8 +1,11 @@
 //! Commitment: entries that a quorum has are committed, and applied in order (§5.3, §5.4.2).
 
 use super::roles::{InRole, LeaderStep};
-use super::{Applied, Entry, Index, Outcome, Output, Purpose, Raft, Record, Rules, StateMachine};
+use super::{
+    ClientId, Index, Origin, Outcome, Output, Purpose, Raft, Record, Rules, Sessions, StateMachine,
+};
 use crate::protocol::{ProcessId, Step};
+use crate::replicated_log::{SessionRules, reached_by_quorum};
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// *If a majority has replicated an entry of the current term: advance the commit index to it* (Figure 2, rules for
@@ -51,19 +54,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     ) -> Option<u64> {
         let (rules, membership) = (&self.protocol.rules, self.membership());
         let servers = membership.servers().both(self.protocol.ids);
-        let mut highest = above;
-        for number in servers.iter().map(&reached) {
-            if number <= highest {
-                continue;
-            }
-            let mut ahead = servers;
-            (servers.iter().filter(|server| reached(*server) < number))
-                .for_each(|behind| ahead.remove(behind));
-            if rules.has_quorum(membership, purpose, ahead) {
-                highest = number;
-            }
-        }
-        (highest > above).then_some(highest)
+        let is_quorum = |ahead| rules.has_quorum(membership, purpose, ahead);
+        reached_by_quorum(servers, above, reached, is_quorum)
     }
 }
 
@@ -90,7 +82,7 @@ impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
                 last: first + entries.len() as Index - 1,
             });
             for (index, entry) in (first..).zip(entries) {
-                let response = applied.apply(&self.protocol.rules, index, entry);
+                let response = applied.apply(ForSessions(&self.protocol.rules), index, entry);
                 if let Some(response) = response.filter(|_| responds) {
                     self.effects.emit(response);
                 }
@@ -107,50 +99,28 @@ impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
     }
 }
 
-impl<M: StateMachine> Applied<M> {
-    /// Applies one committed entry. Returns the response to its client.
-    // A call for each entry costs a fifth of all instructions in large batches of small commands.
-    #[inline(always)]
-    fn apply(
+/// The rules that decide about sessions.
+struct ForSessions<'a, R: ?Sized>(&'a R);
+
+impl<R: Rules + ?Sized> SessionRules for ForSessions<'_, R> {
+    fn may_use(&self, owner: ClientId, client: ClientId) -> bool {
+        self.0.may_use(owner, client)
+    }
+
+    fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
+        self.0.is_repeated(applied, sequence)
+    }
+}
+
+impl<Reply: Clone> Sessions<Reply> {
+    /// Applies a command, the entry at `index`, unless it is repeated.
+    pub fn apply<R: Rules + ?Sized>(
         &mut self,
-        rules: &impl Rules,
+        rules: &R,
         index: Index,
-        entry: &Entry<M::Command>,
-    ) -> Option<Output<M>> {
-        let Self { machine, sessions } = self;
-        match entry {
-            Entry::NoOp => None,
-            Entry::OpenSession {
-                client,
-                ticket,
-                sessions_max,
-            } => {
-                sessions.open(index, *client, *sessions_max);
-                Some(Output::Opened {
-                    ticket: *ticket,
-                    session: index,
-                })
-            }
-            Entry::Command {
-                origin: None,
-                command,
-            } => {
-                machine.apply(command);
-                None
-            }
-            Entry::Command {
-                origin: Some(origin),
-                command,
-            } => {
-                let origin = *origin;
-                let outcome = sessions.apply(rules, index, origin, || machine.apply(command));
-                match outcome {
-                    Outcome::Applied(reply) => Some(Output::Replied { origin, reply }),
-                    // The client has sent a later command, so that it does not wait for this response.
-                    Outcome::Past => None,
-                    Outcome::Ended => Some(Output::Ended { origin }),
-                }
-            }
-        }
+        origin: Origin,
+        apply: impl FnOnce() -> Reply,
+    ) -> Outcome<Reply> {
+        self.apply_by(ForSessions(rules), index, origin, apply)
     }
 }

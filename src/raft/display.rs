@@ -4,62 +4,10 @@ use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 
 use super::{
-    Durable, Follower, Installing, Leader, Message, Origin, Position, Progress, Proposal, Record,
-    Refusal, Role, Sending, Snapshot, State, StateMachine, Transfer,
+    Durable, Follower, Leader, Message, Progress, Record, Role, Sending, State, StateMachine,
+    Transfer, number,
 };
-use crate::protocol::{ProcessId, ProcessSet};
-
-/// A server's number for people: from 1, as in the paper's figures. Its id counts from 0.
-pub(crate) fn number(server: ProcessId) -> u32 {
-    u32::from(server.0) + 1
-}
-
-/// A set of servers, by their numbers.
-struct Servers(ProcessSet);
-
-impl Debug for Servers {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.0.iter().map(number)).finish()
-    }
-}
-
-impl Debug for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Refusal::NotLeader { leader: None } => write!(f, "NotLeader"),
-            Refusal::NotLeader {
-                leader: Some(leader),
-            } => write!(f, "NotLeader(server {} leads)", number(*leader)),
-            Refusal::Full => write!(f, "Full"),
-            Refusal::TooMuch { max } => write!(f, "TooMuch(at most {max})"),
-            Refusal::Transferring => write!(f, "Transferring"),
-            Refusal::NotTransferred => write!(f, "NotTransferred"),
-        }
-    }
-}
-
-impl<C: Debug> Debug for Proposal<C> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Proposal::OpenSession { ticket, .. } => write!(f, "open({ticket})"),
-            Proposal::Command { origin, command } => write_command(f, *origin, command),
-        }
-    }
-}
-
-/// A command, with the session that it is of, if it is of one.
-pub(super) fn write_command<C: Debug>(
-    f: &mut fmt::Formatter<'_>,
-    origin: Option<Origin>,
-    command: &C,
-) -> fmt::Result {
-    match origin {
-        None => write!(f, "{command:?}"),
-        Some(Origin {
-            session, sequence, ..
-        }) => write!(f, "{command:?} ({session}#{sequence})"),
-    }
-}
+use crate::replicated_log::{Servers, write_round};
 
 impl<M: StateMachine> Debug for Message<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -160,13 +108,6 @@ impl<M: StateMachine> Debug for Message<M> {
     }
 }
 
-fn write_round(f: &mut fmt::Formatter<'_>, round: u64) -> fmt::Result {
-    match round {
-        0 => write!(f, ")"),
-        round => write!(f, ", round {round})"),
-    }
-}
-
 impl<M: StateMachine> Debug for Record<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -184,12 +125,6 @@ impl<M: StateMachine> Debug for Record<M> {
                 write!(f, "Snapshot({snapshot:?}{rest})")
             }
         }
-    }
-}
-
-impl<M: StateMachine> Debug for Snapshot<M> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "up to {:?}, {} chunks", self.last, self.chunks.len())
     }
 }
 
@@ -242,13 +177,6 @@ impl Debug for Follower {
     }
 }
 
-impl<M: StateMachine> Debug for Installing<M> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (last, parts) = (self.last, self.chunks.len());
-        write!(f, "has {parts} chunks of the snapshot up to {last:?}")
-    }
-}
-
 impl<M: StateMachine> Debug for Leader<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let each =
@@ -292,12 +220,5 @@ impl<M: StateMachine> Debug for Leader<M> {
             }
         }
         Ok(())
-    }
-}
-
-/// A position: term, a dot, index.
-impl Debug for Position {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.term, self.index)
     }
 }

@@ -37,10 +37,10 @@
 //!
 //! [`Rules`] names every decision with its source. [`Message`], [`Record`], [`Request`] and [`Output`] are the interface. `state`
 //! is Figure 2's state, `log` the log, `roles` the context of a handler. Then come the handlers: `election`, `replication`,
-//! `commitment`, `snapshot`, `reads`, `sessions`, `transfer` and `reconfiguration`. The dispatch is
+//! `commitment`, `snapshot`, `reads`, `transfer` and `reconfiguration`. The dispatch is
 //! at the end of this module. [`Membership`] says which servers vote, and [`WithMembers`] shows how
 //! to change it. [`Limits`] bounds everything that may pile up. [`Extensions`] are the thesis's
-//! optional ones.
+//! optional ones. [`replicated_log`](crate::replicated_log) has the parts that Multi-Paxos uses too, such as sessions.
 
 use alloc::format;
 use alloc::string::String;
@@ -48,11 +48,11 @@ use alloc::vec::Vec;
 use core::marker::PhantomData;
 
 use derive_where::derive_where;
-use serde::{Deserialize, Serialize};
 
 use crate::protocol::{
-    Effects, Input, Permute, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
+    Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
 };
+use crate::replicated_log::server_ids;
 use roles::{LeaderStep, ServerStep};
 
 mod commitment;
@@ -60,66 +60,41 @@ mod configuration;
 mod display;
 mod election;
 mod extensions;
-mod limits;
 mod log;
-mod machine;
 mod membership;
 mod messages;
 mod or_membership;
 mod reads;
 mod reconfiguration;
 mod records;
-mod register;
 mod replication;
-mod requests;
 mod roles;
 mod rules;
-mod sessions;
 mod snapshot;
 mod state;
 mod transfer;
 mod with_members;
 
-pub use configuration::{Configuration, ConfigurationError};
-pub(crate) use display::number;
+pub(crate) use crate::replicated_log::number;
+#[doc(no_inline)]
+pub use crate::replicated_log::{
+    Applied, Batch, ChangeError, Chunk, ClientId, ConfigurationError, ENTRY_BYTES, Entries, Entry,
+    Index, Installing, Limits, Membership, Origin, Outcome, Output, PendingReads, Position,
+    Progress, Proposal, Refusal, Register, Request, SESSIONS_MAX, Sending, SentSnapshot, Session,
+    Sessions, Snapshot, Stage, StateMachine, Term, Ticket, Timer,
+};
+pub use configuration::Configuration;
 pub use extensions::Extensions;
-pub use limits::Limits;
-pub use log::{Batch, Entries, Entry, Log, Position};
-pub use machine::StateMachine;
-pub use membership::{ChangeError, Members, Membership, Stage};
+pub use log::Log;
+pub use membership::Members;
 pub use messages::Message;
 pub use or_membership::OrMembership;
-pub use reads::PendingReads;
 pub(crate) use reconfiguration::concern_members;
 pub use records::{Durable, Record};
-pub use register::{ENTRY_BYTES, Register};
-pub use requests::{Output, Refusal, Request};
 pub use rules::{Published, Purpose, Rules};
-pub use sessions::{ClientId, Origin, Outcome, Proposal, SESSIONS_MAX, Session, Sessions};
-pub use snapshot::{Installing, SentSnapshot};
-pub use state::{Applied, Chunk, Follower, Leader, Progress, Role, Sending, Snapshot, State};
+pub use state::{Follower, Leader, Role, State};
 pub use transfer::Transfer;
 pub use with_members::{Encoding, MemberState, WithMembers};
-
-/// A term: numbered from 1; 0 before the first.
-pub type Term = u64;
-/// An entry's index in the log, from 1; 0 before the first.
-pub type Index = u64;
-/// A number by which a client recognises the answer to its request. The application chooses it such that no other client has the same, at no
-/// server and after no restart: a leader may answer what its predecessor was asked.
-pub type Ticket = u64;
-
-/// The timer of a server.
-#[derive(
-    Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
-)]
-#[permute(no_ids)]
-pub enum Timer {
-    /// A follower or candidate has not heard from a leader: it campaigns. Of random length.
-    Election,
-    /// A leader sends heartbeats. With [`Raft::with_minimum_timeout`], followers have it too.
-    Heartbeat,
-}
 
 /// The protocol: servers, rules, limits.
 #[derive_where(Clone, Debug; R)]
@@ -158,16 +133,7 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         limits: Limits,
         rules: R,
     ) -> Result<Self, ConfigurationError> {
-        if servers == 0 {
-            return Err(ConfigurationError::NoServers);
-        }
-        if servers > ProcessSet::PROCESSES_MAX {
-            return Err(ConfigurationError::TooManyServers { servers });
-        }
-        if let Some(limit) = limits.without_room() {
-            return Err(ConfigurationError::NothingFits { limit });
-        }
-        let ids = (0..).map(ProcessId).take(servers).collect();
+        let ids = server_ids(servers, &limits)?;
         Ok(Self {
             servers,
             ids,

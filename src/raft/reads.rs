@@ -9,37 +9,16 @@
 
 use alloc::vec::Vec;
 
-use derive_where::derive_where;
-
 use super::roles::LeaderStep;
-use super::{Index, Output, Purpose, Refusal, Request, Rules, StateMachine, Ticket};
-use crate::protocol::{Permute, ProcessId};
-
-/// Reads of one request that are pending at a leader.
-#[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
-#[derive(Permute)]
-#[permute(no_ids)]
-pub struct PendingReads<M: StateMachine> {
-    /// The queries, each with the client's ticket.
-    pub reads: Vec<(Ticket, M::Query)>,
-    /// The round that a quorum must respond to.
-    pub round: u64,
-    /// The index that must be applied: readIndex.
-    pub index: Index,
-}
+use super::{Output, PendingReads, Purpose, Request, Rules, StateMachine, Ticket};
+use crate::protocol::ProcessId;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Clients request reads.
     pub(super) fn on_read(&mut self, reads: Vec<(Ticket, M::Query)>) {
-        let max = self.protocol.limits.reads_max;
-        if reads.len() > max {
-            let max = max as u64;
-            return self.reject(Request::Read(reads), Refusal::TooMuch { max });
-        }
         let leader = &mut *self.state.role;
-        let pending: usize = leader.reads.iter().map(|pending| pending.reads.len()).sum();
-        if pending + reads.len() > max {
-            return self.reject(Request::Read(reads), Refusal::Full);
+        if let Err(why) = self.protocol.limits.admit_reads(&leader.reads, reads.len()) {
+            return self.reject(Request::Read(reads), why);
         }
         leader.round += 1;
         leader.reads.push_back(PendingReads {

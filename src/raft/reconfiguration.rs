@@ -20,13 +20,13 @@
 use alloc::vec;
 use alloc::vec::Vec;
 
-use super::machine::size;
 use super::roles::{LeaderStep, ServerStep};
 use super::{
     Entry, Index, Log, Members, Membership, Message, Progress, Proposal, Refusal, Request, Rules,
     Stage, StateMachine,
 };
 use crate::protocol::ProcessId;
+use crate::replicated_log::size;
 
 /// The membership that a client proposes, if the proposal is a change.
 pub(super) fn change_in<M: StateMachine>(proposal: &Proposal<M::Command>) -> Option<Membership> {

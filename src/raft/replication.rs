@@ -23,7 +23,6 @@
 
 use alloc::vec::Vec;
 
-use super::machine::size;
 use super::reconfiguration::change_in;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
@@ -31,6 +30,7 @@ use super::{
     Role, Rules, Sending, State, StateMachine, Term, Timer,
 };
 use crate::protocol::ProcessId;
+use crate::replicated_log::size;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Clients propose commands: the leader appends them to its log, and replicates them.
@@ -42,18 +42,11 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         if let Some(proposed) = proposals.iter().find_map(change_in::<M>) {
             return self.on_change(proposed, proposals);
         }
-        let count = proposals.len() as u64;
         let (commit, last) = (*self.state.commit, self.state.log.last().index);
-        let uncommitted = last.saturating_sub(commit);
-        let limits = &self.protocol.limits;
-        let max = limits.uncommitted_max;
-        if count > max {
-            return self.reject(Request::Propose(proposals), Refusal::TooMuch { max });
-        }
-        if uncommitted + count > max
-            || self.state.log.bytes(commit, last, size::<M>) >= limits.uncommitted_bytes_max
-        {
-            return self.reject(Request::Propose(proposals), Refusal::Full);
+        let bytes = || self.state.log.bytes(commit, last, size::<M>);
+        let (limits, uncommitted) = (&self.protocol.limits, last.saturating_sub(commit));
+        if let Err(why) = limits.admit_proposals(uncommitted, bytes, proposals.len()) {
+            return self.reject(Request::Propose(proposals), why);
         }
         if proposals.is_empty() {
             return;
@@ -121,12 +114,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let previous = progress.next - 1;
         let bytes_max = self.protocol.limits.message_bytes_max;
         let (entries, bytes) = log.slice(progress.next, bytes_max, size::<M>);
-        if let Sending::Pipeline { in_flight } = &mut progress.sending
-            && !entries.is_empty()
-        {
-            progress.next += entries.len() as Index;
-            in_flight.push_back((progress.next - 1, bytes));
-        }
+        progress.on_sent(entries.len(), bytes);
         self.send_behind(previous, entries, to);
     }
 
@@ -200,25 +188,15 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         first: Index,
     ) {
         let InRole { log, role, .. } = &mut self.state;
-        let Progress {
-            matched,
-            next,
-            sending,
-            ..
-        } = &mut role.progress[from];
-        let is_stale = match sending {
-            Sending::Probe => rejected + 1 != *next,
-            Sending::Pipeline { .. } => rejected >= *next,
-            Sending::Snapshot(_) => true,
-        };
-        if is_stale || rejected <= *matched {
+        let progress = &mut role.progress[from];
+        if progress.is_stale(rejected) {
             return;
         }
         let last_of_term = conflict.and_then(|term| log.last_of_term(term));
         let last_of_term = last_of_term.filter(|last| *last < rejected);
         let hint = last_of_term.map_or(first, |last| last + 1);
-        *next = hint.clamp(*matched + 1, rejected);
-        *sending = Sending::Probe;
+        progress.next = hint.clamp(progress.matched + 1, rejected);
+        progress.sending = Sending::Probe;
         self.send_entries(from);
     }
 }

@@ -32,112 +32,15 @@
 //! cannot catch up. So a follower that is down costs its leader a bounded amount of memory. The tail is volatile: on disk, a snapshot
 //! replaces all entries that it covers.
 
-use alloc::collections::VecDeque;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
-use derive_where::derive_where;
-
-use super::machine::size;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
-    Applied, Chunk, Index, Log, Message, Output, Position, Record, Rules, Sending, Session,
-    Snapshot, StateMachine, Term,
+    Applied, Chunk, Index, Installing, Log, Message, Output, Position, Record, Rules, Sending,
+    SentSnapshot, Snapshot, StateMachine,
 };
-use crate::protocol::{MISSED_MAX, Permute, ProcessId};
-
-/// Whether a snapshot may end so many entries beyond a follower's log. Nothing in a snapshot proves its index, and a forged one must not exhaust the indices.
-///
-/// The limit grows with the term: a follower that has just believed a forged index may lead next, and the others must then believe it, too.
-fn may_have_missed(entries: u64, term: Term) -> bool {
-    const PER_TERM: u64 = 1 << 24;
-    entries <= MISSED_MAX.saturating_add(term.saturating_mul(PER_TERM))
-}
-
-/// The chunks that a follower has received of a snapshot. Volatile: a restarted follower requests all of them again.
-#[derive_where(Clone, Eq, Hash, PartialEq)]
-#[derive(Permute)]
-#[permute(no_ids)]
-pub struct Installing<M: StateMachine> {
-    /// The position of the last entry that the snapshot covers.
-    pub last: Position,
-    /// The chunks received so far, in order.
-    pub chunks: Vec<Chunk<M>>,
-}
-
-impl<M: StateMachine> Installing<M> {
-    fn new(last: Position) -> Self {
-        Self {
-            last,
-            chunks: Vec::new(),
-        }
-    }
-}
-
-impl<M: StateMachine> Applied<M> {
-    /// The contents of a snapshot.
-    pub(super) fn chunks(&self) -> Vec<Chunk<M>> {
-        let sessions = Chunk::Sessions(self.sessions.clone());
-        let machine = self.machine.snapshot().into_iter().map(Chunk::Machine);
-        core::iter::once(sessions).chain(machine).collect()
-    }
-
-    /// Restores the contents of a snapshot, if they are well-formed.
-    pub(super) fn restore(chunks: &[Chunk<M>]) -> Option<Self> {
-        let (first, rest) = chunks.split_first()?;
-        let Chunk::Sessions(sessions) = first else {
-            return None;
-        };
-        let machine = rest.iter().map(|chunk| match chunk {
-            Chunk::Machine(chunk) => Some(chunk.clone()),
-            Chunk::Sessions(_) => None,
-        });
-        Some(Self {
-            machine: M::restore(&machine.collect::<Option<Vec<_>>>()?)?,
-            sessions: sessions.clone(),
-        })
-    }
-}
-
-/// The snapshot that a leader is sending to a follower, and how much of it. A later snapshot of the leader replaces it only if the log lacks
-/// entries behind it.
-#[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
-pub struct SentSnapshot<M: StateMachine> {
-    /// The snapshot.
-    pub snapshot: Arc<Snapshot<M>>,
-    /// The number of chunks that the follower has received.
-    pub received: u64,
-    /// The sizes of the next chunks, which are sent and not acknowledged, in bytes.
-    pub in_flight: VecDeque<usize>,
-    /// Whether the follower has acknowledged a chunk since the last heartbeat.
-    pub is_acknowledged: bool,
-}
-
-impl<M: StateMachine> SentSnapshot<M> {
-    fn new(snapshot: &Arc<Snapshot<M>>) -> Self {
-        Self {
-            snapshot: Arc::clone(snapshot),
-            received: 0,
-            in_flight: VecDeque::new(),
-            is_acknowledged: false,
-        }
-    }
-
-    /// The number of the next chunk to send.
-    fn next(&self) -> u64 {
-        self.received + self.in_flight.len() as u64
-    }
-}
-
-impl<M: StateMachine> Chunk<M> {
-    /// The size in a message, in bytes, roughly.
-    fn size(&self) -> usize {
-        match self {
-            Chunk::Sessions(sessions) => sessions.iter().count() * size_of::<Session<M::Reply>>(),
-            Chunk::Machine(chunk) => M::chunk_size(chunk),
-        }
-    }
-}
+use crate::protocol::ProcessId;
+use crate::replicated_log::{keep_tail, may_have_missed, size};
 
 impl<C> Log<C> {
     /// Drops the entries that a snapshot covers, whose last entry is at `last`. The entries behind it stay, or go as well.
@@ -184,30 +87,14 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// Returns the index behind which the log keeps entries although `snapshot` covers them, because a follower lacks them. They must not exceed the
-    /// snapshot's size: otherwise the snapshot is the shorter way to catch up. Then a follower that is being sent an earlier snapshot is sent this one
-    /// instead, from its first chunk.
+    /// Returns the index behind which the log keeps entries although `snapshot` covers them.
     fn keep_tail(&mut self, snapshot: &Arc<Snapshot<M>>) -> Index {
-        let bytes = snapshot.chunks.iter().map(Chunk::size).sum::<usize>();
-        let bytes_max = bytes.min(self.protocol.limits.tail_bytes_max);
-        let last = snapshot.last.index;
-        let mut begin = last;
-        for follower in self.peers() {
-            let InRole { log, role, .. } = &mut self.state;
-            let progress = &mut role.progress[follower];
-            let has_up_to = match &progress.sending {
-                Sending::Snapshot(sent) => sent.snapshot.last.index,
-                Sending::Probe | Sending::Pipeline { .. } => progress.matched.min(last),
-            };
-            let is_kept = has_up_to >= log.begin().index
-                && log.bytes(has_up_to, last, size::<M>) <= bytes_max;
-            match &mut progress.sending {
-                _ if is_kept => begin = begin.min(has_up_to),
-                Sending::Snapshot(sent) => *sent = SentSnapshot::new(snapshot),
-                Sending::Probe | Sending::Pipeline { .. } => {}
-            }
-        }
-        begin
+        let (followers, limits) = (self.peers(), &self.protocol.limits);
+        let InRole { log, role, .. } = &mut self.state;
+        let bytes_after = |index| {
+            (index >= log.begin().index).then(|| log.bytes(index, snapshot.last.index, size::<M>))
+        };
+        keep_tail(snapshot, limits, &mut role.progress, followers, bytes_after)
     }
 
     /// Begins to send a follower the latest snapshot: one chunk, until the follower responds.
@@ -225,17 +112,15 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let Sending::Snapshot(sent) = &mut role.progress[to].sending else {
             return;
         };
-        let number = sent.next();
-        let Some(chunk) = sent.snapshot.chunks.get(number as usize) else {
+        let Some(part) = sent.take_next() else {
             return;
         };
-        sent.in_flight.push_back(chunk.size());
         let message = Message::InstallSnapshot {
             term: *term,
-            last: sent.snapshot.last,
-            number,
-            chunks: sent.snapshot.chunks.len() as u64,
-            chunk: chunk.clone(),
+            last: part.last,
+            number: part.number,
+            chunks: part.chunks,
+            chunk: part.chunk,
             round: role.round,
         };
         self.send(to, message);
@@ -246,9 +131,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         for follower in self.peers() {
             let sending = &mut self.state.role.progress[follower].sending;
             if let Sending::Snapshot(sent) = sending
-                && !core::mem::take(&mut sent.is_acknowledged)
+                && sent.has_stalled()
             {
-                sent.in_flight.clear();
                 self.send_chunk(follower);
             }
         }
@@ -261,23 +145,11 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let Sending::Snapshot(sent) = sending else {
             return;
         };
-        let chunks = sent.snapshot.chunks.len() as u64;
-        if last != sent.snapshot.last || next >= chunks || next == sent.received {
+        if !sent.on_received(last, next) {
             return;
         }
-        match next.checked_sub(sent.received) {
-            Some(more) => drop(
-                sent.in_flight
-                    .drain(..sent.in_flight.len().min(more as usize)),
-            ),
-            None => sent.in_flight.clear(),
-        }
-        sent.received = next;
-        sent.is_acknowledged = true;
-        let limits = &self.protocol.limits;
         while let Sending::Snapshot(sent) = &self.state.role.progress[from].sending
-            && sent.next() < chunks
-            && limits.have_room(sent.in_flight.iter().copied())
+            && sent.has_room(&self.protocol.limits)
         {
             self.send_chunk(from);
         }
@@ -320,10 +192,7 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
             Some(so_far) if self.protocol.rules.continues_snapshot(so_far.last, last) => so_far,
             Some(_) | None => Installing::new(last),
         };
-        if number == so_far.chunks.len() as u64 {
-            so_far.chunks.push(chunk);
-        }
-        let next = so_far.chunks.len() as u64;
+        let next = so_far.add(number, chunk);
         if next < chunks {
             *installing = Some(so_far);
             return self.send(leader, received(next));

@@ -2,15 +2,12 @@
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use derive_where::derive_where;
-use serde::{Deserialize, Serialize};
 
 use super::{
-    Durable, Index, Limits, Log, PendingReads, Position, Sessions, StateMachine, Term, Timer,
-    Transfer,
-    snapshot::{Installing, SentSnapshot},
+    Applied, Durable, Index, Installing, Log, PendingReads, Progress, Sending, Snapshot,
+    StateMachine, Term, Timer, Transfer,
 };
 use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
 
@@ -95,40 +92,6 @@ impl<M: StateMachine> State<M> {
     }
 }
 
-/// The result of applying committed entries: equal on all servers that have applied the same.
-#[derive_where(Clone, Debug, Default, Eq, Hash, PartialEq)]
-#[derive(Permute)]
-#[permute(no_ids)]
-pub struct Applied<M: StateMachine> {
-    /// The state machine.
-    pub machine: M,
-    /// The clients' sessions.
-    pub sessions: Sessions<M::Reply>,
-}
-
-/// A snapshot: [`Applied`] at some position, in place of the entries up to there.
-#[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
-#[derive(Permute, Serialize, Deserialize)]
-#[permute(no_ids)]
-#[serde(bound = "")]
-pub struct Snapshot<M: StateMachine> {
-    /// The position of the last entry that the snapshot covers.
-    pub last: Position,
-    /// The snapshot's contents, in parts that fit into a message each.
-    pub chunks: Vec<Chunk<M>>,
-}
-
-/// A part of a snapshot.
-#[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
-#[derive(Serialize, Deserialize)]
-#[serde(bound = "")]
-pub enum Chunk<M: StateMachine> {
-    /// The clients' sessions: always the first chunk.
-    Sessions(Sessions<M::Reply>),
-    /// A part of the state machine.
-    Machine(M::Chunk),
-}
-
 /// A server's role in a term (§5.1).
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 #[derive(Permute)]
@@ -176,74 +139,4 @@ pub struct Leader<M: StateMachine> {
     pub unanswered: u16,
     /// The transfer that is under way.
     pub transfer: Option<Transfer>,
-}
-
-/// The progress of a follower's log, as its leader knows it: nextIndex and matchIndex of Figure 2, and flow control.
-#[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
-#[derive(Permute)]
-#[permute(no_ids)]
-pub struct Progress<M: StateMachine> {
-    /// The highest index up to which the follower's log is known to agree with the leader's: matchIndex.
-    pub matched: Index,
-    /// The index of the next entry to send: nextIndex.
-    pub next: Index,
-    /// How the leader sends entries.
-    pub sending: Sending<M>,
-    /// The latest read round that the follower has responded to.
-    pub round: u64,
-}
-
-/// How a leader sends entries to a follower.
-#[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
-pub enum Sending<M: StateMachine> {
-    /// The index at which the logs agree is unknown: one message at a time, until a response confirms it.
-    Probe,
-    /// The logs agree: messages are sent ahead of responses.
-    Pipeline {
-        /// The messages without a response: the last index of each, and its size in bytes.
-        in_flight: VecDeque<(Index, usize)>,
-    },
-    /// The follower lacks entries that the leader's log does not have any more: it is sent a snapshot.
-    Snapshot(SentSnapshot<M>),
-}
-
-impl<M: StateMachine> Progress<M> {
-    /// The progress of a follower that a new leader knows nothing of (§5.3). The leader's log ends just before `next`.
-    pub(super) fn unknown(next: Index) -> Self {
-        Self {
-            matched: 0,
-            next,
-            sending: Sending::Probe,
-            round: 0,
-        }
-    }
-
-    /// Whether the leader may send another message with entries ahead of responses.
-    pub(super) fn has_room(&self, limits: &Limits) -> bool {
-        match &self.sending {
-            Sending::Pipeline { in_flight } => {
-                limits.have_room(in_flight.iter().map(|(_, bytes)| *bytes))
-            }
-            Sending::Probe | Sending::Snapshot(_) => false,
-        }
-    }
-
-    /// The follower's log agrees with the leader's up to `index`.
-    pub(super) fn matches_up_to(&mut self, index: Index) {
-        self.matched = self.matched.max(index);
-        self.next = self.next.max(self.matched + 1);
-        match &mut self.sending {
-            Sending::Pipeline { in_flight } => {
-                while in_flight.front().is_some_and(|(last, _)| *last <= index) {
-                    in_flight.pop_front();
-                }
-            }
-            Sending::Probe | Sending::Snapshot(_) => {
-                self.next = self.matched + 1;
-                self.sending = Sending::Pipeline {
-                    in_flight: VecDeque::new(),
-                };
-            }
-        }
-    }
 }

@@ -1,4 +1,4 @@
-//! A state machine for tests and models of Raft.
+//! A state machine for tests and models of replicated logs.
 
 use alloc::vec::Vec;
 

@@ -19,7 +19,7 @@ use core::fmt::{self, Debug};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Entry, Index, Rules};
+use super::{Entry, Index};
 use crate::protocol::Permute;
 
 /// The id of a client: 128 random bits, which the client has drawn and tells nobody but the servers.
@@ -56,7 +56,7 @@ pub enum Proposal<C> {
 
 impl<C> Proposal<C> {
     /// The entry that a leader with this limit on open sessions appends.
-    pub(super) fn into_entry(self, sessions_max: usize) -> Entry<C> {
+    pub(crate) fn into_entry(self, sessions_max: usize) -> Entry<C> {
         match self {
             Proposal::OpenSession { client, ticket } => Entry::OpenSession {
                 client,
@@ -116,6 +116,12 @@ pub enum Outcome<Reply> {
     Ended,
 }
 
+/// The decisions about sessions, which each protocol names among its own rules.
+pub(crate) trait SessionRules {
+    fn may_use(&self, owner: ClientId, client: ClientId) -> bool;
+    fn is_repeated(&self, applied: u64, sequence: u64) -> bool;
+}
+
 impl<Reply> Default for Sessions<Reply> {
     fn default() -> Self {
         Self {
@@ -164,9 +170,9 @@ impl<Reply: Clone> Sessions<Reply> {
     }
 
     /// Applies a command, the entry at `index`, unless it is repeated.
-    pub fn apply<R: Rules + ?Sized>(
+    pub(crate) fn apply_by(
         &mut self,
-        rules: &R,
+        rules: impl SessionRules,
         index: Index,
         origin: Origin,
         apply: impl FnOnce() -> Reply,

@@ -13,7 +13,7 @@ use crate::protocol::Data;
 /// A counter. `examples/state_machine.rs` replicates one.
 ///
 /// ```
-/// use quorate::raft::StateMachine;
+/// use quorate::replicated_log::StateMachine;
 ///
 /// #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 /// struct Counter(u64);
@@ -58,7 +58,7 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
 
     /// Whether some commands are membership changes. If so, implement [`Self::membership`],
     /// [`Self::membership_in`] and [`Self::membership_command`], or use
-    /// [`WithMembers`](super::WithMembers), which does.
+    /// [`WithMembers`](crate::raft::WithMembers), which does.
     const CHANGES_MEMBERS: bool = false;
 
     /// Applies one command.
@@ -110,7 +110,7 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
 }
 
 /// The size of an entry in a message, in bytes, roughly.
-pub(super) fn size<M: StateMachine>(entry: &Entry<M::Command>) -> usize {
+pub(crate) fn size<M: StateMachine>(entry: &Entry<M::Command>) -> usize {
     match entry {
         Entry::NoOp | Entry::OpenSession { .. } => size_of::<u64>(),
         Entry::Command { command, .. } => M::size(command),

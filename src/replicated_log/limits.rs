@@ -1,5 +1,9 @@
 //! Flow control: a limit on everything that may pile up.
 
+use alloc::collections::VecDeque;
+
+use super::{PendingReads, Refusal, StateMachine};
+
 /// How much may pile up at a server. Each server may have other limits: what it replicates or applies depends on its own
 /// only where the log says so.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -30,13 +34,48 @@ pub struct Limits {
 
 impl Limits {
     /// Whether a leader may send a follower another message, ahead of the responses to messages of these sizes.
-    pub(super) fn have_room(&self, in_flight: impl ExactSizeIterator<Item = usize>) -> bool {
+    pub(crate) fn have_room(&self, in_flight: impl ExactSizeIterator<Item = usize>) -> bool {
         in_flight.len() < self.in_flight_messages_max
             && in_flight.sum::<usize>() < self.in_flight_bytes_max
     }
 
+    /// Whether a leader takes `count` proposals, when it has `uncommitted` entries of this size.
+    #[inline]
+    pub(crate) fn admit_proposals(
+        &self,
+        uncommitted: u64,
+        bytes: impl FnOnce() -> usize,
+        count: usize,
+    ) -> Result<(), Refusal> {
+        let (count, max) = (count as u64, self.uncommitted_max);
+        if count > max {
+            return Err(Refusal::TooMuch { max });
+        }
+        if uncommitted + count > max || bytes() >= self.uncommitted_bytes_max {
+            return Err(Refusal::Full);
+        }
+        Ok(())
+    }
+
+    /// Whether a leader takes `count` reads beside the pending ones.
+    pub(crate) fn admit_reads<M: StateMachine>(
+        &self,
+        pending: &VecDeque<PendingReads<M>>,
+        count: usize,
+    ) -> Result<(), Refusal> {
+        if count > self.reads_max {
+            let max = self.reads_max as u64;
+            return Err(Refusal::TooMuch { max });
+        }
+        let pending: usize = pending.iter().map(|pending| pending.reads.len()).sum();
+        if pending + count > self.reads_max {
+            return Err(Refusal::Full);
+        }
+        Ok(())
+    }
+
     /// The limit, if there is one, under which no command, read or session could ever succeed.
-    pub(super) fn without_room(&self) -> Option<&'static str> {
+    pub(crate) fn without_room(&self) -> Option<&'static str> {
         let limits = [
             ("in_flight_messages_max", self.in_flight_messages_max == 0),
             ("in_flight_bytes_max", self.in_flight_bytes_max == 0),

@@ -1,0 +1,137 @@
+//! The acceptor: it promises and accepts. Either is durable before it responds (§2.2).
+
+use super::{Ballot, Message, Phase, Record, Role, Rules, ServerStep, Slot};
+use crate::protocol::{ProcessId, RAISE_MAX};
+use crate::replicated_log::{Entries, Refusal, Request, StateMachine, Timer, size};
+
+impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
+    /// Phase 1b: promises to accept nothing in a lower ballot, and reports the votes behind `after`.
+    pub(super) fn on_prepare(&mut self, from: ProcessId, ballot: Ballot, after: Slot, chunk: u64) {
+        if !self.protocol.rules.promises(self.state.promised, ballot) {
+            return self.reject(from);
+        }
+        if !self.promise(Phase::One, ballot) {
+            return;
+        }
+        self.postpone_campaign();
+        let log = &self.state.log;
+        if after < log.before() {
+            return self.report_snapshot(from, ballot, chunk);
+        }
+        let bytes_max = self.protocol.limits.message_bytes_max;
+        let promise = Message::Promise {
+            ballot,
+            after,
+            votes: log.runs().slice(after + 1, bytes_max, size::<M>).0,
+            last: log.last(),
+        };
+        self.send(from, promise);
+    }
+
+    /// Phase 2b: accepts entries for the slots behind `after`, unless that would skip a slot.
+    pub(super) fn on_accept(
+        &mut self,
+        from: ProcessId,
+        ballot: Ballot,
+        (after, entries): (Slot, Entries<M::Command>),
+        commit: Slot,
+        round: u64,
+    ) {
+        if !self.follow(from, ballot) {
+            return;
+        }
+        let through = self.acknowledged(ballot);
+        if after > through {
+            let missing = Message::Missing {
+                ballot,
+                after,
+                through,
+                round,
+            };
+            return self.send(from, missing);
+        }
+        let entries = entries.skip((through - after) as usize).with_term(ballot);
+        let (after, through) = (through, through + entries.len() as Slot);
+        if through > after {
+            self.state.log.write(after, entries.clone());
+            self.persist(Record::Accepted { after, entries });
+        }
+        self.commit_through(self.protocol.rules.commits_to(commit, through));
+        let accepted = Message::Accepted {
+            ballot,
+            through,
+            round,
+        };
+        self.send(from, accepted);
+    }
+
+    /// The slot up to which the log has the values of this ballot's leader: each slot is known to be
+    /// chosen, or was accepted in this ballot.
+    pub(super) fn acknowledged(&self, ballot: Ballot) -> Slot {
+        let (log, commit) = (&self.state.log, self.state.commit);
+        let mut runs = log.runs().range(commit + 1, log.last());
+        let other = runs.find(|(_, of, _)| !self.protocol.rules.acknowledges(*of, ballot));
+        other.map_or(log.last(), |(first, ..)| first - 1)
+    }
+
+    /// Follows the leader of a ballot, or rejects it. Returns whether the server follows.
+    #[inline(always)]
+    pub(super) fn follow(&mut self, leader: ProcessId, ballot: Ballot) -> bool {
+        if !self.protocol.rules.accepts(self.state.promised, ballot) {
+            self.reject(leader);
+            return false;
+        }
+        if ballot != self.state.promised && !self.promise(Phase::Two, ballot) {
+            return false;
+        }
+        self.become_follower(Some(leader));
+        self.set_timer(Timer::Election);
+        if self.protocol.has_pre_vote {
+            self.set_timer(Timer::Heartbeat);
+        }
+        true
+    }
+
+    /// Raises the promise to a ballot, and abandons the server's own (§2.2). Returns false if that
+    /// takes several messages, because one may raise it by at most [`RAISE_MAX`].
+    pub(super) fn promise(&mut self, phase: Phase, ballot: Ballot) -> bool {
+        let before = self.state.promised;
+        let reached = ballot.min(before + RAISE_MAX);
+        let promised = self.protocol.rules.promised(phase, before, reached);
+        if promised != before {
+            self.persist_promise(promised);
+            self.become_follower(None);
+        }
+        reached == ballot
+    }
+
+    pub(super) fn persist_promise(&mut self, ballot: Ballot) {
+        let commit = self.state.commit;
+        self.state.promised = ballot;
+        self.state.installing = None;
+        self.state.log.mark_committed(commit);
+        self.persist(Record::Promised { ballot, commit });
+    }
+
+    /// Follows `leader`, or waits for one. A deposed leader refuses its pending reads.
+    pub(super) fn become_follower(&mut self, leader: Option<ProcessId>) {
+        if let Role::Leader(deposed) = &mut self.state.role {
+            for pending in core::mem::take(&mut deposed.reads) {
+                self.refuse(Request::Read(pending.reads), Refusal::NotLeader { leader });
+            }
+        }
+        self.state.role = Role::Follower(leader);
+    }
+
+    /// Restarts the election timer, to give a ballot's phase 1 the time to finish.
+    pub(super) fn postpone_campaign(&mut self) {
+        if !matches!(self.state.role, Role::Leader(_)) {
+            self.set_timer(Timer::Election);
+        }
+    }
+
+    pub(super) fn reject(&mut self, to: ProcessId) {
+        let ballot = self.state.promised;
+        self.send(to, Message::Rejected { ballot });
+    }
+}

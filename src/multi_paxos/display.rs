@@ -1,0 +1,154 @@
+//! The texts of the Explorer, of counterexamples and of logs. A vote is written `ballot:value`.
+
+use core::fmt::{self, Debug};
+
+use super::{Durable, Log, Message, Output, Record, Role, State};
+use crate::replicated_log::{Servers, StateMachine, number, write_entries, write_round};
+
+impl<M: StateMachine> Debug for Message<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ballot = self.ballot();
+        match self {
+            Self::Prepare {
+                after, chunk: 0, ..
+            } => {
+                write!(f, "Prepare(ballot {ballot}, after slot {after}")
+            }
+            Self::Prepare { after, chunk, .. } => {
+                write!(
+                    f,
+                    "Prepare(ballot {ballot}, after slot {after}, has {chunk} chunks"
+                )
+            }
+            Self::Promise {
+                after, votes, last, ..
+            } => write!(
+                f,
+                "Promise(ballot {ballot}, after slot {after}: {votes:?}, log ends at {last}"
+            ),
+            Self::Compacted { part, .. } => write!(f, "Compacted(ballot {ballot}, {part:?}"),
+            Self::Accept {
+                after,
+                entries,
+                commit,
+                ..
+            } => write!(
+                f,
+                "Accept(ballot {ballot}, after slot {after}: {entries:?}, committed {commit}"
+            ),
+            Self::Accepted { through, .. } => {
+                write!(f, "Accepted(ballot {ballot}, up to slot {through}")
+            }
+            Self::Missing { after, through, .. } => {
+                write!(f, "Missing(ballot {ballot}, has {through} of {after} slots")
+            }
+            Self::Commit { commit, .. } => write!(f, "Commit(ballot {ballot}, up to slot {commit}"),
+            Self::Rejected { .. } => write!(f, "Rejected(promised {ballot}"),
+            Self::Install { part, .. } => write!(f, "Install(ballot {ballot}, {part:?}"),
+            Self::Received { last, next, .. } => write!(
+                f,
+                "Received(ballot {ballot}, snapshot up to {last:?}, {next} chunks"
+            ),
+            Self::RequestPreVote { .. } => write!(f, "RequestPreVote(after ballot {ballot}"),
+            Self::PreVote { .. } => write!(f, "PreVote(after ballot {ballot}"),
+        }?;
+        match self {
+            Self::Accept { round, .. }
+            | Self::Accepted { round, .. }
+            | Self::Missing { round, .. }
+            | Self::Install { round, .. }
+            | Self::Received { round, .. } => write_round(f, *round),
+            _ => write_round(f, 0),
+        }
+    }
+}
+
+impl<M: StateMachine> Debug for Output<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Chosen { first, entries } => write!(f, "Chosen(from slot {first}: {entries:?})"),
+            Self::Common(crate::replicated_log::Output::Leads { term }) => {
+                write!(f, "Leads(ballot {term})")
+            }
+            Self::Common(output) => output.fmt(f),
+        }
+    }
+}
+
+impl<M: StateMachine> Debug for Record<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Promised { ballot, commit } => {
+                write!(f, "Promised(ballot {ballot}, committed {commit})")
+            }
+            Self::Accepted { after, entries } => {
+                write!(f, "Accepted(after slot {after}: {entries:?})")
+            }
+            Self::Committed(slot) => write!(f, "Committed(up to slot {slot})"),
+            Self::Snapshot(snapshot) => write!(f, "Snapshot({snapshot:?})"),
+        }
+    }
+}
+
+impl<C: Debug> Debug for Log<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.before() > 0 {
+            write!(f, "..{} ", self.before())?;
+        }
+        write_entries(f, self.votes().map(|(_, ballot, entry)| (ballot, entry)))
+    }
+}
+
+impl<M: StateMachine> Debug for Durable<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "promised {}, log {:?}", self.promised, self.log)
+    }
+}
+
+impl<M: StateMachine> Debug for State<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}, promised {}", self.role, self.promised)?;
+        write!(f, ", log {:?}, committed {}", self.log, self.commit)?;
+        if let Some(taken) = &self.taken {
+            write!(f, ", has taken a snapshot {taken:?}")?;
+        }
+        match &self.installing {
+            Some((_, installing)) => write!(f, ", {installing:?}"),
+            None => Ok(()),
+        }
+    }
+}
+
+impl<M: StateMachine> Debug for Role<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Follower(None) => write!(f, "follower"),
+            Self::Follower(Some(leader)) => write!(f, "follower of {}", number(*leader)),
+            Self::PreCandidate(votes) => write!(f, "pre-candidate, votes {:?}", Servers(*votes)),
+            Self::Candidate(it) => write!(f, "candidate, {it:?}"),
+            Self::Leader(it) => write!(f, "leader ({it:?})"),
+        }
+    }
+}
+
+impl<M: StateMachine> Debug for super::Candidate<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let promises = Servers(self.promises);
+        write!(f, "promises {promises:?}, adopted {:?}", self.adopted)
+    }
+}
+
+impl<M: StateMachine> Debug for super::Leader<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "durable through {}, acknowledged ", self.durable)?;
+        let acknowledged = self.progress.iter().map(|it| it.matched);
+        f.debug_list().entries(acknowledged).finish()?;
+        if !self.reads.is_empty() {
+            write!(f, ", {} reads pending", self.reads.len())?;
+        }
+        if self.unanswered > 0 {
+            write!(f, ", {} heartbeats unanswered", self.unanswered)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,202 @@
+//! Phase 2: a leader proposes entries for consecutive slots, ahead of the responses (§2.2, §3).
+//!
+//! Logs have no gaps, so the adopted slots have none either, and the leader needs no no-ops.
+
+use alloc::collections::VecDeque;
+use alloc::vec::Vec;
+
+use super::{Ballot, Leader, Log, Message, Phase, Record, Role, Rules, ServerStep, Slot, State};
+use crate::protocol::{PerProcess, ProcessId, ProcessSet};
+use crate::replicated_log::{
+    Batch, Entries, Output, Progress, Proposal, Request, Sending, StateMachine, size,
+};
+
+impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
+    /// Phase 1 is complete: the leader proposes each adopted value again, in its own ballot.
+    pub(super) fn become_leader(&mut self, adopted: &Log<M::Command>) {
+        let (ballot, commit) = (self.state.promised, self.state.commit);
+        let mut progress = Progress::unknown(commit + 1);
+        progress.sending = Sending::Pipeline {
+            in_flight: VecDeque::new(),
+        };
+        self.state.installing = None;
+        self.state.role = Role::Leader(Leader {
+            recovered: adopted.last(),
+            durable: commit,
+            progress: PerProcess::new(self.protocol.servers.len(), progress),
+            reads: VecDeque::new(),
+            round: 0,
+            heard: ProcessSet::default(),
+            unanswered: 0,
+        });
+        self.output(Output::Leads { term: ballot });
+        if adopted.last() == commit {
+            return self.send_heartbeats();
+        }
+        let votes = adopted.votes_after(commit).into_batches().map(|batch| {
+            let ballot = self.protocol.rules.ballot_of_vote(ballot, batch.term());
+            Batch::new(ballot, batch.to_vec())
+        });
+        self.propose(commit, votes.collect());
+    }
+
+    /// Clients propose commands, which get the next free slots.
+    pub(super) fn on_propose(&mut self, proposals: Vec<Proposal<M::Command>>) {
+        if !matches!(self.state.role, Role::Leader(_)) {
+            return self.redirect(Request::Propose(proposals));
+        }
+        let (limits, commit, last) = (
+            &self.protocol.limits,
+            self.state.commit,
+            self.state.log.last(),
+        );
+        let bytes = || self.state.log.bytes(commit, last, size::<M>);
+        if let Err(why) = limits.admit_proposals(last - commit, bytes, proposals.len()) {
+            return self.refuse(Request::Propose(proposals), why);
+        }
+        if !proposals.is_empty() {
+            let entries = (proposals.into_iter()).map(|it| it.into_entry(limits.sessions_max));
+            let batch = Batch::new(self.state.promised, entries.collect());
+            self.propose(last, batch.into());
+        }
+    }
+
+    /// Phase 2a. The leader's own vote is lazy: it is written while the entries are sent, and counts
+    /// once it is durable.
+    fn propose(&mut self, after: Slot, entries: Entries<M::Command>) {
+        self.state.log.write(after, entries.clone());
+        self.append(Record::Accepted { after, entries });
+        self.effects.report_durable(self.state.log.last());
+        self.peers().for_each(|peer| self.send_ahead(peer));
+    }
+
+    /// The leader's votes are durable up to a slot. Reports from an earlier ballot cannot arrive here,
+    /// because they precede this ballot's promise, for which Prepare has waited.
+    pub(super) fn on_durable(&mut self, slot: Slot) {
+        if let Role::Leader(leader) = &mut self.state.role {
+            leader.durable = leader.durable.max(slot);
+            self.learn(slot);
+        }
+    }
+
+    /// Sends a follower the entries that it lacks, as far as flow control allows.
+    #[inline(always)]
+    pub(super) fn send_ahead(&mut self, to: ProcessId) {
+        while let Role::Leader(leader) = &self.state.role
+            && leader.progress[to].next <= self.state.log.last()
+            && leader.progress[to].has_room(&self.protocol.limits)
+        {
+            self.send_entries(to);
+        }
+    }
+
+    /// Sends one Accept with the next entries that a follower lacks, or else the snapshot.
+    fn send_entries(&mut self, to: ProcessId) {
+        let State {
+            promised,
+            log,
+            commit,
+            role: Role::Leader(leader),
+            ..
+        } = &mut *self.state
+        else {
+            return;
+        };
+        let progress = &mut leader.progress[to];
+        let (after, bytes_max) = (progress.next - 1, self.protocol.limits.message_bytes_max);
+        if after < log.begin() {
+            return self.begin_snapshot(to);
+        }
+        let (entries, bytes) = log.runs().slice(after + 1, bytes_max, size::<M>);
+        progress.on_sent(entries.len(), bytes);
+        // Chosen slots may have earlier ballots. A follower that lacks them accepts them in this one.
+        let accept = Message::Accept {
+            ballot: *promised,
+            after,
+            entries: entries.with_term(*promised),
+            commit: *commit,
+            round: leader.round,
+        };
+        self.send(to, accept);
+    }
+
+    /// Sends each follower an empty Accept. The responses confirm the ballot and reveal losses.
+    pub(super) fn send_heartbeats(&mut self) {
+        for peer in self.peers() {
+            if let Role::Leader(leader) = &self.state.role
+                && !matches!(leader.progress[peer].sending, Sending::Snapshot(_))
+            {
+                let heartbeat = Message::Accept {
+                    ballot: self.state.promised,
+                    after: leader.progress[peer].next - 1,
+                    entries: Entries::default(),
+                    commit: self.state.commit,
+                    round: leader.round,
+                };
+                self.send(peer, heartbeat);
+            }
+        }
+    }
+
+    /// A follower responds to Accept or Install.
+    pub(super) fn on_response(
+        &mut self,
+        from: ProcessId,
+        ballot: Ballot,
+        round: u64,
+        response: Message<M>,
+    ) {
+        let counts = (self.protocol.rules).counts_response(self.state.promised, ballot);
+        let (true, Role::Leader(leader)) = (counts, &mut self.state.role) else {
+            return;
+        };
+        if self.protocol.check_quorum.is_some() {
+            leader.heard.insert(from);
+        }
+        let (progress, log) = (&mut leader.progress[from], &self.state.log);
+        let (is_piped, is_sent_snapshot) = (
+            matches!(progress.sending, Sending::Pipeline { .. }),
+            matches!(progress.sending, Sending::Snapshot(_)),
+        );
+        match response {
+            // A follower needs the whole snapshot, unless the log has what it lacks.
+            Message::Accepted { through, .. } if is_sent_snapshot && through < log.begin() => {}
+            Message::Accepted { through, .. } if through <= log.last() => {
+                progress.matches_up_to(through);
+                match self.learn(through) || is_piped {
+                    true => self.send_ahead(from),
+                    false => self.send_commit(from),
+                }
+            }
+            Message::Missing { after, through, .. } if !progress.is_stale(after) => {
+                progress.next = through.clamp(progress.matched, after - 1) + 1;
+                progress.sending = Sending::Probe;
+                self.send_entries(from);
+            }
+            Message::Received { last, next, .. } => self.on_received(from, last, next),
+            _ => {}
+        }
+        self.on_round(from, round);
+    }
+
+    /// A leader sends heartbeats, or steps down without a quorum (thesis §6.2). A follower forgets a
+    /// leader that was silent for the minimum election timeout.
+    pub(super) fn on_heartbeat(&mut self) {
+        let Role::Leader(leader) = &mut self.state.role else {
+            return self.become_follower(None);
+        };
+        if let Some(max) = self.protocol.check_quorum {
+            leader.heard.insert(self.me);
+            let heard = core::mem::take(&mut leader.heard);
+            leader.unanswered = match self.protocol.is_quorum(Phase::Two, heard) {
+                true => 0,
+                false => leader.unanswered.saturating_add(1).min(max.get()),
+            };
+            if !self.protocol.rules.leads_on(leader.unanswered, max.get()) {
+                return self.become_follower(None);
+            }
+        }
+        self.send_heartbeats();
+        self.resend_chunks();
+    }
+}

@@ -1,0 +1,152 @@
+//! An acceptor's votes: a ballot and a value for each slot.
+//!
+//! An acceptor accepts in order, so its log has no gaps. Unlike Raft's, it is never truncated, because
+//! a later slot may hold a chosen value. Ballots therefore need not ascend along it:
+//!
+//! ```text
+//! slot       1  2  3  4
+//! before     1  1  1  1
+//! Accept        3  3
+//! after      1  3  3  1
+//! ```
+
+use derive_where::derive_where;
+
+use super::{Ballot, Slot};
+use crate::replicated_log::{Batch, Entries, Entry, Runs};
+
+/// The votes behind a snapshot. A leader may also keep a tail of those that the snapshot covers.
+#[derive_where(Clone, Default)]
+#[derive(Eq, Hash, PartialEq)]
+pub struct Log<C> {
+    begin: Slot,
+    before: Slot,
+    committed: Slot,
+    last: Slot,
+    runs: Runs<C>,
+}
+
+impl<C> Log<C> {
+    /// The slot before the first one in memory.
+    pub fn begin(&self) -> Slot {
+        self.begin
+    }
+
+    /// The last slot that the snapshot covers.
+    pub fn before(&self) -> Slot {
+        self.before
+    }
+
+    /// The slot up to which the log is marked as chosen, on disk as well. More may be chosen.
+    pub fn committed(&self) -> Slot {
+        self.committed
+    }
+
+    /// The last slot, or the end of the snapshot.
+    pub fn last(&self) -> Slot {
+        self.last
+    }
+
+    /// The ballot of the vote in a slot.
+    pub fn ballot(&self, slot: Slot) -> Option<Ballot> {
+        self.runs.term(slot)
+    }
+
+    /// The votes behind the snapshot.
+    pub fn votes(&self) -> impl Iterator<Item = (Slot, Ballot, &Entry<C>)> {
+        let runs = self.runs.range(self.before + 1, self.last);
+        runs.flat_map(|(first, ballot, entries)| {
+            ((first..).zip(entries)).map(move |(slot, entry)| (slot, ballot, entry))
+        })
+    }
+
+    /// The size of the entries behind `after`, up to `through`, in bytes.
+    pub fn bytes(&self, after: Slot, through: Slot, size: impl Fn(&Entry<C>) -> usize) -> usize {
+        self.runs.bytes(after, through, size)
+    }
+
+    pub(super) fn runs(&self) -> &Runs<C> {
+        &self.runs
+    }
+
+    pub(super) fn votes_after(&self, after: Slot) -> Entries<C> {
+        let batches = self.runs.parts(after + 1, self.last);
+        batches.map(|(_, batch)| batch).collect()
+    }
+
+    /// The log behind a snapshot that ends at this slot, without a tail.
+    pub(super) fn behind(&self, before: Slot) -> Self {
+        let mut log = Self::default();
+        log.compact(before, before);
+        log.write(before, self.votes_after(before));
+        log.mark_committed(self.committed);
+        log
+    }
+
+    pub(super) fn mark_committed(&mut self, slot: Slot) {
+        self.committed = slot.min(self.last).max(self.committed);
+    }
+
+    /// Overwrites the slots behind `after`, except for those that the snapshot covers. Entries that
+    /// would leave a gap are ignored.
+    pub(super) fn write(&mut self, after: Slot, entries: Entries<C>) {
+        if after == self.last {
+            return entries.into_batches().for_each(|batch| self.push(batch));
+        }
+        let entries = entries.skip(self.before.saturating_sub(after) as usize);
+        let after = after.max(self.before);
+        if after <= self.last {
+            let later = self.votes_after(after + entries.len() as Slot);
+            self.runs.truncate(after);
+            self.last = after;
+            let batches = entries.into_batches().chain(later.into_batches());
+            batches.for_each(|batch| self.push(batch));
+        }
+    }
+
+    fn push(&mut self, batch: Batch<C>) {
+        if !batch.is_empty() {
+            let first = self.last + 1;
+            self.last += batch.len() as Slot;
+            self.runs.push(first, batch);
+        }
+    }
+
+    /// Takes the offered votes for the slots behind `after`: in each slot that is empty, and in each
+    /// for whose two ballots, the held one and the offered one, `adopts` is true.
+    pub(super) fn merge(
+        &mut self,
+        after: Slot,
+        votes: Entries<C>,
+        adopts: impl Fn(Ballot, Ballot) -> bool,
+    ) {
+        let (mut merged, mut first) = (Entries::default(), after + 1);
+        for offered in votes.batches() {
+            let mut done = 0;
+            for (_, held) in self.runs.parts(first, first + offered.len() as Slot - 1) {
+                let rival = offered.part(done, done + held.len());
+                done += held.len();
+                merged.extend([if adopts(held.term(), rival.term()) {
+                    rival
+                } else {
+                    held
+                }]);
+            }
+            merged.extend([offered.part(done, offered.len())]);
+            first += offered.len() as Slot;
+        }
+        self.write(after, merged);
+    }
+
+    /// Puts the log behind a snapshot that ends at `before`. The slots behind `begin` stay in memory.
+    pub(super) fn compact(&mut self, before: Slot, begin: Slot) {
+        self.runs.drop_through(begin);
+        // Only a wrong rule installs a snapshot that ends before the first slot in memory.
+        if begin < self.begin {
+            *self = Self::default();
+        }
+        (self.begin, self.before) = (begin, before);
+        self.last = self.last.max(before);
+        self.committed = self.committed.max(before);
+    }
+}

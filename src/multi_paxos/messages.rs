@@ -1,0 +1,148 @@
+//! Messages between servers, and outputs to the application.
+
+use derive_where::derive_where;
+use serde::{Deserialize, Serialize};
+
+use super::{Ballot, Slot};
+use crate::protocol::NUMBER_MAX;
+use crate::replicated_log::{self, Batch, Entries, Part, Position, StateMachine};
+
+/// A message between servers. `round` is the leader's latest read round, which responses echo.
+#[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[derive(Serialize, Deserialize)]
+#[serde(bound = "")]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "each variant describes its fields")]
+pub enum Message<M: StateMachine> {
+    /// Phase 1a: a candidate requests a promise, and the votes in the slots behind `after`. If those
+    /// are compacted, it requests the snapshot's chunk with the number `chunk` instead.
+    Prepare {
+        ballot: Ballot,
+        after: Slot,
+        chunk: u64,
+    },
+    /// Phase 1b: a promise, with as many of the votes behind `after` as fit into a message. The
+    /// acceptor's log ends at `last`.
+    Promise {
+        ballot: Ballot,
+        after: Slot,
+        votes: Entries<M::Command>,
+        last: Slot,
+    },
+    /// Phase 1b: a promise of an acceptor whose snapshot has replaced some requested votes.
+    Compacted { ballot: Ballot, part: Part<M> },
+    /// Phase 2a: a leader proposes entries for the slots behind `after`. The slots up to `commit` are
+    /// chosen. Without entries, this is a heartbeat.
+    Accept {
+        ballot: Ballot,
+        after: Slot,
+        entries: Entries<M::Command>,
+        commit: Slot,
+        round: u64,
+    },
+    /// Phase 2b: the acceptor has accepted each slot up to `through` in this ballot, or knows that it
+    /// is chosen.
+    Accepted {
+        ballot: Ballot,
+        through: Slot,
+        round: u64,
+    },
+    /// The acceptor has ignored an Accept of the slots behind `after`, because it can acknowledge
+    /// only those up to `through`.
+    Missing {
+        ballot: Ballot,
+        after: Slot,
+        through: Slot,
+        round: u64,
+    },
+    /// The slots up to `commit` are chosen. It has no response.
+    Commit { ballot: Ballot, commit: Slot },
+    /// The sender has promised this ballot, which is higher than that of the request (§2.2).
+    Rejected { ballot: Ballot },
+    /// A leader sends a chunk of its snapshot. The response to the last one is `Accepted`.
+    Install {
+        ballot: Ballot,
+        part: Part<M>,
+        round: u64,
+    },
+    /// A follower needs the chunk with the number `next` of the snapshot that ends at `last`.
+    Received {
+        ballot: Ballot,
+        last: Position,
+        next: u64,
+        round: u64,
+    },
+    /// A server that has promised this ballot asks whether it should campaign (thesis §9.6).
+    RequestPreVote { ballot: Ballot },
+    /// The sender has no leader. It echoes the ballot of the request, and promises nothing.
+    PreVote { ballot: Ballot },
+}
+
+impl<M: StateMachine> Message<M> {
+    /// The ballot of the message.
+    pub fn ballot(&self) -> Ballot {
+        let (Self::Prepare { ballot, .. }
+        | Self::Promise { ballot, .. }
+        | Self::Compacted { ballot, .. }
+        | Self::Accept { ballot, .. }
+        | Self::Accepted { ballot, .. }
+        | Self::Missing { ballot, .. }
+        | Self::Commit { ballot, .. }
+        | Self::Rejected { ballot }
+        | Self::Install { ballot, .. }
+        | Self::Received { ballot, .. }
+        | Self::RequestPreVote { ballot }
+        | Self::PreVote { ballot }) = self;
+        *ballot
+    }
+
+    /// Whether no number that a server computes with, or stores, exceeds [`NUMBER_MAX`].
+    pub(super) fn is_possible(&self) -> bool {
+        let highest = match self {
+            Self::Promise { after, votes, .. } => {
+                votes.batches().map(Batch::term).fold(*after, Ord::max)
+            }
+            Self::Prepare { after, .. }
+            | Self::Accept { after, .. }
+            | Self::Missing { after, .. } => *after,
+            Self::Compacted { part, .. } | Self::Install { part, .. } => part.last.highest(),
+            _ => 0,
+        };
+        highest.max(self.ballot()) <= NUMBER_MAX
+    }
+}
+
+/// An output of a server.
+#[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[derive(Serialize, Deserialize)]
+#[serde(bound = "")]
+#[non_exhaustive]
+pub enum Output<M: StateMachine> {
+    /// These entries are chosen, and the server has applied them.
+    Chosen {
+        /// The slot of the first entry.
+        first: Slot,
+        /// The entries, with the ballot in which this server has accepted them.
+        entries: Entries<M::Command>,
+    },
+    /// An output that Raft has too. `Committed` appears only when a snapshot is installed.
+    Common(replicated_log::Output<M>),
+}
+
+/// Turns `Chosen` into `Committed`, whose terms are both the ballot of the entries.
+impl<M: StateMachine> From<Output<M>> for replicated_log::Output<M> {
+    fn from(output: Output<M>) -> Self {
+        match output {
+            Output::Common(output) => output,
+            Output::Chosen { first, entries } => {
+                let term = entries.last_term().unwrap_or_default();
+                Self::Committed {
+                    by: term,
+                    term,
+                    first,
+                    last: (first + entries.len() as Slot).saturating_sub(1),
+                }
+            }
+        }
+    }
+}

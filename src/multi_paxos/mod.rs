@@ -1,0 +1,289 @@
+//! Multi-Paxos: one instance of Paxos for each slot of a log, and a state machine that applies them.
+//!
+//! *Sources.* L. Lamport: *Paxos Made Simple*, 2001; a section without a source is one of it.
+//! H. Howard, R. Mortier: *Paxos vs Raft*, 2020. D. Ongaro's thesis, 2014, for reads and Pre-Vote.
+//!
+//! Every server is a proposer, an acceptor and a learner. One ballot covers all slots, so a leader
+//! runs phase 1 once, and then only phase 2 (§3).
+//!
+//! ```text
+//! client      proposer                               acceptor
+//!             Prepare                             →  promises, forced
+//!             adopts the highest vote in each slot ← Promise, with its votes
+//!             proposes all adopted values again
+//! Propose  →  accepts, lazily
+//!             Accept                              →  accepts, forced
+//!             a quorum has accepted the slots:    ←  Accepted
+//!             commits, applies, Replied
+//!             Commit                              →  commits, applies
+//! ```
+//!
+//! Any server that reaches a quorum can lead, because it catches up in phase 1. The members are fixed.
+//! Requests, timers and the driver's duties are those of [Raft](crate::raft).
+//!
+//! ```
+//! use quorate::cluster::Cluster;
+//! use quorate::multi_paxos::MultiPaxos;
+//! use quorate::protocol::ProcessId;
+//! use quorate::replicated_log::{Limits, Proposal, Register, Request, Timer};
+//!
+//! let mut cluster = Cluster::new(MultiPaxos::<Register>::new(3, Limits::default())?, 0);
+//! let (leader, follower) = (ProcessId(0), ProcessId(1));
+//! cluster.expire(leader, Timer::Election);
+//! cluster.settle();
+//! let write = Proposal::Command { origin: None, command: 7 };
+//! cluster.submit(leader, Request::Propose(vec![write]));
+//! cluster.settle();
+//! assert_eq!(cluster.state(follower).unwrap().applied.machine, Register(vec![7]));
+//! # Ok::<(), quorate::replicated_log::ConfigurationError>(())
+//! ```
+//!
+//! Read [`Rules`], [`Message`] and [`State`] first. The handlers are in `acceptor`, `candidate`
+//! (phase 1), `leader` (phase 2), `learner`, `reads` and `snapshot`.
+
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::marker::PhantomData;
+use core::num::NonZeroU16;
+
+use derive_where::derive_where;
+
+use crate::protocol::{
+    Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
+};
+use crate::replicated_log::{
+    self, ConfigurationError, Limits, Refusal, Request, StateMachine, Timer, number, server_ids,
+};
+
+mod acceptor;
+mod candidate;
+mod display;
+mod leader;
+mod learner;
+mod log;
+mod messages;
+mod reads;
+mod records;
+mod rules;
+mod snapshot;
+mod state;
+
+pub use crate::paxos::Phase;
+pub use log::Log;
+pub use messages::{Message, Output};
+pub use records::{Durable, Record};
+pub use rules::{Published, Rules};
+pub use state::{Candidate, Leader, Role, State};
+
+/// A ballot, from 1. With `n` servers, server `i` owns `i`, `i + n`, `i + 2n` and so on.
+pub type Ballot = u64;
+/// A slot of the log, from 1.
+pub type Slot = u64;
+
+/// The protocol: servers, rules and limits.
+#[derive_where(Clone, Debug; R)]
+pub struct MultiPaxos<M, R: Rules = Published> {
+    servers: ProcessSet,
+    limits: Limits,
+    has_pre_vote: bool,
+    check_quorum: Option<NonZeroU16>,
+    rules: R,
+    machine: PhantomData<fn() -> M>,
+}
+
+impl<M: StateMachine> MultiPaxos<M> {
+    /// The published protocol, for this number of servers.
+    ///
+    /// # Errors
+    ///
+    /// If there are no servers, or more than a [`ProcessSet`] holds, or if a limit is zero.
+    pub fn new(servers: usize, limits: Limits) -> Result<Self, ConfigurationError> {
+        Ok(Self {
+            servers: server_ids(servers, &limits)?,
+            limits,
+            has_pre_vote: false,
+            check_quorum: None,
+            rules: Published,
+            machine: PhantomData,
+        })
+    }
+}
+
+impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
+    /// Makes a server begin phase 1 only once a quorum has no leader (thesis §9.6). A server that
+    /// returns then does not depose a working leader.
+    ///
+    /// A follower that has a leader sets [`Timer::Heartbeat`], which must run for the minimum
+    /// election timeout.
+    #[must_use]
+    pub fn with_pre_vote(mut self) -> Self {
+        self.has_pre_vote = true;
+        self
+    }
+
+    /// Makes a leader step down after this many heartbeats in a row without responses from a quorum
+    /// (thesis §6.2). Together they should last at least an election timeout.
+    #[must_use]
+    pub fn with_check_quorum(mut self, heartbeats: NonZeroU16) -> Self {
+        self.check_quorum = Some(heartbeats);
+        self
+    }
+
+    /// This protocol with the same settings, by other rules.
+    pub fn by_rules<Other: Rules>(self, rules: Other) -> MultiPaxos<M, Other> {
+        MultiPaxos {
+            servers: self.servers,
+            limits: self.limits,
+            has_pre_vote: self.has_pre_vote,
+            check_quorum: self.check_quorum,
+            rules,
+            machine: PhantomData,
+        }
+    }
+
+    fn is_quorum(&self, phase: Phase, servers: ProcessSet) -> bool {
+        self.rules
+            .is_quorum(phase, servers.len(), self.servers.len())
+    }
+}
+
+/// A step of a server.
+type ServerStep<'a, M, R> = Step<'a, MultiPaxos<M, R>, &'a mut State<M>>;
+
+impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
+    fn on_request(&mut self, request: Request<M>) {
+        match request {
+            Request::Propose(proposals) => self.on_propose(proposals),
+            Request::Read(reads) => self.on_read(reads),
+            Request::TakeSnapshot => self.on_take_snapshot(),
+            Request::Compact => self.on_compact(),
+            Request::Transfer(_) => self.refuse(request, Refusal::NotTransferred),
+        }
+    }
+
+    fn on_message(&mut self, from: ProcessId, message: Message<M>) {
+        if from == self.me || !self.protocol.servers.contains(from) || !message.is_possible() {
+            return;
+        }
+        match message {
+            Message::RequestPreVote { ballot } => self.on_request_pre_vote(from, ballot),
+            Message::PreVote { ballot } => self.on_pre_vote(from, ballot),
+            Message::Prepare {
+                ballot,
+                after,
+                chunk,
+            } => self.on_prepare(from, ballot, after, chunk),
+            Message::Promise {
+                ballot,
+                after,
+                votes,
+                last,
+            } => self.on_promise(from, ballot, after, votes, last),
+            Message::Compacted { ballot, part } => self.on_compacted(from, ballot, part),
+            Message::Accept {
+                ballot,
+                after,
+                entries,
+                commit,
+                round,
+            } => self.on_accept(from, ballot, (after, entries), commit, round),
+            Message::Commit { ballot, commit } => self.on_commit(from, ballot, commit),
+            Message::Install {
+                ballot,
+                part,
+                round,
+            } => self.on_install(from, ballot, part, round),
+            Message::Accepted { ballot, round, .. }
+            | Message::Missing { ballot, round, .. }
+            | Message::Received { ballot, round, .. } => {
+                self.on_response(from, ballot, round, message);
+            }
+            Message::Rejected { ballot } => _ = self.promise(Phase::One, ballot),
+        }
+    }
+
+    fn peers(&self) -> impl Iterator<Item = ProcessId> + use<M, R> {
+        let mut peers = self.protocol.servers;
+        peers.remove(self.me);
+        peers.iter()
+    }
+
+    fn output(&mut self, output: replicated_log::Output<M>) {
+        self.emit(Output::Common(output));
+    }
+
+    /// Refuses a request, which has no effect.
+    fn refuse(&mut self, request: Request<M>, why: Refusal) {
+        self.output(replicated_log::Output::Refused { request, why });
+    }
+
+    /// Refuses a request that only a leader serves.
+    fn redirect(&mut self, request: Request<M>) {
+        let leader = self.state.leader(self.me);
+        self.refuse(request, Refusal::NotLeader { leader });
+    }
+}
+
+impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
+    type State = State<M>;
+    type Message = Message<M>;
+    type Timer = Timer;
+    type Durable = Durable<M>;
+    type Request = Request<M>;
+    type Output = Output<M>;
+
+    fn processes(&self) -> usize {
+        self.servers.len()
+    }
+
+    fn name(&self, process: ProcessId) -> String {
+        format!("server {}", number(process))
+    }
+
+    fn initial(&self, _: ProcessId) -> State<M> {
+        State::default()
+    }
+
+    fn step(
+        &self,
+        me: ProcessId,
+        state: &mut State<M>,
+        input: Input<Self>,
+        effects: &mut dyn Effects<Self>,
+    ) {
+        let timers = |state: &State<M>| state.timers(self.has_pre_vote);
+        with_timers(state, timers, input, effects, |state, input, effects| {
+            let mut server = Step::new(self, me, state, effects);
+            match input {
+                Input::Start(durable) => server.start(durable),
+                Input::Receive { from, message } => server.on_message(from, message),
+                Input::Submit(request) => server.on_request(request),
+                Input::Timeout(Timer::Election) => server.campaign(),
+                Input::Timeout(Timer::Heartbeat) => server.on_heartbeat(),
+                Input::Durable(slot) => server.on_durable(slot),
+            }
+        });
+    }
+
+    fn timers(&self, state: &State<M>) -> Vec<Timer> {
+        state.timers(self.has_pre_vote).to_vec()
+    }
+
+    fn timer_kind(&self, state: &State<M>, timer: &Timer) -> TimerKind {
+        let epoch = state.promised;
+        match (timer, &state.role) {
+            (Timer::Election, _) => TimerKind::Campaigns { epoch },
+            (Timer::Heartbeat, Role::Follower(Some(leader))) => TimerKind::Suspects(*leader),
+            (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
+        }
+    }
+
+    fn durable(&self, state: &State<M>) -> Durable<M> {
+        Durable {
+            promised: state.promised,
+            log: state.log.behind(state.log.before()),
+            snapshot: state.snapshot.clone(),
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! Snapshots: they replace the votes in chosen slots.
+//!
+//! A leader sends its snapshot to a follower that lacks such slots, as in Raft. An acceptor also sends
+//! its snapshot to a candidate that asks for them, because an empty promise would let the candidate
+//! propose other values there. Installing a snapshot keeps the promise and all later votes.
+
+use alloc::sync::Arc;
+
+use super::{Ballot, Message, Record, Role, Rules, ServerStep};
+use crate::protocol::ProcessId;
+use crate::replicated_log::{
+    Applied, Installing, Output, Part, Position, Sending, SentSnapshot, Snapshot, StateMachine,
+    keep_tail, may_have_missed, size,
+};
+
+impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
+    /// The application requests a snapshot: it covers all that is applied.
+    pub(super) fn on_take_snapshot(&mut self) {
+        let (index, log) = (self.state.commit, &self.state.log);
+        if let Some(term) = log.ballot(index).filter(|_| index > log.before()) {
+            let (last, chunks) = (Position { term, index }, self.state.applied.chunks());
+            self.state.taken = Some(Arc::new(Snapshot { last, chunks }));
+        }
+    }
+
+    /// The snapshot that was taken replaces its slots. A leader keeps a tail for lagging followers.
+    pub(super) fn on_compact(&mut self) {
+        if self.state.taken.is_none() {
+            self.on_take_snapshot();
+        }
+        let Some(snapshot) = self.state.taken.take() else {
+            return;
+        };
+        let (last, peers, log) = (snapshot.last, self.peers(), &self.state.log);
+        let bytes = |slot| (slot >= log.begin()).then(|| log.bytes(slot, last.index, size::<M>));
+        let limits = &self.protocol.limits;
+        let begin = match &mut self.state.role {
+            Role::Leader(leader) => {
+                keep_tail(&snapshot, limits, &mut leader.progress, peers, bytes)
+            }
+            _ => last.index,
+        };
+        self.state.log.compact(last.index, begin);
+        self.persist_snapshot(snapshot);
+        self.output(Output::Compacted { last });
+    }
+
+    /// The record is forced. Otherwise an acceptor could restart during a transfer, and go on with the
+    /// chunks of another snapshot of the same slots.
+    fn persist_snapshot(&mut self, snapshot: Arc<Snapshot<M>>) {
+        self.state.snapshot = Some(Arc::clone(&snapshot));
+        self.persist(Record::Snapshot(snapshot));
+    }
+
+    /// An acceptor answers Prepare with a chunk. A number beyond the end belongs to an earlier snapshot.
+    pub(super) fn report_snapshot(&mut self, to: ProcessId, ballot: Ballot, chunk: u64) {
+        let snapshot = self.state.snapshot.as_ref();
+        if let Some(part) = snapshot.and_then(|it| it.part(chunk).or_else(|| it.part(0))) {
+            self.send(to, Message::Compacted { ballot, part });
+        }
+    }
+
+    /// A candidate fetches the snapshot of one acceptor at a time, and then goes on with all promises.
+    pub(super) fn on_compacted(&mut self, from: ProcessId, ballot: Ballot, part: Part<M>) {
+        let so_far = |step: &Self| {
+            (step.state.installing.as_ref()).map(|(sender, it)| (*sender, it.last, it.chunks.len()))
+        };
+        let before = so_far(self);
+        if !self.awaits_promise(from, ballot)
+            || self.is_old(&part)
+            || before
+                .is_some_and(|(sender, last, _)| sender != from || last.index > part.last.index)
+        {
+            return;
+        }
+        match self.receive(from, part) {
+            Some(next) if so_far(self).is_some_and(|now| Some(now) != before) => {
+                self.continue_with(from, next);
+            }
+            Some(_) => {}
+            None => {
+                self.postpone_campaign();
+                self.peers().for_each(|peer| self.request_votes(peer, 0));
+            }
+        }
+    }
+
+    /// A follower receives a chunk of its leader's snapshot.
+    pub(super) fn on_install(
+        &mut self,
+        from: ProcessId,
+        ballot: Ballot,
+        part: Part<M>,
+        round: u64,
+    ) {
+        if !self.follow(from, ballot) {
+            return;
+        }
+        let last = part.last;
+        let response = match (!self.is_old(&part)).then(|| self.receive(from, part)) {
+            Some(Some(next)) => Message::Received {
+                ballot,
+                last,
+                next,
+                round,
+            },
+            _ => {
+                self.state.installing = None;
+                let through = self.acknowledged(ballot);
+                Message::Accepted {
+                    ballot,
+                    through,
+                    round,
+                }
+            }
+        };
+        self.send(from, response);
+    }
+
+    fn is_old(&self, part: &Part<M>) -> bool {
+        (self.protocol.rules).is_old_snapshot(self.state.commit, part.last.index)
+    }
+
+    /// Takes a chunk. Returns the number of the next one, or `None` if the snapshot is now installed.
+    fn receive(&mut self, from: ProcessId, part: Part<M>) -> Option<u64> {
+        let missed = part.last.index.saturating_sub(self.state.log.last());
+        if !may_have_missed(missed, self.state.promised) {
+            return Some(0);
+        }
+        let rules = &self.protocol.rules;
+        let mut so_far = match self.state.installing.take() {
+            Some((_, so_far)) if rules.continues_snapshot(so_far.last, part.last) => so_far,
+            _ => Installing::new(part.last),
+        };
+        let next = so_far.add(part.number, part.chunk);
+        if next < part.chunks {
+            self.state.installing = Some((from, so_far));
+            return Some(next);
+        }
+        let Installing { last, chunks } = so_far;
+        let Some(applied) = Applied::restore(&chunks) else {
+            self.output(Output::Malformed { last });
+            return Some(0);
+        };
+        let state = &mut *self.state;
+        (state.applied, state.commit, state.taken) = (applied, last.index, None);
+        state.log.compact(last.index, last.index);
+        if let Role::Candidate(candidate) = &mut state.role {
+            candidate.adopted.compact(last.index, last.index);
+        }
+        self.persist_snapshot(Arc::new(Snapshot { last, chunks }));
+        self.output(Output::Committed {
+            by: self.state.promised,
+            term: last.term,
+            first: last.index,
+            last: last.index,
+        });
+        None
+    }
+
+    /// A leader begins to send a follower the latest snapshot: one chunk, until the follower responds.
+    pub(super) fn begin_snapshot(&mut self, to: ProcessId) {
+        if let (Role::Leader(leader), Some(snapshot)) = (&mut self.state.role, &self.state.snapshot)
+        {
+            leader.progress[to].sending = Sending::Snapshot(SentSnapshot::new(snapshot));
+            self.send_chunk(to, |_| true);
+        }
+    }
+
+    /// A follower needs the chunk `next`. The leader sends more, as far as flow control allows.
+    pub(super) fn on_received(&mut self, from: ProcessId, last: Position, next: u64) {
+        let limits = &self.protocol.limits;
+        if self.send_chunk(from, |sent| {
+            sent.on_received(last, next) && sent.has_room(limits)
+        }) {
+            while self.send_chunk(from, |sent| sent.has_room(limits)) {}
+        }
+    }
+
+    /// Resends a chunk to each follower that has acknowledged none since the last heartbeat.
+    pub(super) fn resend_chunks(&mut self) {
+        for peer in self.peers() {
+            self.send_chunk(peer, SentSnapshot::has_stalled);
+        }
+    }
+
+    /// Sends the next chunk, if the follower is being sent a snapshot and `is_due` agrees.
+    fn send_chunk(
+        &mut self,
+        to: ProcessId,
+        is_due: impl FnOnce(&mut SentSnapshot<M>) -> bool,
+    ) -> bool {
+        if let Role::Leader(leader) = &mut self.state.role
+            && let Sending::Snapshot(sent) = &mut leader.progress[to].sending
+            && is_due(sent)
+            && let Some(part) = sent.take_next()
+        {
+            let (ballot, round) = (self.state.promised, leader.round);
+            let install = Message::Install {
+                ballot,
+                part,
+                round,
+            };
+            self.send(to, install);
+            return true;
+        }
+        false
+    }
+}

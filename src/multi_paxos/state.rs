@@ -1,0 +1,110 @@
+//! The state of a server while it is up.
+
+use alloc::collections::VecDeque;
+use alloc::sync::Arc;
+
+use derive_where::derive_where;
+
+use super::{Ballot, Durable, Log, Slot};
+use crate::protocol::{PerProcess, ProcessId, ProcessSet};
+use crate::replicated_log::{
+    Applied, Installing, PendingReads, Progress, Snapshot, StateMachine, Timer,
+};
+
+/// A server's state.
+#[derive_where(Clone, Default, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub struct State<M: StateMachine> {
+    /// The highest ballot that the server has promised. A candidate or leader has promised its own.
+    /// On disk.
+    pub promised: Ballot,
+    /// The latest vote in each slot behind the snapshot. On disk.
+    pub log: Log<M::Command>,
+    /// The latest snapshot. On disk.
+    pub snapshot: Option<Arc<Snapshot<M>>>,
+    /// The slots up to here are known to be chosen, and are applied.
+    pub commit: Slot,
+    /// The result of applying them.
+    pub applied: Applied<M>,
+    /// The snapshot that the server has taken, and that does not replace its log yet.
+    pub taken: Option<Arc<Snapshot<M>>>,
+    /// The snapshot that the server is receiving in this ballot, and its sender.
+    pub installing: Option<(ProcessId, Installing<M>)>,
+    /// The server's part as a proposer.
+    pub role: Role<M>,
+}
+
+/// A server's part as a proposer. It is an acceptor and a learner in every role.
+#[derive_where(Clone, Default, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub enum Role<M: StateMachine> {
+    /// The server proposes nothing. It may know a leader.
+    #[derive_where(default)]
+    Follower(Option<ProcessId>),
+    /// The server has the pre-votes of these servers, including its own (thesis §9.6).
+    PreCandidate(ProcessSet),
+    /// The server is in phase 1.
+    Candidate(Candidate<M>),
+    /// The server is in phase 2.
+    Leader(Leader<M>),
+}
+
+/// A candidate's part of the state.
+#[derive_where(Clone, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub struct Candidate<M: StateMachine> {
+    /// The servers whose promises are complete, including the candidate.
+    pub promises: ProcessSet,
+    /// The slot up to which each incomplete promise has arrived.
+    pub received: PerProcess<Slot>,
+    /// The highest reported vote in each slot that the candidate has not committed.
+    pub adopted: Log<M::Command>,
+}
+
+/// A leader's part of the state.
+#[derive_where(Clone, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub struct Leader<M: StateMachine> {
+    /// The last slot that phase 1 has recovered.
+    pub recovered: Slot,
+    /// The slot up to which the leader's own votes are durable.
+    pub durable: Slot,
+    /// The progress of each server. The leader's own is unused.
+    pub progress: PerProcess<Progress<M>>,
+    /// The reads that are pending, oldest first.
+    pub reads: VecDeque<PendingReads<M>>,
+    /// The latest read round.
+    pub round: u64,
+    /// With CheckQuorum: the servers that have responded since the last heartbeat.
+    pub heard: ProcessSet,
+    /// With CheckQuorum: the number of heartbeats in a row without responses from a quorum.
+    pub unanswered: u16,
+}
+
+impl<M: StateMachine> State<M> {
+    /// The leader, if the server `me` knows one. A leader returns itself.
+    pub fn leader(&self, me: ProcessId) -> Option<ProcessId> {
+        match self.role {
+            Role::Follower(leader) => leader,
+            Role::PreCandidate(_) | Role::Candidate(_) => None,
+            Role::Leader(_) => Some(me),
+        }
+    }
+
+    /// The contents of the server's disk once a snapshot that it has taken has replaced its slots.
+    pub fn durable_with(&self, snapshot: &Arc<Snapshot<M>>) -> Durable<M> {
+        Durable {
+            promised: self.promised,
+            log: self.log.behind(snapshot.last.index),
+            snapshot: Some(Arc::clone(snapshot)),
+        }
+    }
+
+    pub(super) fn timers(&self, has_pre_vote: bool) -> &'static [Timer] {
+        match self.role {
+            Role::Follower(Some(_)) if has_pre_vote => &[Timer::Election, Timer::Heartbeat],
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => &[Timer::Election],
+            Role::Leader(_) => &[Timer::Heartbeat],
+        }
+    }
+}

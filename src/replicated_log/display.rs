@@ -1,0 +1,135 @@
+//! What a person reads: in the Explorer, in counterexamples, in logs.
+
+use alloc::format;
+use alloc::vec::Vec;
+use core::fmt::{self, Debug};
+
+use super::{
+    Batch, Entries, Entry, Installing, Origin, Part, Position, Proposal, Refusal, Snapshot,
+    StateMachine, Term,
+};
+use crate::protocol::{ProcessId, ProcessSet};
+
+/// A server's number for people: from 1, as in the paper's figures. Its id counts from 0.
+pub(crate) fn number(server: ProcessId) -> u32 {
+    u32::from(server.0) + 1
+}
+
+/// A set of servers, by their numbers.
+pub(crate) struct Servers(pub ProcessSet);
+
+impl Debug for Servers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(self.0.iter().map(number)).finish()
+    }
+}
+
+impl Debug for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Refusal::NotLeader { leader: None } => write!(f, "NotLeader"),
+            Refusal::NotLeader {
+                leader: Some(leader),
+            } => write!(f, "NotLeader(server {} leads)", number(*leader)),
+            Refusal::Full => write!(f, "Full"),
+            Refusal::TooMuch { max } => write!(f, "TooMuch(at most {max})"),
+            Refusal::Transferring => write!(f, "Transferring"),
+            Refusal::NotTransferred => write!(f, "NotTransferred"),
+        }
+    }
+}
+
+impl<C: Debug> Debug for Proposal<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Proposal::OpenSession { ticket, .. } => write!(f, "open({ticket})"),
+            Proposal::Command { origin, command } => write_command(f, *origin, command),
+        }
+    }
+}
+
+/// A command, with the session that it is of, if it is of one.
+fn write_command<C: Debug>(
+    f: &mut fmt::Formatter<'_>,
+    origin: Option<Origin>,
+    command: &C,
+) -> fmt::Result {
+    match origin {
+        None => write!(f, "{command:?}"),
+        Some(Origin {
+            session, sequence, ..
+        }) => write!(f, "{command:?} ({session}#{sequence})"),
+    }
+}
+
+pub(crate) fn write_round(f: &mut fmt::Formatter<'_>, round: u64) -> fmt::Result {
+    match round {
+        0 => write!(f, ")"),
+        round => write!(f, ", round {round})"),
+    }
+}
+
+impl<M: StateMachine> Debug for Snapshot<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "up to {:?}, {} chunks", self.last, self.chunks.len())
+    }
+}
+
+impl<M: StateMachine> Debug for Part<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (last, number, chunks) = (self.last, u128::from(self.number) + 1, self.chunks);
+        write!(
+            f,
+            "up to {last:?}, chunk {number} of {chunks}: {:?}",
+            self.chunk
+        )
+    }
+}
+
+impl<M: StateMachine> Debug for Installing<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (last, parts) = (self.last, self.chunks.len());
+        write!(f, "has {parts} chunks of the snapshot up to {last:?}")
+    }
+}
+
+/// A position: term, a dot, index.
+impl Debug for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.term, self.index)
+    }
+}
+
+impl<C: Debug> Debug for Entry<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Entry::NoOp => write!(f, "no-op"),
+            Entry::OpenSession {
+                ticket,
+                sessions_max,
+                ..
+            } => write!(f, "open({ticket}, at most {sessions_max})"),
+            Entry::Command { origin, command } => write_command(f, *origin, command),
+        }
+    }
+}
+
+impl<C: Debug> Debug for Batch<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_entries(f, self.iter().map(|entry| (self.term(), entry)))
+    }
+}
+
+impl<C: Debug> Debug for Entries<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_entries(f, self.iter())
+    }
+}
+
+pub(crate) fn write_entries<'a, C: Debug + 'a>(
+    f: &mut fmt::Formatter<'_>,
+    entries: impl Iterator<Item = (Term, &'a Entry<C>)>,
+) -> fmt::Result {
+    let entries = entries.map(|(term, entry)| format!("{term}:{entry:?}"));
+    write!(f, "[{}]", entries.collect::<Vec<_>>().join(" "))
+}

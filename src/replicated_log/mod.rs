@@ -1,0 +1,67 @@
+//! The parts that [Raft](crate::raft) and [Multi-Paxos](crate::multi_paxos) share.
+//!
+//! Both protocols take the same [`Request`]s, replicate [`Entries`], and apply them to a
+//! [`StateMachine`] with [`Sessions`]. They have the same [`Limits`], flow control ([`Progress`]) and
+//! [`Snapshot`]s. They differ in how they elect a leader, and in what a log may overwrite.
+//!
+//! A *term* here is also a ballot of Multi-Paxos, and an *index* is also a slot. A section without a
+//! source is one of the Raft paper, and "the thesis" is Ongaro's.
+
+use serde::{Deserialize, Serialize};
+
+use crate::protocol::Permute;
+
+mod applied;
+mod configuration;
+mod display;
+mod entries;
+mod limits;
+mod machine;
+mod membership;
+mod progress;
+mod reads;
+mod register;
+mod requests;
+mod runs;
+mod sessions;
+mod snapshot;
+
+pub use applied::Applied;
+pub use configuration::ConfigurationError;
+pub(crate) use configuration::server_ids;
+pub(crate) use display::{Servers, number, write_entries, write_round};
+pub use entries::{Batch, Entries, Entry, Position};
+pub use limits::Limits;
+pub use machine::StateMachine;
+pub(crate) use machine::size;
+pub use membership::{ChangeError, Membership, Stage};
+pub use progress::{Progress, Sending};
+pub(crate) use progress::{keep_tail, reached_by_quorum};
+pub use reads::PendingReads;
+pub use register::{ENTRY_BYTES, Register};
+pub use requests::{Output, Refusal, Request};
+pub(crate) use runs::Runs;
+pub(crate) use sessions::SessionRules;
+pub use sessions::{ClientId, Origin, Outcome, Proposal, SESSIONS_MAX, Session, Sessions};
+pub(crate) use snapshot::may_have_missed;
+pub use snapshot::{Chunk, Installing, Part, SentSnapshot, Snapshot};
+
+/// A term of Raft, or a ballot of Multi-Paxos: numbered from 1; 0 before the first.
+pub type Term = u64;
+/// An entry's index in the log, from 1; 0 before the first.
+pub type Index = u64;
+/// A number by which a client recognises the answer to its request. The application chooses it such that no other client has the same, at no
+/// server and after no restart: a leader may answer what its predecessor was asked.
+pub type Ticket = u64;
+
+/// The timer of a server.
+#[derive(
+    Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
+)]
+#[permute(no_ids)]
+pub enum Timer {
+    /// A follower or candidate has not heard from a leader: it campaigns. Of random length.
+    Election,
+    /// A leader sends heartbeats. A follower may use it as its minimum election timeout.
+    Heartbeat,
+}

@@ -1,0 +1,155 @@
+//! What a leader knows about its followers, and its flow control.
+
+use alloc::collections::VecDeque;
+use alloc::sync::Arc;
+
+use derive_where::derive_where;
+
+use super::{Chunk, Index, Limits, SentSnapshot, Snapshot, StateMachine};
+use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
+
+/// The progress of a follower's log, as its leader knows it: nextIndex and matchIndex of Figure 2, and flow control.
+#[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
+#[derive(Permute)]
+#[permute(no_ids)]
+pub struct Progress<M: StateMachine> {
+    /// The highest index up to which the follower's log is known to agree with the leader's: matchIndex.
+    pub matched: Index,
+    /// The index of the next entry to send: nextIndex.
+    pub next: Index,
+    /// How the leader sends entries.
+    pub sending: Sending<M>,
+    /// The latest read round that the follower has responded to.
+    pub round: u64,
+}
+
+/// How a leader sends entries to a follower.
+#[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
+pub enum Sending<M: StateMachine> {
+    /// The index at which the logs agree is unknown: one message at a time, until a response confirms it.
+    Probe,
+    /// The logs agree: messages are sent ahead of responses.
+    Pipeline {
+        /// The messages without a response: the last index of each, and its size in bytes.
+        in_flight: VecDeque<(Index, usize)>,
+    },
+    /// The follower lacks entries that the leader's log does not have any more: it is sent a snapshot.
+    Snapshot(SentSnapshot<M>),
+}
+
+impl<M: StateMachine> Progress<M> {
+    /// The progress of a follower that a new leader knows nothing of (§5.3). The leader's log ends just before `next`.
+    pub(crate) fn unknown(next: Index) -> Self {
+        Self {
+            matched: 0,
+            next,
+            sending: Sending::Probe,
+            round: 0,
+        }
+    }
+
+    /// Whether the leader may send another message with entries ahead of responses.
+    pub(crate) fn has_room(&self, limits: &Limits) -> bool {
+        match &self.sending {
+            Sending::Pipeline { in_flight } => {
+                limits.have_room(in_flight.iter().map(|(_, bytes)| *bytes))
+            }
+            Sending::Probe | Sending::Snapshot(_) => false,
+        }
+    }
+
+    /// Notes that a message with these entries is sent, if messages are sent ahead of responses.
+    #[inline(always)]
+    pub(crate) fn on_sent(&mut self, entries: usize, bytes: usize) {
+        if let Sending::Pipeline { in_flight } = &mut self.sending
+            && entries > 0
+        {
+            self.next += entries as Index;
+            in_flight.push_back((self.next - 1, bytes));
+        }
+    }
+
+    /// Whether the follower's rejection of the entries behind `rejected` is no news.
+    pub(crate) fn is_stale(&self, rejected: Index) -> bool {
+        let is_stale = match self.sending {
+            Sending::Probe => rejected + 1 != self.next,
+            Sending::Pipeline { .. } => rejected >= self.next,
+            Sending::Snapshot(_) => true,
+        };
+        is_stale || rejected <= self.matched
+    }
+
+    /// The follower's log agrees with the leader's up to `index`.
+    pub(crate) fn matches_up_to(&mut self, index: Index) {
+        self.matched = self.matched.max(index);
+        self.next = self.next.max(self.matched + 1);
+        match &mut self.sending {
+            Sending::Pipeline { in_flight } => {
+                while in_flight.front().is_some_and(|(last, _)| *last <= index) {
+                    in_flight.pop_front();
+                }
+            }
+            Sending::Probe | Sending::Snapshot(_) => {
+                self.next = self.matched + 1;
+                self.sending = Sending::Pipeline {
+                    in_flight: VecDeque::new(),
+                };
+            }
+        }
+    }
+}
+
+/// The highest number above `above` that a quorum of `servers` has reached.
+#[inline]
+pub(crate) fn reached_by_quorum(
+    servers: ProcessSet,
+    above: u64,
+    reached: impl Fn(ProcessId) -> u64,
+    is_quorum: impl Fn(ProcessSet) -> bool,
+) -> Option<u64> {
+    let mut highest = above;
+    for number in servers.iter().map(&reached) {
+        if number <= highest {
+            continue;
+        }
+        let mut ahead = servers;
+        (servers.iter().filter(|server| reached(*server) < number))
+            .for_each(|behind| ahead.remove(behind));
+        if is_quorum(ahead) {
+            highest = number;
+        }
+    }
+    (highest > above).then_some(highest)
+}
+
+/// Returns the index behind which a leader's log keeps entries although `snapshot` covers them,
+/// because a follower lacks them. `bytes_after` gives their size, if the log still has them.
+///
+/// They must not exceed the snapshot's size: otherwise the snapshot is the shorter way to catch up.
+/// A follower that is being sent an earlier snapshot is then sent this one, from its first chunk.
+pub(crate) fn keep_tail<M: StateMachine>(
+    snapshot: &Arc<Snapshot<M>>,
+    limits: &Limits,
+    progress: &mut PerProcess<Progress<M>>,
+    followers: impl Iterator<Item = ProcessId>,
+    bytes_after: impl Fn(Index) -> Option<usize>,
+) -> Index {
+    let bytes = snapshot.chunks.iter().map(Chunk::size).sum::<usize>();
+    let bytes_max = bytes.min(limits.tail_bytes_max);
+    let last = snapshot.last.index;
+    let mut begin = last;
+    for follower in followers {
+        let progress = &mut progress[follower];
+        let has_up_to = match &progress.sending {
+            Sending::Snapshot(sent) => sent.snapshot.last.index,
+            Sending::Probe | Sending::Pipeline { .. } => progress.matched.min(last),
+        };
+        let is_kept = bytes_after(has_up_to).is_some_and(|bytes| bytes <= bytes_max);
+        match &mut progress.sending {
+            _ if is_kept => begin = begin.min(has_up_to),
+            Sending::Snapshot(sent) => *sent = SentSnapshot::new(snapshot),
+            Sending::Probe | Sending::Pipeline { .. } => {}
+        }
+    }
+    begin
+}

@@ -1,0 +1,197 @@
+//! Consecutive entries in memory, with one term for each batch. Both protocols build their logs on this.
+
+use alloc::collections::VecDeque;
+use core::hash::{Hash, Hasher};
+
+use derive_where::derive_where;
+
+use super::{Batch, Entries, Entry, Index, Position, Term};
+
+/// Batches without gaps, each with the index of its first entry. None is empty.
+#[derive_where(Clone, Default)]
+pub(crate) struct Runs<C> {
+    batches: VecDeque<(Index, Batch<C>)>,
+}
+
+impl<C> Runs<C> {
+    /// The position of the last entry.
+    pub fn last(&self) -> Option<Position> {
+        self.batches.back().map(|(first, batch)| Position {
+            term: batch.term(),
+            index: first + batch.len() as Index - 1,
+        })
+    }
+
+    /// The place of the batch that has this index.
+    #[inline(always)]
+    fn place(&self, index: Index) -> Option<usize> {
+        let (first, batch) = self.batches.back()?;
+        // Most entries that are needed are in the last batch.
+        match index.checked_sub(*first) {
+            Some(offset) => (offset < batch.len() as Index).then(|| self.batches.len() - 1),
+            None => self.earlier_place(index),
+        }
+    }
+
+    /// The place of a batch that is not the last.
+    #[inline(never)]
+    fn earlier_place(&self, index: Index) -> Option<usize> {
+        let starts_before = |(first, _): &(Index, Batch<C>)| *first <= index;
+        let before_last = self.batches.len().checked_sub(2)?;
+        match starts_before(&self.batches[before_last]) {
+            true => Some(before_last),
+            false => self.batches.partition_point(starts_before).checked_sub(1),
+        }
+    }
+
+    /// The batches from this place on.
+    fn batches_from(&self, place: usize) -> impl Iterator<Item = &(Index, Batch<C>)> {
+        (place..self.batches.len()).map(|place| &self.batches[place])
+    }
+
+    /// The term of the entry at this index.
+    #[inline]
+    pub fn term(&self, index: Index) -> Option<Term> {
+        self.place(index).map(|place| self.batches[place].1.term())
+    }
+
+    /// The first index of the run of entries that have the same term as the one at this index.
+    pub fn first_of_run(&self, index: Index) -> Option<Index> {
+        let mut place = self.place(index)?;
+        let term = self.batches[place].1.term();
+        while place > 0 && self.batches[place - 1].1.term() == term {
+            place -= 1;
+        }
+        Some(self.batches[place].0)
+    }
+
+    /// The last index of this term. The terms must not decrease.
+    pub fn last_of_term(&self, term: Term) -> Option<Index> {
+        let end = (self.batches).partition_point(|(_, batch)| batch.term() <= term);
+        let (first, batch) = self.batches.get(end.checked_sub(1)?)?;
+        (batch.term() == term).then(|| first + batch.len() as Index - 1)
+    }
+
+    /// Appends a batch that is not empty, and begins right behind the last entry.
+    #[inline]
+    pub fn push(&mut self, first: Index, batch: Batch<C>) {
+        self.batches.push_back((first, batch));
+    }
+
+    /// Drops the entries behind this index.
+    pub fn truncate(&mut self, index: Index) {
+        while let Some((first, batch)) = self.batches.back_mut() {
+            let kept = (index + 1).saturating_sub(*first);
+            if kept >= batch.len() as Index {
+                break;
+            }
+            if kept > 0 {
+                *batch = batch.part(0, kept as usize);
+                break;
+            }
+            self.batches.pop_back();
+        }
+    }
+
+    /// Drops the entries up to this index.
+    pub fn drop_through(&mut self, index: Index) {
+        while let Some((first, batch)) = self.batches.front_mut() {
+            let covered = (index + 1).saturating_sub(*first);
+            if covered < batch.len() as Index {
+                *batch = batch.part(covered as usize, batch.len());
+                *first += covered;
+                break;
+            }
+            self.batches.pop_front();
+        }
+    }
+
+    /// The entries from `from` to `through`, batch by batch, with the first index and the term of each.
+    pub fn range(
+        &self,
+        from: Index,
+        through: Index,
+    ) -> impl Iterator<Item = (Index, Term, &[Entry<C>])> {
+        let place = self.place(from).unwrap_or(self.batches.len());
+        self.batches_from(place)
+            .take_while(move |(first, _)| *first <= through)
+            .map(move |(first, batch)| {
+                let begin = from.saturating_sub(*first) as usize;
+                let end = batch.len().min((through + 1 - first) as usize);
+                (first + begin as Index, batch.term(), &batch[begin..end])
+            })
+    }
+
+    /// Like [`Self::range`], with batches that share the entries.
+    pub fn parts(&self, from: Index, through: Index) -> impl Iterator<Item = (Index, Batch<C>)> {
+        let place = self.place(from).filter(|_| from <= through);
+        self.batches_from(place.unwrap_or(self.batches.len()))
+            .take_while(move |(first, _)| *first <= through)
+            .map(move |(first, batch)| {
+                let begin = from.saturating_sub(*first) as usize;
+                let end = batch.len().min((through + 1 - first) as usize);
+                (first + begin as Index, batch.part(begin, end))
+            })
+    }
+
+    /// The entries from this index on: as many as fit in so many bytes, and at least one; and how many bytes they are.
+    pub fn slice(
+        &self,
+        from: Index,
+        bytes_max: usize,
+        size: impl Fn(&Entry<C>) -> usize,
+    ) -> (Entries<C>, usize) {
+        let mut entries = Entries::default();
+        let mut bytes = 0;
+        let Some(place) = self.place(from) else {
+            return (entries, bytes);
+        };
+        for (first, batch) in self.batches_from(place) {
+            let begin = from.saturating_sub(*first) as usize;
+            let mut end = begin;
+            for entry in &batch[begin..] {
+                let more = bytes + size(entry);
+                if more > bytes_max && bytes > 0 {
+                    break;
+                }
+                bytes = more;
+                end += 1;
+            }
+            if end > begin {
+                entries.0.push(batch.part(begin, end));
+            }
+            if end < batch.len() {
+                break;
+            }
+        }
+        (entries, bytes)
+    }
+
+    /// The size of the entries behind `after`, up to `through`, in bytes.
+    pub fn bytes(&self, after: Index, through: Index, size: impl Fn(&Entry<C>) -> usize) -> usize {
+        let batches = self.range(after + 1, through);
+        batches.flat_map(|(_, _, entries)| entries).map(size).sum()
+    }
+
+    /// All entries, each with its term.
+    fn iter(&self) -> impl Iterator<Item = (Term, &Entry<C>)> {
+        let batches = self.batches.iter();
+        batches.flat_map(|(_, batch)| batch.iter().map(|entry| (batch.term(), entry)))
+    }
+}
+
+// The boundaries of batches and the first index are not compared. A log compares the latter itself.
+
+impl<C: PartialEq> PartialEq for Runs<C> {
+    fn eq(&self, other: &Self) -> bool {
+        self.iter().eq(other.iter())
+    }
+}
+
+impl<C: Eq> Eq for Runs<C> {}
+
+impl<C: Hash> Hash for Runs<C> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.iter().for_each(|entry| entry.hash(state));
+    }
+}
