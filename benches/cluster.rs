@@ -1,4 +1,5 @@
-//! Durable writes per second of Raft, Paxos and two-phase commit, each on three local processes.
+//! Durable writes per second of Raft, Multi-Paxos, Paxos and two-phase commit, each on three local
+//! processes.
 //!
 //! With a flag that only `quorate bench` has, such as `cargo bench --bench cluster -- --clients 8`,
 //! this runs that command instead, and writes its plot to `target/cluster.svg`.
@@ -42,7 +43,8 @@ fn main() -> ExitCode {
         .warm_up_time(Duration::from_secs(1))
         .measurement_time(Duration::from_secs(4))
         .configure_from_args();
-    measure::<key_value::Session>(&mut criterion);
+    measure::<Putter<false>>(&mut criterion);
+    measure::<Putter<true>>(&mut criterion);
     measure::<Arc<registers::Client>>(&mut criterion);
     measure::<Teller>(&mut criterion);
     criterion.final_summary();
@@ -175,22 +177,28 @@ trait Writer: Sized {
     async fn write(&mut self);
 }
 
-impl Writer for key_value::Session {
-    const PROTOCOL: &str = "raft";
+/// A client of the key-value store.
+struct Putter<const ON_PAXOS: bool>(key_value::Session);
+
+impl<const ON_PAXOS: bool> Writer for Putter<ON_PAXOS> {
+    const PROTOCOL: &str = if ON_PAXOS { "multi-paxos" } else { "raft" };
     const OPERATION: &str = "put";
     type Connection = key_value::Client;
 
     fn connect(it: &Announcement) -> Self::Connection {
-        key_value::Client::new(&it.cluster, it.nodes.clone(), PATIENCE)
+        match ON_PAXOS {
+            true => key_value::Client::of_multi_paxos(&it.cluster, it.nodes.clone(), PATIENCE),
+            false => key_value::Client::new(&it.cluster, it.nodes.clone(), PATIENCE),
+        }
     }
 
     async fn new(connection: Arc<Self::Connection>, _: usize) -> Self {
-        connection.session().await.expect("a session opens")
+        Self(connection.session().await.expect("a session opens"))
     }
 
     async fn write(&mut self) {
         let key = format!("key-{:08}", fastrand::u32(..KEYS));
-        self.put(key.into(), VALUE).await.expect("a put succeeds");
+        self.0.put(key.into(), VALUE).await.expect("a put succeeds");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Commands through the replicas of a log: what is measured, whoever replicates; and three servers of Raft that do.
+//! Commands through the replicas of a log: what is measured, whoever replicates; and three servers of Raft or of Multi-Paxos that do.
 //!
 //! One thread takes all steps; a message is a value in a queue, nothing is encoded, and what is written is durable at once.
 //! In a round a client proposes so many commands, and messages are delivered until there are no more. Then all replicas must
@@ -10,8 +10,10 @@ use std::marker::PhantomData;
 use bytes::Bytes;
 use derive_where::derive_where;
 use quorate::cluster::Cluster;
-use quorate::protocol::{Data, ProcessId};
-use quorate::raft::{Limits, Proposal, Raft, Request, Role, State, StateMachine, Timer};
+use quorate::multi_paxos::MultiPaxos;
+use quorate::protocol::{Data, ProcessId, Protocol};
+use quorate::raft::Raft;
+use quorate::replicated_log::{Limits, Proposal, Request, StateMachine, Timer};
 
 /// How many replicas there are.
 pub const REPLICAS: usize = 3;
@@ -184,28 +186,41 @@ impl<R> Rounds<R> {
     }
 }
 
-/// Servers of Raft, the first of which leads.
-pub struct Servers<C: Command>(Cluster<Raft<Checksum<C>>>);
+/// Servers of Raft or Multi-Paxos, the first of which leads, and a way to their state machines.
+pub struct Servers<C: Command, P: Protocol>(Cluster<P>, fn(&P::State) -> &Checksum<C>);
 
-impl<C: Command> Servers<C> {
-    /// The first campaigns, and nobody else: timers never expire.
-    pub fn elected() -> Self {
+impl<C: Command> Servers<C, Raft<Checksum<C>>> {
+    /// Three servers of Raft.
+    pub fn of_raft() -> Self {
         let raft = Raft::new(REPLICAS, Limits::default()).expect("a sensible number");
-        let mut cluster = Cluster::without_disks(raft, 0);
-        cluster.expire(LEADER, Timer::Election);
-        cluster.settle();
-        let leads = |state: &State<_>| matches!(state.role, Role::Leader(_));
-        assert!(
-            cluster.state(LEADER).is_some_and(leads),
-            "nobody else campaigns"
-        );
-        Self(cluster)
+        Self(elected(raft), |state| &state.applied.machine)
     }
 }
 
-impl<C: Command> Replicas<C> for Servers<C> {
+impl<C: Command> Servers<C, MultiPaxos<Checksum<C>>> {
+    /// Three servers of Multi-Paxos.
+    pub fn of_multi_paxos() -> Self {
+        let paxos = MultiPaxos::new(REPLICAS, Limits::default()).expect("a sensible number");
+        Self(elected(paxos), |state| &state.applied.machine)
+    }
+}
+
+/// The first server campaigns, and no other: timers never expire.
+fn elected<P: Protocol<Timer = Timer>>(protocol: P) -> Cluster<P> {
+    let mut cluster = Cluster::without_disks(protocol, 0);
+    cluster.expire(LEADER, Timer::Election);
+    cluster.settle();
+    assert_eq!(
+        cluster.timers(LEADER),
+        [Timer::Heartbeat],
+        "the first server leads"
+    );
+    cluster
+}
+
+impl<C: Command, P: Protocol<Request = Request<Checksum<C>>>> Replicas<C> for Servers<C, P> {
     fn propose(&mut self, commands: impl Iterator<Item = C>) {
-        let Self(cluster) = self;
+        let Self(cluster, _) = self;
         let origin = None;
         let proposals = commands.map(|command| Proposal::Command { origin, command });
         let proposals = proposals.collect();
@@ -222,6 +237,6 @@ impl<C: Command> Replicas<C> for Servers<C> {
 
     fn applied(&self) -> impl Iterator<Item = &Checksum<C>> {
         let states = self.0.ids().filter_map(|id| self.0.state(id));
-        states.map(|state| &state.applied.machine)
+        states.map(self.1)
     }
 }

@@ -5,6 +5,7 @@ use quorate_checker::entry::{Entry, UsageError, find};
 use crate::declaration::Declared;
 use crate::ledger::entry::LedgerEntry;
 use crate::membership::entry::MembershipEntry;
+use crate::multi_paxos::entry::MultiPaxosEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
 use crate::registers::entry::RegistersEntry;
@@ -26,6 +27,7 @@ pub static MODELS: &[&dyn Entry] = &[
     &Declared::<TwoPhaseCommitEntry>::ENTRY,
     &Declared::<PaxosEntry>::ENTRY,
     &Declared::<RaftEntry>::ENTRY,
+    &Declared::<MultiPaxosEntry>::ENTRY,
     &Declared::<ThreePhaseCommitEntry>::ENTRY,
     &Declared::<MembershipEntry>::ENTRY,
     &Declared::<RosterEntry>::ENTRY,

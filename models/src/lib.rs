@@ -28,7 +28,7 @@
 //! | [`prove`], [`refinement`] | proofs of the abstract protocols, and their tie to the code |
 //! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
 //!
-//! The crate [`quorate_actors`] has three smaller models, which are easier to read. The environment is the crate [`quorate_system`]. Depend on that crate to check a protocol of
+//! The crate [`quorate_actors`] has four smaller models, which are easier to read. The environment is the crate [`quorate_system`]. Depend on that crate to check a protocol of
 //! your own.
 
 pub use quorate_system as system;
@@ -44,6 +44,7 @@ pub mod entry;
 mod instances;
 pub mod ledger;
 pub mod membership;
+mod multi_paxos;
 pub mod museum;
 pub mod mutant;
 pub mod paxos;

@@ -1,4 +1,4 @@
-//! The museum: bugs that public implementations of Raft have had, each as a mutant that the checker finds.
+//! The museum: bugs that public implementations of Raft and Paxos have had, each as a mutant that the checker finds.
 
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::catalogue::model;
 
-/// A bug that a public implementation of Raft had, or Quorate itself.
+/// A bug that a public implementation of Raft or Paxos had, or Quorate itself.
 #[derive(Clone, Copy, Debug)]
 pub struct Exhibit {
     /// The mutant that has the bug.
@@ -76,6 +76,18 @@ const fn of_membership(
 ) -> Exhibit {
     Exhibit {
         model: "membership",
+        ..of_raft(mutant, harm, found, seen)
+    }
+}
+
+const fn of_multi_paxos(
+    mutant: &'static str,
+    harm: Harm,
+    found: Found,
+    seen: &'static [(&'static str, u32)],
+) -> Exhibit {
+    Exhibit {
+        model: "multi-paxos",
         ..of_raft(mutant, harm, found, seen)
     }
 }
@@ -372,6 +384,48 @@ pub const EXHIBITS: &[Exhibit] = &{
             found: Test,
             harm: Liveness,
         },
+        of_multi_paxos(
+            "promise-omits-compacted",
+            Safety,
+            Unsaid,
+            &[("haraldng/omnipaxos", 58)],
+        ),
+        of_multi_paxos(
+            "needs-prepare",
+            Liveness,
+            Unsaid,
+            &[("haraldng/omnipaxos", 67)],
+        ),
+        of_multi_paxos(
+            "acknowledges-any-ballot",
+            Safety,
+            Reading,
+            &[("haraldng/omnipaxos", 101)],
+        ),
+        of_multi_paxos(
+            "merges-at-wrong-offset",
+            Safety,
+            Test,
+            &[("Cjen1/OCons", 21)],
+        ),
+        of_multi_paxos(
+            "counts-earlier-promises",
+            Safety,
+            Unsaid,
+            &[("luohaha/MyPaxos", 18)],
+        ),
+        of_multi_paxos(
+            "accept-keeps-promise",
+            Safety,
+            Unsaid,
+            &[("scylladb/scylladb", 6139)],
+        ),
+        of_multi_paxos(
+            "rejoins-wiped",
+            Safety,
+            Test,
+            &[("palantir/atlasdb", 1504), ("palantir/atlasdb", 1508)],
+        ),
     ]
 };
 
@@ -479,7 +533,7 @@ impl AddedCommand for MuseumCommand {
             .help("Write the catalogue to FILE as Markdown")
             .value_parser(value_parser!(PathBuf));
         Command::new("museum")
-            .about("Reproduce and detect bugs from public Raft implementations")
+            .about("Reproduce and detect bugs from public Raft and Paxos implementations")
             .arg(markdown)
     }
 
@@ -523,11 +577,11 @@ impl AddedCommand for MuseumCommand {
 
 /// The page's text before the table.
 const PREFACE: &str = "\
-# The museum of Raft bugs
+# The museum of Raft and Paxos bugs
 
-This page lists bugs from public Raft implementations and from Quorate itself. Each bug is planted in Quorate's code as
-a *mutant*, and the model checker detects it. The descriptions are ours. A mutant reproduces a bug as far as Quorate has
-the affected feature, so the original may have had other consequences.
+This page lists bugs from public Raft and Paxos implementations, and from Quorate itself. Each bug is planted in Quorate's
+code as a *mutant*, and the model checker detects it. The descriptions are ours. A mutant reproduces a bug as far as Quorate
+has the affected feature, so the original may have had other consequences. The last seven are mutants of `multi-paxos`.
 
 ```sh
 cargo models mutants raft --mutant figure-8    # print a shortest counterexample; slow
@@ -558,5 +612,6 @@ election* (*Omni-Paxos*, EuroSys 2023).
 ```sh
 cargo models check raft --instance constrained-election  # elections repeat forever
 cargo models check raft --instance hub                   # the first server is up to date, and is elected
+cargo models check multi-paxos --instance star           # Multi-Paxos commits in the same star
 ```
 ";

@@ -259,12 +259,12 @@ pub async fn assemble(
     assembly
 }
 
-/// Assembles a real or a simulated node with a bug.
-pub async fn plant(
+/// Plants the bugs that are in a node's settings.
+pub fn prepare(
     bug: Bug,
-    mut site: Site,
-    mut settings: MemberSettings,
-) -> Result<Assembly<Mutated<Server>, MutatedService>, runtime::Error> {
+    site: &mut Site,
+    settings: &mut MemberSettings,
+) -> Result<(), storage::Error> {
     if bug == Bug::RestartsTransfers {
         settings.limits.tail_bytes_max = 0;
     }
@@ -273,6 +273,16 @@ pub async fn plant(
         let nodes = (0..).map(ProcessId).take(site.nodes.len());
         site.disks = nodes.map(|node| (node, disk.clone())).collect();
     }
+    Ok(())
+}
+
+/// Assembles a real or a simulated node with a bug.
+pub async fn plant(
+    bug: Bug,
+    mut site: Site,
+    mut settings: MemberSettings,
+) -> Result<Assembly<Mutated<Server>, MutatedService>, runtime::Error> {
+    prepare(bug, &mut site, &mut settings)?;
     let assembly = key_value::assemble(site, settings).await?;
     Ok(assembly.map(|server, service| {
         let protocol = protocol(bug, server);

@@ -815,7 +815,7 @@ fn what_is_in_memory_is_not_measured() {
 }
 
 /// The objects of a history in a file that are not linearizable registers.
-fn objects_violated(file: &str) -> Result<Vec<String>, FileError> {
+pub fn objects_violated(file: &str) -> Result<Vec<String>, FileError> {
     let history = quorate_histories::read(file.as_bytes(), &Reading::default())?;
     assert_eq!(history.object_kind(), "register");
     let judged = history.judge(Consistency::Linearizable, Budget::new(1_000_000));

@@ -18,6 +18,7 @@ mod joining;
 mod ledger;
 mod load;
 mod members;
+mod multi_paxos;
 mod objects;
 mod operations;
 mod output;

@@ -2,6 +2,7 @@
 //!
 //! `UPDATE_GOLDEN=1 cargo test --test commands fixtures -- --ignored` writes missing archives.
 
+use std::collections::HashSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -427,6 +428,43 @@ fn a_downgraded_store_with_a_roster_has_format_3_and_opens_whole() {
         assert!(convert(node, "--downgrade").ends_with("from format 4 to 3\n"));
         assert!(convert(node, "--downgrade").ends_with("already has format 3\n"));
     });
+}
+
+/// The fixture has each kind of record: promises, votes, marks of chosen slots, and a snapshot.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_stores_of_multi_paxos_open_whole() {
+    let sample = Sample {
+        flags: "--protocol multi-paxos",
+        ..SAMPLES[0]
+    };
+    let (archive, root) = (archive("multi-paxos-1"), tempfile::tempdir().unwrap());
+    let (program, directory) = (Path::new(CURRENT), root.path().to_owned());
+    let site = Site { program, directory };
+    if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive.exists() {
+        write_sample(&site, &sample).await;
+        let mut running = site.run("");
+        (0..130).for_each(|_| site.succeeds("put b 2"));
+        running.stop();
+        tar("--owner=0 --group=0 -czf", &archive, root.path(), &["."]);
+    }
+    tar("-xzf", &archive, root.path(), &[]);
+    let identity = Identity {
+        cluster: site.settings()["name"].as_str().unwrap().to_owned(),
+        node: 0,
+        protocol: key_value::MULTI_PAXOS.to_owned(),
+    };
+    let (store, _) = Store::open_read_only(&site.node(0), &identity).unwrap();
+    let records = store
+        .read::<key_value::MultiPaxosProtocol>(ProcessId(0))
+        .unwrap();
+    let kinds = HashSet::<_>::from_iter(records.iter().map(std::mem::discriminant));
+    assert_eq!(kinds.len(), 4, "{records:?}");
+    drop(store);
+    site.move_ports();
+    let _running = site.run("");
+    site.reads(&sample);
+    site.succeeds("put d 4");
+    site.succeeds("check");
 }
 
 /// Extracts a cluster of [`write_changed_cluster`], prepares its node's directory, and runs it.

@@ -53,7 +53,7 @@ fn is_linearizable(file: &[u8]) -> bool {
 fn fixed_seeds_pass_and_have_the_same_traces_in_separate_processes() {
     let whole = runs("--seeds 24");
     let distinct = |key| BTreeSet::from_iter(whole.values().map(|it| it[key].to_string())).len();
-    assert_eq!((distinct("trace"), distinct("protocol")), (24, 3));
+    assert_eq!((distinct("trace"), distinct("protocol")), (24, 4));
     let shards = (1..=3).flat_map(|shard| runs(&format!("--seeds 24 --shard {shard}/3")));
     let mut shards = Vec::from_iter(shards);
     shards.sort_by_key(|(seed, _)| *seed);
@@ -64,7 +64,7 @@ fn fixed_seeds_pass_and_have_the_same_traces_in_separate_processes() {
 
 #[test]
 fn the_history_checker_reads_the_history_of_each_protocol() {
-    for protocol in ["raft", "paxos", "2pc"] {
+    for protocol in ["raft", "multi-paxos", "paxos", "2pc"] {
         let name = format!("simulated-{protocol}.ndjson");
         simulate(
             0,

@@ -72,7 +72,7 @@ async fn opens_with_verdicts(page: &Page) -> Result {
 }
 
 async fn opens_a_mutant(page: &Page) -> Result {
-    let [_, listed, _] = Model::all();
+    let [_, listed, ..] = Model::all();
     let (mutant, summary) = (mutants::paxos().pop().unwrap(), listed.mutants().pop());
     explore(
         page,

@@ -34,6 +34,7 @@ fn model_says_that_nothing_happens(breaks: &str) -> bool {
         paxos::properties::CHOSEN,
         paxos::properties::ADOPTS,
         raft::properties::LEADS,
+        "a candidate installs an acceptor's snapshot",
     ];
     happenings.contains(&breaks)
 }
@@ -223,4 +224,12 @@ fn every_rule_of_raft_has_a_mutant() {
     names.extend(overridden(membership::mutants::MUTANTS));
     names.extend(roster::mutants::overridden_raft_rules());
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
+}
+
+#[test]
+fn every_rule_of_multi_paxos_has_a_mutant() {
+    let mutants = include_str!("../../models/src/multi_paxos/mutants.rs").split("rule!(");
+    let names = mutants.filter_map(|it| it.trim_start().strip_prefix("fn ")?.split('(').next());
+    let source = include_str!("../../src/multi_paxos/rules.rs");
+    assert_eq!(methods_of_trait(source, "pub trait Rules"), names.collect());
 }

@@ -4,6 +4,7 @@ mod data_types;
 mod driver;
 mod harness;
 mod ledger;
+mod multi_paxos;
 mod paxos;
 mod process_set;
 mod raft;

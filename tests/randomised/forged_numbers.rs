@@ -10,6 +10,7 @@ use fastrand::Rng;
 use quorate::atomic_commit::{COORDINATOR, Decision};
 use quorate::cluster::{Cluster, Envelope, Event, Weights};
 use quorate::ledger::{self, Change, Ledger};
+use quorate::multi_paxos::MultiPaxos;
 use quorate::paxos::{self, Paxos, Quorums};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{self, ClientId, Extensions, Limits, Proposal, Raft, Register};
@@ -265,6 +266,22 @@ fn raft_elects_and_writes_whichever_of_its_messages_is_forged() {
     for kind in all.to_string().split('`').skip(3).step_by(2) {
         assert!(kinds.contains(kind), "no {kind} among {kinds:?}");
     }
+}
+
+#[test]
+fn multi_paxos_elects_and_writes() {
+    let plain = || MultiPaxos::<Register>::new(3, Limits::default()).unwrap();
+    let extended = || {
+        plain()
+            .with_pre_vote()
+            .with_check_quorum(NonZeroU16::new(12).unwrap())
+    };
+    let request = |process, ticket| match ticket / REQUEST_EVERY as u64 % 3 {
+        2 if ticket < AFTERWARDS => Some(raft::Request::Compact),
+        _ => open(process, ticket),
+    };
+    one_forged_number_stops_nobody(plain, request, |output| opened(&output.clone().into()));
+    one_forged_number_stops_nobody(extended, request, |output| opened(&output.clone().into()));
 }
 
 #[test]

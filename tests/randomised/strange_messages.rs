@@ -7,6 +7,7 @@ use fastrand::Rng;
 use proptest::prelude::*;
 use quorate::atomic_commit::{self, COORDINATOR, TransactionId};
 use quorate::ledger::{self, Change, Ledger};
+use quorate::multi_paxos::MultiPaxos;
 use quorate::paxos::{self, Paxos, Quorums};
 use quorate::protocol::{Effect, EffectList, Input, ProcessId, Protocol};
 use quorate::raft::{self, ClientId, Limits, Origin, Proposal, Raft};
@@ -401,25 +402,34 @@ fn merged_objects_go_on_whatever_arrives() {
 #[test]
 fn raft_goes_on_whatever_arrives() {
     let protocol = Raft::<Sum>::new(3, Limits::default()).unwrap();
-    all_go_on(&protocol, |random| {
-        let server = ProcessId(random.u16(..3));
-        let client = ClientId([random.u8(..2); 16]);
-        let origin = Origin {
-            client,
-            session: random.u64(..5),
-            sequence: random.u64(..5),
-        };
-        let command = Proposal::Command {
-            origin: Some(origin),
-            command: random.u64(..),
-        };
-        let ticket = random.u64(..5);
-        let request = match random.u8(..4) {
-            0 => raft::Request::Compact,
-            1 => raft::Request::Read(vec![(ticket, ())]),
-            2 => raft::Request::Propose(vec![Proposal::OpenSession { client, ticket }]),
-            _ => raft::Request::Propose(vec![command]),
-        };
-        (server, request)
-    });
+    all_go_on(&protocol, of_log);
+}
+
+#[test]
+fn multi_paxos_goes_on_whatever_arrives() {
+    let protocol = MultiPaxos::<Sum>::new(3, Limits::default()).unwrap();
+    all_go_on(&protocol, of_log);
+    all_go_on(&protocol.with_pre_vote().with_check_quorum(FOUR), of_log);
+}
+
+fn of_log(random: &mut Rng) -> (ProcessId, raft::Request<Sum>) {
+    let server = ProcessId(random.u16(..3));
+    let client = ClientId([random.u8(..2); 16]);
+    let origin = Origin {
+        client,
+        session: random.u64(..5),
+        sequence: random.u64(..5),
+    };
+    let command = Proposal::Command {
+        origin: Some(origin),
+        command: random.u64(..),
+    };
+    let ticket = random.u64(..5);
+    let request = match random.u8(..4) {
+        0 => raft::Request::Compact,
+        1 => raft::Request::Read(vec![(ticket, ())]),
+        2 => raft::Request::Propose(vec![Proposal::OpenSession { client, ticket }]),
+        _ => raft::Request::Propose(vec![command]),
+    };
+    (server, request)
 }

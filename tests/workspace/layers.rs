@@ -151,8 +151,7 @@ fn cycles_of_the_workspace() -> BTreeSet<String> {
 }
 
 /// The import cycles that are still to be removed. Do not add to this list.
-const KNOWN_CYCLES: [&str; 7] = [
-    "models/actors/src: mutants.rs, paxos.rs, raft.rs, two_phase_commit.rs",
+const KNOWN_CYCLES: [&str; 6] = [
     "models/checker/src: cli/model_check/explanations.rs, cli/model_check/imported.rs",
     "models/checker/src: families/assumptions.rs, families/entry.rs, families/fixed.rs",
     "node/simulation/src: world/disk/mod.rs, world/scheduler.rs",

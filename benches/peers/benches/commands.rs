@@ -1,4 +1,4 @@
-//! Commands a second, by Quorate's Raft and by its peers: see the crate's documentation.
+//! Commands a second, by Quorate's Raft and Multi-Paxos, and by their peers: see the crate's documentation.
 
 use bytes::Bytes;
 use criterion::measurement::WallTime;
@@ -24,7 +24,9 @@ fn compare<C: Encode>(criterion: &mut Criterion, kind: &str) {
         let mut group = criterion.benchmark_group(name);
         group.throughput(Throughput::Elements(commands));
         let omni_paxos = omni_paxos::Cluster::elected(commands as usize);
-        measure::<C>(&mut group, "Quorate", commands, Servers::elected());
+        measure::<C>(&mut group, "Quorate", commands, Servers::of_raft());
+        let multi_paxos = Servers::of_multi_paxos();
+        measure::<C>(&mut group, "Quorate Multi-Paxos", commands, multi_paxos);
         measure::<C>(&mut group, "omnipaxos", commands, omni_paxos);
         measure::<C>(&mut group, "raft-rs", commands, raft_rs::Cluster::elected());
         group.finish();

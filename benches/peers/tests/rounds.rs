@@ -73,7 +73,8 @@ fn pass_rounds<C: Command>(replicas: impl Replicas<C>) {
 }
 
 fn all_apply_the_same<C: Encode>() {
-    pass_rounds::<C>(Servers::elected());
+    pass_rounds::<C>(Servers::of_raft());
+    pass_rounds::<C>(Servers::of_multi_paxos());
     pass_rounds::<C>(omni_paxos::Cluster::elected(16));
     pass_rounds::<C>(raft_rs::Cluster::elected());
 }

@@ -48,6 +48,12 @@ pub struct Node<P: Protocol> {
 type Admits<P> = fn(&<P as Protocol>::State, &<P as Protocol>::Request) -> bool;
 pub(crate) type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
 
+/// The code that a model runs. The default is the nodes' code, and a [mutant](crate::mutants) changes it.
+pub struct Code<P: Protocol, R: ?Sized + 'static> {
+    pub(crate) rules: &'static R,
+    pub(crate) tamper: Tamper<P>,
+}
+
 /// The id of the client.
 pub(crate) fn client(protocol: &impl Protocol) -> Id {
     Id::from(protocol.processes())
@@ -200,5 +206,11 @@ impl<M: Debug, R: Debug, O: Debug> Debug for Message<M, R, O> {
             Self::Request(request) => request.fmt(f),
             Self::Output(output) => output.fmt(f),
         }
+    }
+}
+
+impl<P: Protocol, R: ?Sized> Debug for Code<P, R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Code").finish_non_exhaustive()
     }
 }

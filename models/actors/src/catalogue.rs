@@ -1,4 +1,4 @@
-//! The three models as a command line selects them.
+//! The models as a command line selects them.
 //!
 //! This module is public for Quorate's programs, and may change in any release.
 
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::mutants::{self, Code, Mutant};
 use crate::spawn::Cluster;
-use crate::{paxos, raft, two_phase_commit};
+use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
 /// The name of these models among the instances of `cargo models`.
 pub const INSTANCE: &str = "actors";
@@ -27,6 +27,8 @@ pub enum Model {
     Paxos(Flags<paxos::Size>),
     /// Raft
     Raft(Flags<raft::Size>),
+    /// Multi-Paxos
+    MultiPaxos(Flags<multi_paxos::Size>),
 }
 
 /// The flags of a model.
@@ -65,7 +67,7 @@ macro_rules! default_sizes {
         }
     )*};
 }
-default_sizes!(two_phase_commit, paxos, raft);
+default_sizes!(two_phase_commit, paxos, raft, multi_paxos);
 
 fn counted(number: u8, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
@@ -73,11 +75,12 @@ fn counted(number: u8, noun: &str) -> String {
 
 impl Model {
     /// All models at their default sizes.
-    pub fn all() -> [Self; 3] {
+    pub fn all() -> [Self; 4] {
         [
             Self::TwoPhaseCommit(Flags::default()),
             Self::Paxos(Flags::default()),
             Self::Raft(Flags::default()),
+            Self::MultiPaxos(Flags::default()),
         ]
     }
 
@@ -87,6 +90,7 @@ impl Model {
             Self::TwoPhaseCommit(_) => ["two-phase-commit", "2pc", "Two-phase commit"],
             Self::Paxos(_) => ["paxos", "paxos", "Paxos"],
             Self::Raft(_) => ["raft", "raft", "Raft"],
+            Self::MultiPaxos(_) => ["multi-paxos", "multi-paxos", "Multi-Paxos"],
         };
         Names {
             report,
@@ -101,6 +105,7 @@ impl Model {
             Self::TwoPhaseCommit(flags) => json!(flags.size),
             Self::Paxos(flags) => json!(flags.size),
             Self::Raft(flags) => json!(flags.size),
+            Self::MultiPaxos(flags) => json!(flags.size),
         }
     }
 
@@ -126,6 +131,12 @@ impl Model {
                 counted(size.terms, "term"),
                 counted(size.commands, "command"),
             ),
+            Self::MultiPaxos(Flags { size, .. }) => format!(
+                "{}, {}, {}",
+                counted(size.servers, "server"),
+                counted(size.ballots, "ballot"),
+                counted(size.commands, "command"),
+            ),
         }
     }
 
@@ -135,6 +146,7 @@ impl Model {
             Self::TwoPhaseCommit(_) => self.summaries(&mutants::two_phase_commit()),
             Self::Paxos(_) => self.summaries(&mutants::paxos()),
             Self::Raft(_) => self.summaries(&mutants::raft()),
+            Self::MultiPaxos(_) => self.summaries(&mutants::multi_paxos()),
         }
     }
 
@@ -157,7 +169,8 @@ impl Model {
     pub fn mutant(&self) -> Result<Option<MutantSummary>, UsageError> {
         let (Self::TwoPhaseCommit(Flags { mutant, .. })
         | Self::Paxos(Flags { mutant, .. })
-        | Self::Raft(Flags { mutant, .. })) = self;
+        | Self::Raft(Flags { mutant, .. })
+        | Self::MultiPaxos(Flags { mutant, .. })) = self;
         let known = self.mutants();
         let find = |name: &str| {
             let unknown = || UsageError::unknown("mutant", name, known.iter().map(|it| it.mutant));
@@ -195,6 +208,10 @@ impl Model {
             )),
             Self::Paxos(flags) => Box::new(paxos::check(flags.size, self.code(mutants::paxos())?)),
             Self::Raft(flags) => Box::new(raft::check(flags.size, self.code(mutants::raft())?)),
+            Self::MultiPaxos(flags) => Box::new(multi_paxos::check(
+                flags.size,
+                self.code(mutants::multi_paxos())?,
+            )),
         })
     }
 
@@ -222,6 +239,11 @@ impl Model {
             }
             Self::Raft(flags) => {
                 let model = raft::model(flags.size, self.code(mutants::raft()).map_err(text)?);
+                Cluster::new(&model, &addresses(model.actors.len())?)
+            }
+            Self::MultiPaxos(flags) => {
+                let code = self.code(mutants::multi_paxos()).map_err(text)?;
+                let model = multi_paxos::model(flags.size, code);
                 Cluster::new(&model, &addresses(model.actors.len())?)
             }
         }

@@ -1,9 +1,10 @@
-//! Two-phase commit, Paxos and Raft as Stateright actor models, checked for safety and liveness.
+//! Two-phase commit, Paxos, Raft and Multi-Paxos as Stateright actor models, checked for safety and
+//! liveness.
 //!
 //! Read [`adapter`] first. It turns the code that Quorate's nodes run into a Stateright `Actor`. Then
-//! read [`two_phase_commit`], [`paxos`] or [`raft`], each of which has one whole model.
+//! read [`two_phase_commit`], [`paxos`], [`raft`] or [`multi_paxos`], each of which has one whole model.
 //!
-//! `cargo actors` checks all three. A program can check one, also with Stateright's own search:
+//! `cargo actors` checks all four. A program can check one, also with Stateright's own search:
 //!
 //! ```
 //! use quorate_actors::{mutants::Code, paxos};
@@ -21,6 +22,7 @@ use quorate_checker::{ModelCheck, PartialSynchrony};
 pub mod adapter;
 #[doc(hidden)]
 pub mod catalogue;
+pub mod multi_paxos;
 pub mod mutants;
 pub mod paxos;
 pub mod raft;

@@ -1,22 +1,16 @@
 //! Planted bugs, which show that each property can fail at the default size.
 
-use std::fmt::{self, Debug};
-
 use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{Batch, Configuration, Entry, Index, Position, Purpose, Role, Term};
 use quorate::two_phase_commit::{self as tpc, Decision, Phase};
-use quorate::{paxos, raft};
+use quorate::{multi_paxos, paxos, raft};
 
+pub use crate::adapter::Code;
 use crate::adapter::Tamper;
+use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
-
-/// The code that a model runs. The default is the nodes' code, and a [`Mutant`] changes it.
-pub struct Code<P: Protocol, R: ?Sized + 'static> {
-    pub(crate) rules: &'static R,
-    pub(crate) tamper: Tamper<P>,
-}
 
 /// A planted bug.
 #[derive(Debug)]
@@ -63,12 +57,6 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
     }
 }
 
-impl<P: Protocol, R: ?Sized> Debug for Code<P, R> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Code").finish_non_exhaustive()
-    }
-}
-
 impl Default for Code<TwoPhaseCommit, dyn tpc::Rules> {
     fn default() -> Self {
         Self::with_rules(&tpc::Published)
@@ -84,6 +72,12 @@ impl Default for Code<Paxos, dyn paxos::Rules> {
 impl Default for Code<Raft, dyn raft::Rules> {
     fn default() -> Self {
         Self::with_rules(&raft::Published)
+    }
+}
+
+impl Default for Code<MultiPaxos, dyn multi_paxos::Rules> {
+    fn default() -> Self {
+        Self::with_rules(&multi_paxos::Published)
     }
 }
 
@@ -316,6 +310,47 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "needs-all-servers",
             SETTLES,
             "a leader commits only the entries that every server has",
+        ),
+    ]
+}
+
+/// The mutants of Multi-Paxos.
+pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+    vec![
+        with_rule!(
+            multi_paxos::Rules,
+            fn is_quorum(&self, phase: paxos::Phase, count: usize, servers: usize) -> bool {
+                phase == paxos::Phase::One || count > servers / 2
+            }
+        )
+        .named(
+            "skips-phase-1",
+            "one value in each slot",
+            "a candidate leads without any promise but its own",
+        ),
+        Code::<MultiPaxos, _>::tampering(|_, input| {
+            if let Input::Receive { message, .. } = input
+                && let multi_paxos::Message::Promise { votes, .. } = message
+                && let Some(ballot) = votes.last_term()
+            {
+                *votes = Batch::new(ballot, vec![Entry::NoOp; votes.len()]).into();
+            }
+        })
+        .named(
+            "adopts-no-ops",
+            "only proposed values",
+            "a new leader fills the reported slots with no-ops",
+        ),
+        with_rule!(
+            multi_paxos::Rules,
+            fn accepts(&self, promised: u64, ballot: u64) -> bool {
+                promised == ballot
+            }
+        )
+        .named(
+            "needs-prepare",
+            "all running servers commit one leader's log",
+            "an acceptor that has missed Prepare never follows the leader",
         ),
     ]
 }

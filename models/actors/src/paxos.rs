@@ -22,8 +22,7 @@ use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Message, MessageOf, Node, names, network};
-use crate::mutants::Code;
+use crate::adapter::{Code, Message, MessageOf, Node, names, network};
 
 /// The protocol that the nodes run, with letters as values.
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;

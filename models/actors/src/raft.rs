@@ -26,8 +26,7 @@ use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Message, MessageOf, Node, names, network};
-use crate::mutants::Code;
+use crate::adapter::{Code, Message, MessageOf, Node, names, network};
 
 /// The protocol that the nodes run. `Register` keeps every command that it has applied.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;

@@ -24,8 +24,7 @@ use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Message, MessageOf, Node, names, network};
-use crate::mutants::Code;
+use crate::adapter::{Code, Message, MessageOf, Node, names, network};
 
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;

@@ -104,7 +104,7 @@ fn of_message(envelope: &Envelope<Message<Register>>) -> Option<Meaning<'_>> {
 }
 
 /// A number that distinguishes the entries of a model. Without a session, it is the command.
-fn value(entry: &Entry<u8>) -> Element {
+pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     number(match *entry {
         Entry::NoOp => 0,
         Entry::Command { origin, command } => {
@@ -157,8 +157,8 @@ impl Server<'_, '_> {
     fn create(&mut self, term: Element, after: Index, entries: &Entries<u8>) {
         let entries = (entries.batches()).flat_map(|it| it.iter().map(|entry| (it.term(), entry)));
         for (index, (of, entry)) in (number(after) + 1..).zip(entries) {
-            if number(of) == term && !self.state.has("entry", &[index, term, value(entry)]) {
-                (self.state).perform("append", &[self.id, term, index, value(entry)]);
+            if number(of) == term && !self.state.has("entry", &[index, term, value_of(entry)]) {
+                (self.state).perform("append", &[self.id, term, index, value_of(entry)]);
             }
         }
     }
@@ -266,7 +266,7 @@ fn agrees(
     let mut entries = entries(log).take_while(|(index, ..)| *index <= through);
     (log.before().index == 0 || has(log.before().index, log.before().term))
         && entries.all(|(index, term, entry)| {
-            has(index, term) && state.has("entry", &[number(index), number(term), value(entry)])
+            has(index, term) && state.has("entry", &[number(index), number(term), value_of(entry)])
         })
 }
 

@@ -132,7 +132,7 @@ impl View {
     }
 
     /// Whether a client has been answered.
-    pub(super) fn has_answer(&self, client: u8) -> bool {
+    pub(crate) fn has_answer(&self, client: u8) -> bool {
         let client = client.into();
         let history = self.history.as_ref();
         history.is_some_and(|history| history.invoked(client) > 0 && !history.waits(client))

@@ -36,6 +36,7 @@ pub mod steadiness;
 pub mod terms;
 pub mod transfers;
 
+pub(crate) use abstraction::value_of;
 use application::Clients;
 use liveness::Unbounded;
 use parameters::Parameters;
@@ -49,9 +50,8 @@ pub fn clients(parameters: &Parameters) -> Clients {
     Clients(parameters.clone())
 }
 
-/// The protocol that these parameters describe, by the given rules. The parameters are valid.
-pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R> {
-    let limits = Limits {
+pub(crate) fn limits(parameters: &Parameters) -> Limits {
+    Limits {
         message_bytes_max: match parameters.entries_max {
             0 => Limits::default().message_bytes_max,
             entries => usize::from(entries) * ENTRY_BYTES,
@@ -66,7 +66,11 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R
             entries => entries,
         },
         ..Limits::default()
-    };
+    }
+}
+
+/// The protocol that these parameters describe, by the given rules. The parameters are valid.
+pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R> {
     let extensions = Extensions {
         pre_vote: parameters.pre_vote,
         ignores_candidates: parameters.ignores_candidates,
@@ -76,7 +80,7 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R
             _ => NonZeroU16::new(parameters.check_quorum.max(1).into()),
         },
     };
-    let raft = Raft::with_rules(parameters.servers.into(), limits, rules);
+    let raft = Raft::with_rules(parameters.servers.into(), limits(parameters), rules);
     raft.expect("valid parameters").with_extensions(extensions)
 }
 

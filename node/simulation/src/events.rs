@@ -80,4 +80,5 @@ events! {
     ThroughputChecked: "throughput under overload checked",
     LaterChunk: "fourth or later snapshot chunk received",
     Forgetting: "memory of shards checked",
+    SnapshotInPromise: "snapshot chunk received by a candidate",
 }

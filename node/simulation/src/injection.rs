@@ -44,7 +44,7 @@ pub(crate) trait Subject: Clone + 'static {
     }
 
     async fn operate(&self, command: Command, _node: Rc<Node>, _rng: &mut Rng) {
-        unreachable!("only plans for Raft have {command:?}")
+        unreachable!("only plans for the key-value store have {command:?}")
     }
 }
 

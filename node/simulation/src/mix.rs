@@ -104,6 +104,18 @@ const THEMES: [(&[Kind], Event, &[u16]); 8] = [
     ),
 ];
 
+/// The same for Multi-Paxos, whose promises count as votes.
+const MULTI_PAXOS_THEMES: [(&[Kind], Event); 5] = [
+    (&[Blackout, Kill, Isolate, CutLink, Clog], Vote),
+    (&[PowerCut, SlowDisk, FailingDisk, Isolate], SnapshotChunk),
+    (&[Wipe, Isolate, Pause], Vote),
+    (
+        &[LaggingThread, Kill, PowerCut, FailedSync, TightDisk, Burst],
+        SnapshotTaken,
+    ),
+    (&[Isolate, Mute, Deafen, Split, Pause], Vote),
+];
+
 pub(crate) struct Mix {
     pub(crate) kinds: Vec<Kind>,
     /// The events after which a fault is most likely to expose a bug.
@@ -132,6 +144,19 @@ impl Mix {
                     false => kinds.extend([Remove, Cancel, MoveWrongly].map(Operator)),
                 }
                 triggers.extend([Vote, SnapshotTaken, SnapshotChunk, JointConfiguration]);
+                RAFT_SIZES
+            }
+            Protocol::MultiPaxos if rng.bool() => {
+                let (kinds, trigger) = pick(rng, &MULTI_PAXOS_THEMES);
+                return Self {
+                    kinds: kinds.to_vec(),
+                    triggers: vec![trigger],
+                    nodes: pick(rng, &[3, 3, 3, 4, 5]),
+                };
+            }
+            Protocol::MultiPaxos => {
+                kinds.extend([DamageDisk, Operator(Backup)]);
+                triggers.extend([Vote, SnapshotTaken, SnapshotChunk]);
                 RAFT_SIZES
             }
             // Registers are never deleted, so their checkpoints outgrow a disk.

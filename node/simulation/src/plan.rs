@@ -99,7 +99,7 @@ impl Plan {
 
 fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -> Vec<Fault> {
     let leader = match protocol {
-        Protocol::Raft => Target::Leader,
+        Protocol::Raft | Protocol::MultiPaxos => Target::Leader,
         _ => Target::Any,
     };
     let (longest, mut faults) = (pick(rng, &[1000, 3000, 8000]), Vec::<Fault>::new());

@@ -12,16 +12,24 @@ pub enum Protocol {
     Paxos,
     /// The ledger.
     TwoPhaseCommit,
+    /// The key-value store, with fixed members.
+    MultiPaxos,
 }
 
 impl Protocol {
     /// All protocols.
-    pub const ALL: &[Self] = &[Self::Raft, Self::Paxos, Self::TwoPhaseCommit];
+    pub const ALL: &[Self] = &[
+        Self::Raft,
+        Self::Paxos,
+        Self::TwoPhaseCommit,
+        Self::MultiPaxos,
+    ];
 
-    /// The protocol of a seed, unless the user chooses one. Raft has three seeds in five.
+    /// The protocol of a seed, unless the user chooses one. Raft has two seeds in five.
     pub fn of_seed(seed: u64) -> Self {
         // Not a remainder, which would give some shards only one protocol.
         match Rng::with_seed(seed).u8(..5) {
+            2 => Self::MultiPaxos,
             3 => Self::Paxos,
             4 => Self::TwoPhaseCommit,
             _ => Self::Raft,
@@ -34,6 +42,7 @@ impl Protocol {
             Self::Raft => "raft",
             Self::Paxos => "paxos",
             Self::TwoPhaseCommit => "2pc",
+            Self::MultiPaxos => "multi-paxos",
         }
     }
 }

@@ -17,6 +17,7 @@ pub fn run_with(plan: Plan, mut defects: Defects) -> Outcome {
     simulate(plan.seed, defects, async move {
         match plan.protocol {
             Protocol::Raft => raft::scenario(plan, raft::serve).await,
+            Protocol::MultiPaxos => raft::scenario(plan, raft::serve_multi_paxos).await,
             Protocol::Paxos => paxos::scenario(plan).await,
             Protocol::TwoPhaseCommit => ledger::scenario(plan).await,
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use quorate::raft::Limits;
 use quorate::roster::{Address, Relocation, Roster};
 
-use super::{KeyValue, KeyValueSettings, MemberService, Protocol};
+use super::{KeyValue, KeyValueSettings, MemberService, MultiPaxosProtocol, Protocol};
 use crate::runtime::{Assembly, Error, NodeSettings, Site};
 use crate::storage::DiskSpace;
 use crate::transport::Peers;
@@ -13,13 +13,17 @@ use crate::transport::Peers;
 /// The time that a peer is given to complete a handshake after it has begun to dial a new node.
 const HANDSHAKE: Duration = Duration::from_millis(200);
 
+/// After a restart of all nodes, a leader of Multi-Paxos fetches and rewrites every slot that it has not
+/// marked as chosen. This bounds their number.
+const UNMARKED_MAX: u64 = 256;
+
 /// The settings of a node of the key-value store.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct MemberSettings {
     /// Timeouts and compaction.
     pub service: KeyValueSettings,
-    /// Raft's flow control.
+    /// The protocol's flow control.
     pub limits: Limits,
     /// The free space of the node's disk.
     pub disk: DiskSpace,
@@ -92,12 +96,36 @@ pub async fn assemble(
     if is_new {
         peers = peers.with_probation(site.settings.transport.redial_max + HANDSHAKE);
     }
-    // Snapshots replace the log long before a checkpoint would.
-    let log_bytes_max = settings.service.snapshot_bytes.saturating_mul(4);
-    site.settings.log_bytes_max = usize::try_from(log_bytes_max).unwrap_or(usize::MAX);
-    let store = KeyValue::new(site.me, settings.service).with_disk(settings.disk);
+    let store = service(&mut site, settings.service, settings.disk);
     let (nodes, tls) = (site.nodes.clone(), site.tls.clone());
     let service = MemberService::new(store, &site.cluster, nodes, peers.clone(), tls);
     let protocol = service.protocol(settings.limits)?;
     site.assemble_with(disks, Some(peers), protocol, service)
+}
+
+/// Builds a node of the key-value store on Multi-Paxos. The site's handshake must be
+/// [`MULTI_PAXOS`](super::MULTI_PAXOS). The members are fixed, so of the settings only `service`,
+/// `limits` and `disk` apply.
+///
+/// # Errors
+///
+/// As for [`Site::assemble`], or if a limit is zero.
+pub async fn assemble_multi_paxos(
+    mut site: Site,
+    mut settings: MemberSettings,
+) -> Result<Assembly<MultiPaxosProtocol, KeyValue>, Error> {
+    settings.limits.unmarked_max = settings.limits.unmarked_max.min(UNMARKED_MAX);
+    let heartbeats = settings.service.extensions().check_quorum;
+    let protocol = MultiPaxosProtocol::new(site.nodes.len(), settings.limits)?
+        .with_pre_vote()
+        .with_check_quorum(heartbeats.expect("all extensions are on"));
+    let service = service(&mut site, settings.service, settings.disk);
+    site.assemble(protocol, service).await
+}
+
+fn service(site: &mut Site, settings: KeyValueSettings, disk: DiskSpace) -> KeyValue {
+    // Snapshots replace the log long before a checkpoint would.
+    let log_bytes_max = settings.snapshot_bytes.saturating_mul(4);
+    site.settings.log_bytes_max = usize::try_from(log_bytes_max).unwrap_or(usize::MAX);
+    KeyValue::new(site.me, settings).with_disk(disk)
 }

@@ -17,6 +17,7 @@ use twox_hash::XxHash3_64;
 
 use super::{Chunk, Map};
 use crate::storage::{self, Batch, Store};
+use quorate::multi_paxos;
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::raft::{self, Durable, Index, Position, Sessions, Snapshot, State, StateMachine};
 
@@ -79,7 +80,7 @@ pub enum BackupError {
 impl Backup {
     /// The applied state of a server of this cluster.
     pub(super) fn of(cluster: String, state: &State<Map>) -> Self {
-        let (summary, chunks) = contents(state);
+        let (summary, chunks) = contents(&state.applied.machine, state.commit);
         Self {
             cluster,
             summary,
@@ -162,37 +163,55 @@ impl Backup {
     ///
     /// If it cannot be written.
     pub fn restore(&self, store: &mut Store, node: ProcessId) -> Result<(), storage::Error> {
-        // The first election begins a later term.
+        let snapshot = self.snapshot();
+        let mut durable = Durable {
+            term: snapshot.last.term,
+            ..Durable::default()
+        };
+        durable.apply(&raft::Record::Snapshot {
+            snapshot,
+            keeps_suffix: false,
+        });
+        let mut batch = Batch::new();
+        batch.replace::<super::Protocol>(node, &durable)?;
+        store.write(batch)
+    }
+
+    /// Like [`Backup::restore`], for a node of Multi-Paxos.
+    ///
+    /// # Errors
+    ///
+    /// If it cannot be written.
+    pub fn restore_multi_paxos(
+        &self,
+        store: &mut Store,
+        node: ProcessId,
+    ) -> Result<(), storage::Error> {
+        let mut durable = multi_paxos::Durable::default();
+        durable.apply(&multi_paxos::Record::Snapshot(self.snapshot()));
+        let mut batch = Batch::new();
+        batch.replace::<super::MultiPaxosProtocol>(node, &durable)?;
+        store.write(batch)
+    }
+
+    /// The backup as a snapshot without sessions.
+    fn snapshot(&self) -> Arc<Snapshot<Map>> {
+        // Raft's first election begins a later term.
         let last = Position {
             term: 1,
             index: self.summary.index.max(1),
         };
         let machine = self.chunks.iter().cloned().map(raft::Chunk::Machine);
         let sessions = raft::Chunk::Sessions(Sessions::default());
-        let snapshot = Snapshot {
-            last,
-            chunks: std::iter::once(sessions).chain(machine).collect(),
-        };
-        let mut durable = Durable {
-            term: last.term,
-            ..Durable::default()
-        };
-        let record = raft::Record::Snapshot {
-            snapshot: Arc::new(snapshot),
-            keeps_suffix: false,
-        };
-        durable.apply(&record);
-        let mut batch = Batch::new();
-        batch.replace::<super::Protocol>(node, &durable)?;
-        store.write(batch)
+        let chunks = std::iter::once(sessions).chain(machine).collect();
+        Arc::new(Snapshot { last, chunks })
     }
 }
 
-/// The map of a state. The chunks share their pages with it.
-pub(super) fn contents(state: &State<Map>) -> (Summary, Vec<Chunk>) {
-    let map = &state.applied.machine;
+/// A map that is applied up to this index. The chunks share their pages with it.
+pub(super) fn contents(map: &Map, index: Index) -> (Summary, Vec<Chunk>) {
     let summary = Summary {
-        index: state.commit,
+        index,
         keys: map.len() as u64,
         hash: map.pairs_hash(),
     };

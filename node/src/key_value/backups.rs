@@ -2,11 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use quorate::raft::State;
-
 use super::backup::contents;
 use super::waiting::WaitingClient;
-use super::{Answer, Chunk, Map, Refusal, Summary};
+use super::{Answer, Chunk, Refusal, Replica, Summary};
 use crate::environment::{elapsed, now};
 
 /// The time after which a backup is dropped, if the client requests no further part.
@@ -28,8 +26,8 @@ struct BackupSource {
 }
 
 impl BackupSource {
-    fn new(number: u64, state: &State<Map>) -> Self {
-        let (summary, chunks) = contents(state);
+    fn new(number: u64, state: &Replica<'_>) -> Self {
+        let (summary, chunks) = contents(&state.applied.machine, state.commit);
         Self {
             number,
             summary,
@@ -81,7 +79,7 @@ impl Backups {
     }
 
     /// Begins the confirmed backups, and drops an abandoned one.
-    pub(super) fn update(&mut self, state: &State<Map>) {
+    pub(super) fn update(&mut self, state: &Replica<'_>) {
         self.source.take_if(|source| source.is_abandoned());
         for (number, client) in self.confirmed.drain(..) {
             let source = self.source.as_ref();

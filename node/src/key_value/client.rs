@@ -12,12 +12,12 @@ use tokio::time::Instant;
 use super::extension::{Call, Overview, Response};
 use super::operations::{Answer, Operation, Refusal, Status};
 use super::routing::Router;
-use super::{Backup, Change, Chunk, Command, Query, Reply};
+use super::{Backup, Change, Chunk, Command, MULTI_PAXOS, PROTOCOL, Query, Reply};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::environment::{deadline_in, secret};
 use crate::pending::FULL;
 use crate::tls::Tls;
-use crate::transport::{Address, CallError, NoAnswer, Roster, Speaker};
+use crate::transport::{Address, CallError, Calls, NoAnswer, Roster, Speaker};
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
 use quorate::roster::Disks;
@@ -60,7 +60,35 @@ impl Client {
         nodes: impl IntoIterator<Item: Into<Address>>,
         patience: Duration,
     ) -> Self {
-        let router = Router::new(cluster, nodes);
+        Self::speaking(
+            PROTOCOL,
+            cluster,
+            nodes.into_iter().map(Into::into).collect(),
+            patience,
+        )
+    }
+
+    /// Like [`Client::new`], for a cluster of Multi-Paxos. Such a cluster refuses leadership transfers
+    /// and has no membership requests.
+    ///
+    /// # Panics
+    ///
+    /// As for [`Client::new`].
+    pub fn of_multi_paxos(
+        cluster: &str,
+        nodes: impl IntoIterator<Item: Into<Address>>,
+        patience: Duration,
+    ) -> Self {
+        Self::speaking(
+            MULTI_PAXOS,
+            cluster,
+            nodes.into_iter().map(Into::into).collect(),
+            patience,
+        )
+    }
+
+    fn speaking(protocol: &str, cluster: &str, nodes: Vec<Address>, patience: Duration) -> Self {
+        let router = Router::new(Calls::new(cluster, protocol, nodes));
         // Anybody: a cluster's first node may be down.
         let next = AtomicU16::new(fastrand::u16(..router.calls.count()));
         Self {

@@ -1,12 +1,13 @@
 //! Decides when a snapshot replaces the log, and takes the node through the steps.
 
-use std::sync::Arc;
+use std::any::Any;
 use std::time::Instant;
 
-use quorate::raft::{Durable, Entry, Index, Log, Record, Request, State, StateMachine};
+use quorate::protocol::{DiskState, ProcessId};
+use quorate::replicated_log::{Entry, Index, Request, StateMachine};
 
 use super::reclaim::{Reclaim, interval};
-use super::{Command, Map};
+use super::{Command, Map, Replica, ReplicatedLog};
 use crate::environment::{drop_in_background, now};
 use crate::storage::DiskSpace;
 
@@ -20,9 +21,8 @@ struct Uncompacted {
 
 impl Uncompacted {
     /// Counts the entries that were committed since the last call.
-    fn update(&mut self, state: &State<Map>) {
-        let taken = state.taken.as_ref();
-        let after = taken.map_or(state.log.before(), |taken| taken.last).index;
+    fn update(&mut self, log: &impl ReplicatedLog, state: &Replica<'_>) {
+        let after = (state.taken).map_or(state.compacted(), |taken| taken.last.index);
         if after != self.after {
             (self.after, self.through, self.bytes) = (after, after, 0);
         }
@@ -31,7 +31,7 @@ impl Uncompacted {
                 Entry::Command { command, .. } => Map::size(command).max(size_of_val(entry)),
                 Entry::NoOp | Entry::OpenSession { .. } => size_of_val(entry),
             };
-            self.bytes += state.log.bytes(self.through, state.commit, size) as u64;
+            self.bytes += log.committed_bytes(self.through, size) as u64;
             self.through = state.commit;
         }
     }
@@ -61,7 +61,7 @@ pub(super) struct Compaction {
     threshold: u64,
     /// A share of the log that is compacted in this iteration of the event loop, so that the step
     /// frees little. Another thread frees the rest.
-    compacted: Option<Log<Command>>,
+    compacted: Option<Box<dyn Any + Send>>,
     reclaim: Reclaim,
     /// The size of the keys and values when the latest snapshot was requested, in bytes.
     live: u64,
@@ -84,15 +84,20 @@ impl Compaction {
     }
 
     /// Begins a compaction if one is due. Called after each iteration of the event loop.
-    pub(super) fn update(&mut self, state: &State<Map>, disk: &DiskSpace) {
+    pub(super) fn update(
+        &mut self,
+        log: &impl ReplicatedLog,
+        state: &Replica<'_>,
+        disk: &DiskSpace,
+    ) {
         if state.taken.is_none() && self.phase != Phase::Begins {
             // There was nothing to take, or a later snapshot of the leader has replaced it.
             self.phase = Phase::None;
         }
-        if let Some(log) = self.compacted.take() {
-            drop_in_background(log);
+        if let Some(entries) = self.compacted.take() {
+            drop_in_background(entries);
         }
-        self.uncompacted.update(state);
+        self.uncompacted.update(log, state);
         let log_bytes = self.uncompacted.bytes;
         (self.reclaim).update(state, disk, self.snapshot_bytes);
         let is_due = log_bytes >= self.threshold || self.reclaim.needs_snapshot(state);
@@ -105,7 +110,7 @@ impl Compaction {
     }
 
     /// Whether a new snapshot would be smaller than the latest one, and might fit on the disk.
-    fn has_shrunk(&mut self, state: &State<Map>) -> bool {
+    fn has_shrunk(&mut self, state: &Replica<'_>) -> bool {
         if now() < self.next_comparison {
             return false;
         }
@@ -113,7 +118,11 @@ impl Compaction {
         state.applied.machine.bytes() < self.live
     }
 
-    pub(super) fn take_request(&mut self, state: &State<Map>) -> Option<Request<Map>> {
+    pub(super) fn take_request(
+        &mut self,
+        log: &impl ReplicatedLog,
+        me: ProcessId,
+    ) -> Option<Request<Map>> {
         match self.phase {
             Phase::Begins => {
                 self.phase = Phase::Requested;
@@ -121,9 +130,9 @@ impl Compaction {
             }
             Phase::Ends => {
                 self.phase = Phase::None;
-                self.compacted = Some(state.log.clone());
+                self.compacted = Some(log.share_log());
                 // A later snapshot of the leader may have replaced it.
-                state.taken.as_ref().map(|_| Request::Compact)
+                log.replica(me).taken.map(|_| Request::Compact)
             }
             Phase::None | Phase::Requested | Phase::Writes => None,
         }
@@ -131,23 +140,20 @@ impl Compaction {
 
     /// The snapshot that the server has taken, as the record that will replace its log. It covers
     /// only committed entries, which no later record changes.
-    pub(super) fn prepare(&mut self, state: &State<Map>) -> Option<(Record<Map>, Durable<Map>)> {
-        let snapshot = state.taken.as_ref()?;
-        (self.phase == Phase::Requested).then(|| {
-            self.phase = Phase::Writes;
-            let record = Record::Snapshot {
-                snapshot: Arc::clone(snapshot),
-                keeps_suffix: true,
-            };
-            (record, state.durable_with(snapshot))
-        })
+    pub(super) fn prepare<L: ReplicatedLog>(
+        &mut self,
+        log: &L,
+    ) -> Option<(<L::Durable as DiskState>::Record, L::Durable)> {
+        let compaction = (self.phase == Phase::Requested).then(|| log.compaction())??;
+        self.phase = Phase::Writes;
+        Some(compaction)
     }
 
     pub(super) fn on_prepared(&mut self) {
         self.phase = Phase::Ends;
     }
 
-    pub(super) fn take_shrink(&mut self, state: &State<Map>) -> bool {
+    pub(super) fn take_shrink(&mut self, state: &Replica<'_>) -> bool {
         self.reclaim.take_shrink(state)
     }
 }

@@ -14,7 +14,7 @@ use quorate::roster::{Conditions, Coordinator, Decision, Objection};
 use super::access::authorise_call;
 use super::extension::{Call, MemberRequest, Overview, Progress, Response};
 use super::forwarding::Forwarder;
-use super::{Change, Command, KeyValue, Map, Operation, Protocol, Refusal};
+use super::{Change, Command, KeyValue, Map, Operation, Protocol, Refusal, ReplicatedLog};
 use crate::environment::{Tunable, elapsed, now, roster_rules};
 use crate::runtime::Service;
 use crate::storage::{self, DiskSpace, Version1Log};
@@ -139,7 +139,12 @@ impl MemberService {
             Some(leader) if !is_local => {
                 (self.forwarder).forward(leader, operation, caller, self.listed);
             }
-            _ => (self.store).serve(state, caller, operation, Some(self.listed)),
+            _ => (self.store).serve(
+                &state.replica(self.peers.me),
+                caller,
+                operation,
+                Some(self.listed),
+            ),
         }
     }
 
@@ -280,7 +285,12 @@ impl Service<Protocol> for MemberService {
             (None, Call::Operation(operation)) => self.ask_by_file(state, caller, operation),
             (Some(_), Call::Operation(operation)) => {
                 let members = self.roster.membership.servers();
-                self.store.serve(state, caller, operation, Some(members));
+                self.store.serve(
+                    &state.replica(self.peers.me),
+                    caller,
+                    operation,
+                    Some(members),
+                );
             }
             (_, Call::Overview) => caller.answer(self.overview(state)),
             (_, Call::Change(change)) => self.on_change(state, change, caller),
@@ -355,13 +365,12 @@ impl Service<Protocol> for MemberService {
         self.inner().duration(timer)
     }
 
-    /// A follower's heartbeat timer is the minimum election timeout (thesis §4.2.3). A new node
-    /// does not campaign while its peers may still contradict it.
+    /// A new node does not campaign while its peers may still contradict it.
     fn duration_in(&mut self, state: &State<Map>, timer: &Timer) -> Duration {
-        match (timer, &state.role) {
-            (Timer::Heartbeat, Role::Follower(_)) => self.store.settings().election,
-            (Timer::Election, _) => self.peers.probation_left() + self.duration(timer),
-            _ => self.duration(timer),
-        }
+        let probation = match timer {
+            Timer::Election => self.peers.probation_left(),
+            Timer::Heartbeat => Duration::ZERO,
+        };
+        probation + self.inner().duration_in(state, timer)
     }
 }

@@ -1,16 +1,13 @@
 //! The metrics of the key-value service.
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
-use quorate::raft::{Role, State};
 
-use super::Map;
+use super::Replica;
 
 #[derive(Debug)]
 pub(super) struct Metrics {
-    leads: Gauge,
-    term: Gauge,
-    commit: Gauge,
-    last: Gauge,
+    /// The [gauges](super::ReplicatedLog::GAUGES) of the protocol, from the first update on.
+    of_log: Option<[Gauge; 4]>,
     waiting: Gauge,
     hash: Gauge,
     pub(super) latency: Histogram,
@@ -20,10 +17,7 @@ pub(super) struct Metrics {
 impl Metrics {
     pub(super) fn new() -> Self {
         Self {
-            leads: gauge!("quorate_raft_leads"),
-            term: gauge!("quorate_raft_term"),
-            commit: gauge!("quorate_raft_commit_index"),
-            last: gauge!("quorate_raft_last_index"),
+            of_log: None,
             waiting: gauge!("quorate_requests_waiting"),
             hash: gauge!("quorate_map_hash"),
             latency: histogram!("quorate_request_seconds"),
@@ -31,12 +25,15 @@ impl Metrics {
         }
     }
 
-    pub(super) fn update(&self, state: &State<Map>, waiting: usize) {
-        let leads = matches!(state.role, Role::Leader(_));
-        self.leads.set(f64::from(u8::from(leads)));
-        self.term.set(state.term as f64);
-        self.commit.set(state.commit as f64);
-        self.last.set(state.log.last().index as f64);
+    pub(super) fn update(&mut self, names: [&'static str; 4], state: &Replica<'_>, waiting: usize) {
+        let gauges = (self.of_log).get_or_insert_with(|| names.map(|name| gauge!(name)));
+        let leads = state.leadership.is_some().into();
+        for (gauge, value) in gauges
+            .iter()
+            .zip([leads, state.epoch, state.commit, state.last])
+        {
+            gauge.set(value as f64);
+        }
         self.waiting.set(waiting as f64);
         // A gauge represents 53 bits exactly.
         (self.hash).set((state.applied.machine.pairs_hash() >> 11) as f64);

@@ -1,4 +1,4 @@
-//! A replicated map from keys to values, over Raft.
+//! A replicated map from keys to values, over Raft or Multi-Paxos.
 //!
 //! [`Map`] is the state machine: what the log's commands do. [`KeyValue`] is what a node offers to clients: it collects what
 //! they ask, so that all of a turn is one proposal and one round of reads, and answers when the process tells. [`Client`] is
@@ -7,11 +7,13 @@
 //! Writes are applied once, however often they are asked, within a [`Session`]. Reads are linearizable.
 //!
 //! [`MemberService`] wraps [`KeyValue`] for a cluster that can [change](Client::change) its members.
-//! [`assemble`] builds a node with that service.
+//! [`assemble`] builds a node with that service. [`assemble_multi_paxos`] builds one of Multi-Paxos, whose
+//! members are fixed. The service knows either protocol as a [`ReplicatedLog`].
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use quorate::multi_paxos::MultiPaxos;
 use quorate::raft::Raft;
 
 mod access;
@@ -32,6 +34,7 @@ mod page;
 mod pairs;
 mod reclaim;
 mod recovery;
+mod replica;
 mod routing;
 mod service;
 mod settings;
@@ -40,7 +43,7 @@ mod status;
 mod transfers;
 mod waiting;
 
-pub use assembly::{MemberSettings, assemble};
+pub use assembly::{MemberSettings, assemble, assemble_multi_paxos};
 pub use backup::{Backup, BackupError, Summary};
 pub use client::{Client, Session};
 pub use extension::{MemberRequest, Overview, Progress};
@@ -50,6 +53,7 @@ pub use operations::{Answer, Operation, Refusal, Role, Status};
 pub use pairs::Chunk;
 pub use quorate::roster::Change;
 pub use recovery::Survivor;
+pub use replica::{Replica, ReplicatedLog};
 pub use service::KeyValue;
 pub use settings::KeyValueSettings;
 pub use start::{Located, StartError, Startup};
@@ -59,6 +63,12 @@ pub type Protocol = Raft<Map>;
 
 /// The name of the protocol in the handshakes of nodes and clients.
 pub const PROTOCOL: &str = "raft key-value";
+
+/// The protocol of the nodes that [`assemble_multi_paxos`] builds.
+pub type MultiPaxosProtocol = MultiPaxos<Map>;
+
+/// The name of that protocol in handshakes and in stores.
+pub const MULTI_PAXOS: &str = "multi-paxos key-value";
 
 /// Bytes of the longest key.
 pub const KEY_MAX: usize = 1 << 10;

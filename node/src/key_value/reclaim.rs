@@ -6,9 +6,9 @@
 
 use std::time::{Duration, Instant};
 
-use quorate::raft::{Chunk, Index, State, StateMachine};
+use quorate::replicated_log::{Chunk, Index, StateMachine};
 
-use super::Map;
+use super::{Map, Replica};
 use crate::environment::{Tunable, now};
 use crate::storage::DiskSpace;
 
@@ -43,11 +43,10 @@ impl Reclaim {
 
     /// Decides whether to reclaim space. `log_bytes_max` is the size of the log at which a regular
     /// snapshot is due.
-    pub(super) fn update(&mut self, state: &State<Map>, disk: &DiskSpace, log_bytes_max: u64) {
+    pub(super) fn update(&mut self, state: &Replica<'_>, disk: &DiskSpace, log_bytes_max: u64) {
         self.smallest_file = self.smallest_file.min(disk.occupied());
         // After a restart, the map lacks data until the node has learned the commit index.
-        let is_applied = state.log.term(state.commit) == Some(state.term);
-        if self.goal.is_some() || !is_applied || now() < self.next_decision {
+        if self.goal.is_some() || !state.is_current || now() < self.next_decision {
             return;
         }
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
@@ -68,13 +67,12 @@ impl Reclaim {
         }
     }
 
-    pub(super) fn needs_snapshot(&self, state: &State<Map>) -> bool {
-        self.goal
-            .is_some_and(|goal| state.log.before().index < goal)
+    pub(super) fn needs_snapshot(&self, state: &Replica<'_>) -> bool {
+        self.goal.is_some_and(|goal| state.compacted() < goal)
     }
 
     /// Returns true once, when the snapshot has replaced the log.
-    pub(super) fn take_shrink(&mut self, state: &State<Map>) -> bool {
+    pub(super) fn take_shrink(&mut self, state: &Replica<'_>) -> bool {
         let is_due = self.goal.is_some() && !self.needs_snapshot(state);
         if is_due {
             (self.goal, self.largest_snapshot) = (None, 0);
@@ -90,7 +88,7 @@ pub(super) fn interval(live: u64) -> Duration {
     Duration::from_secs_f64(seconds * (1.0 + fastrand::f64()))
 }
 
-fn snapshot_bytes(state: &State<Map>) -> u64 {
+fn snapshot_bytes(state: &Replica<'_>) -> u64 {
     let chunks = state.snapshot.iter().flat_map(|snapshot| &snapshot.chunks);
     let bytes = |chunk: &Chunk<Map>| match chunk {
         Chunk::Machine(chunk) => Map::chunk_size(chunk) as u64,

@@ -8,8 +8,8 @@ use serde::{Serialize, Serializer};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
+use super::Operation;
 use super::extension::{Call, Request, Response};
-use super::{Operation, PROTOCOL};
 use crate::locks::lock;
 use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 
@@ -52,8 +52,7 @@ impl Serialize for Encoded<'_> {
 }
 
 impl Router {
-    pub(super) fn new(cluster: &str, nodes: impl IntoIterator<Item: Into<Address>>) -> Self {
-        let calls = Calls::new(cluster, PROTOCOL, nodes);
+    pub(super) fn new(calls: Calls<Response>) -> Self {
         assert!(calls.count() > 0, "a cluster has nodes");
         let known = Known {
             roster: None,

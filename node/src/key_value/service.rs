@@ -1,4 +1,4 @@
-//! The key-value service: it passes the requests of clients to Raft, and responds.
+//! The key-value service: it passes the requests of clients to a replicated log, and responds.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,15 +11,15 @@ use super::status::Observations;
 use super::transfers::Transfers;
 use super::waiting::{Purpose, Waiting, WaitingClient};
 use super::{
-    Answer, Command, KEY_MAX, KeyValueSettings, Map, Operation, Query, Refusal, VALUE_MAX,
-    migration,
+    Answer, Command, KEY_MAX, KeyValueSettings, Map, Operation, Query, Refusal, Replica,
+    ReplicatedLog, VALUE_MAX,
 };
 use crate::runtime::Service;
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{self, Caller, Outbox};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
-use quorate::protocol::{ProcessId, ProcessSet, Protocol};
-use quorate::raft::{self, Durable, Message, Output, Record, Request, Role, State, Term, Timer};
+use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
+use quorate::replicated_log::{self as log, Output, Request, Term, Timer};
 
 /// The service of a node.
 #[derive(Debug)]
@@ -70,7 +70,7 @@ impl KeyValue {
     /// Serves an operation. If the client knows only some nodes, the response names no others.
     pub(super) fn serve(
         &mut self,
-        state: &State<Map>,
+        state: &Replica<'_>,
         caller: Caller,
         operation: Operation,
         known: Option<ProcessSet>,
@@ -91,7 +91,7 @@ impl KeyValue {
         match operation {
             Operation::Open { client } => self.waiting.open(client, waiting),
             Operation::Execute { origin, command } => {
-                (self.waiting).execute(origin, command, state.log.last().index, waiting);
+                (self.waiting).execute(origin, command, state.last, waiting);
             }
             Operation::Read(query) => self.waiting.read(query, waiting),
             // The backup has all writes that were acknowledged before.
@@ -104,7 +104,7 @@ impl KeyValue {
                 let status = (self.observations).status(self.me, &self.settings, &self.disk, state);
                 waiting.answer(Ok(Answer::Status(status)));
             }
-            Operation::TransferLeadership { to } => match state.leader(self.me) {
+            Operation::TransferLeadership { to } => match state.leader {
                 // The server's own refusal may wait for a sync. Meanwhile `turned` would take the
                 // unchanged leader for the result of a transfer.
                 leader if leader != Some(self.me) => {
@@ -130,13 +130,67 @@ impl KeyValue {
         }
     }
 
-    fn refuse(&mut self, request: Request<Map>, why: raft::Refusal) {
+    fn on_output(&mut self, output: Output<Map>) {
+        let (waiting, result) = match output {
+            Output::Opened { ticket, session } => (
+                self.waiting.take_by_ticket(ticket),
+                Ok(Answer::Opened(session)),
+            ),
+            Output::Replied { origin, reply } => (
+                self.waiting.take_by_origin(origin),
+                Ok(Answer::Replied(reply)),
+            ),
+            Output::Ended { origin } => (self.waiting.take_by_origin(origin), Err(Refusal::Ended)),
+            Output::Answered { ticket, reply } => (
+                self.waiting.take_by_ticket(ticket),
+                Ok(Answer::Replied(reply)),
+            ),
+            Output::Refused { request, why } => return self.refuse(request, why),
+            Output::Leads { term } => return tracing::info!(term, "became leader"),
+            Output::Compacted { last } => {
+                self.metrics.snapshots.increment(1);
+                return tracing::info!(?last, "a snapshot has replaced the log");
+            }
+            Output::Malformed { last } => {
+                return tracing::error!(?last, "the leader sent an invalid snapshot");
+            }
+            Output::Committed { last, .. } => return self.waiting.on_committed(last),
+        };
+        if let Some(waiting) = waiting {
+            self.window.on_response(waiting.arrival);
+            match waiting.purpose {
+                Purpose::Reply => waiting.answer(result),
+                Purpose::Backup(backup) => self.backups.on_confirmed(backup, waiting),
+                Purpose::Leadership => waiting.answer(Ok(Answer::Leads(self.me))),
+            }
+        }
+    }
+
+    fn after_turn(&mut self, state: &Replica<'_>) {
+        let (leads, leader) = (state.leadership.as_ref().map(|_| state.epoch), state.leader);
+        if leads != self.leads {
+            if self.leads.is_some() {
+                // The next leader may commit the pending commands, but does not tell this node.
+                self.waiting.refuse_all(&Refusal::Deposed { leader });
+            }
+            self.observations.on_leadership_change();
+            self.leads = leads;
+        }
+        if let Some(leader) = leader.filter(|leader| *leader != self.me) {
+            self.transfers.on_other_leader(leader);
+        }
+        self.waiting.forget_past_commands(state.last);
+        self.backups.update(state);
+        self.observations.record_hash(state);
+    }
+
+    fn refuse(&mut self, request: Request<Map>, why: log::Refusal) {
         let refusal = match why {
-            raft::Refusal::NotLeader { leader } => Refusal::NotLeader { leader },
-            raft::Refusal::Full | raft::Refusal::TooMuch { .. } | raft::Refusal::Transferring => {
+            log::Refusal::NotLeader { leader } => Refusal::NotLeader { leader },
+            log::Refusal::Full | log::Refusal::TooMuch { .. } | log::Refusal::Transferring => {
                 Refusal::Full
             }
-            raft::Refusal::NotTransferred => Refusal::NotTransferred,
+            log::Refusal::NotTransferred => Refusal::NotTransferred,
         };
         let refused: Vec<_> = match request {
             Request::Propose(proposals) => (proposals.iter())
@@ -147,7 +201,7 @@ impl KeyValue {
                 .collect(),
             Request::TakeSnapshot | Request::Compact => Vec::new(),
             // Another transfer is under way: the client waits for its end.
-            Request::Transfer(_) if why == raft::Refusal::Transferring => Vec::new(),
+            Request::Transfer(_) if why == log::Refusal::Transferring => Vec::new(),
             Request::Transfer(_) => self.transfers.on_failure(),
         };
         for waiting in refused {
@@ -197,96 +251,50 @@ fn fits(operation: &Operation) -> bool {
     }
 }
 
-/// For Raft, or whatever looks like it.
+/// For Raft, Multi-Paxos, or a protocol with the types of either.
 impl<P> Service<P> for KeyValue
 where
-    P: Protocol<
-            State = State<Map>,
-            Message = Message<Map>,
-            Timer = Timer,
-            Durable = Durable<Map>,
-            Request = Request<Map>,
-            Output = Output<Map>,
-        >,
+    P: Protocol<Timer = Timer, Request = Request<Map>>,
+    P::State: ReplicatedLog<Message = P::Message, Durable = P::Durable, Output = P::Output>,
 {
     type Request = transport::Request<Operation>;
 
-    fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
+    fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: Self::Request) {
         let mut operation = request.query;
         if let Some(caller) = authorise(Caller::new(client, request.number), &mut operation) {
-            self.serve(state, caller, operation, None);
+            self.serve(&state.replica(self.me), caller, operation, None);
         }
     }
 
-    fn arrived(&mut self, state: &State<Map>, from: ProcessId, message: &Message<Map>) {
-        self.observations.on_message(state, from, message);
+    fn arrived(&mut self, state: &P::State, from: ProcessId, message: &P::Message) {
+        if let Some(has_forgotten) = state.has_forgotten(from, message) {
+            self.observations.on_response(from, has_forgotten);
+        }
     }
 
-    fn submit(&mut self, state: &State<Map>) -> Vec<Request<Map>> {
+    fn submit(&mut self, state: &P::State) -> Vec<Request<Map>> {
         (self.waiting.take_requests())
-            .chain(self.compaction.take_request(state))
+            .chain(self.compaction.take_request(state, self.me))
             .chain(self.transfers.take_requests())
             .collect()
     }
 
-    fn tell(&mut self, output: Output<Map>) {
-        let (waiting, result) = match output {
-            Output::Opened { ticket, session } => (
-                self.waiting.take_by_ticket(ticket),
-                Ok(Answer::Opened(session)),
-            ),
-            Output::Replied { origin, reply } => (
-                self.waiting.take_by_origin(origin),
-                Ok(Answer::Replied(reply)),
-            ),
-            Output::Ended { origin } => (self.waiting.take_by_origin(origin), Err(Refusal::Ended)),
-            Output::Answered { ticket, reply } => (
-                self.waiting.take_by_ticket(ticket),
-                Ok(Answer::Replied(reply)),
-            ),
-            Output::Refused { request, why } => return self.refuse(request, why),
-            Output::Leads { term } => return tracing::info!(term, "became leader"),
-            Output::Compacted { last } => {
-                self.metrics.snapshots.increment(1);
-                return tracing::info!(?last, "a snapshot has replaced the log");
-            }
-            Output::Malformed { last } => {
-                return tracing::error!(?last, "the leader sent an invalid snapshot");
-            }
-            Output::Committed { last, .. } => return self.waiting.on_committed(last),
-        };
-        if let Some(waiting) = waiting {
-            self.window.on_response(waiting.arrival);
-            match waiting.purpose {
-                Purpose::Reply => waiting.answer(result),
-                Purpose::Backup(backup) => self.backups.on_confirmed(backup, waiting),
-                Purpose::Leadership => waiting.answer(Ok(Answer::Leads(self.me))),
-            }
-        }
+    fn tell(&mut self, output: P::Output) {
+        self.on_output(common::<P::State>(output));
     }
 
-    fn turned(&mut self, state: &State<Map>) {
-        let leads = matches!(state.role, Role::Leader(_)).then_some(state.term);
-        let leader = state.leader(self.me);
-        if leads != self.leads {
-            if self.leads.is_some() {
-                // The next leader may commit the pending commands, but does not tell this node.
-                self.waiting.refuse_all(&Refusal::Deposed { leader });
-            }
-            self.observations.on_leadership_change();
-            self.leads = leads;
-        }
-        if let Some(leader) = leader.filter(|leader| *leader != self.me) {
-            self.transfers.on_other_leader(leader);
-        }
-        self.waiting.forget_past_commands(state.log.last().index);
-        self.backups.update(state);
-        self.observations.record_hash(state);
-        self.compaction.update(state, &self.disk);
-        self.metrics.update(state, self.waiting.count());
+    fn turned(&mut self, state: &P::State) {
+        let replica = state.replica(self.me);
+        self.after_turn(&replica);
+        self.compaction.update(state, &replica, &self.disk);
+        (self.metrics).update(
+            <P::State as ReplicatedLog>::GAUGES,
+            &replica,
+            self.waiting.count(),
+        );
     }
 
-    fn prepare(&mut self, state: &State<Map>) -> Option<(Record<Map>, Durable<Map>)> {
+    fn prepare(&mut self, state: &P::State) -> Option<(RecordOf<P>, P::Durable)> {
         self.compaction.prepare(state)
     }
 
@@ -294,24 +302,24 @@ where
         self.compaction.on_prepared();
     }
 
-    fn requests_shrink(&mut self, state: &State<Map>) -> bool {
-        self.compaction.take_shrink(state)
+    fn requests_shrink(&mut self, state: &P::State) -> bool {
+        self.compaction.take_shrink(&state.replica(self.me))
     }
 
     fn disk_space(&self) -> DiskSpace {
         self.disk.clone()
     }
 
-    fn is_ready(&self, state: &State<Map>) -> bool {
-        state.leader(self.me).is_some()
+    fn is_ready(&self, state: &P::State) -> bool {
+        state.replica(self.me).leader.is_some()
     }
 
-    fn migrate(&self, log: Version1Log) -> Result<Vec<Record<Map>>, storage::Error> {
-        Ok(migration::convert(log.decode()?))
+    fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<P>>, storage::Error> {
+        <P::State as ReplicatedLog>::migrate(log)
     }
 
-    fn leave(&mut self, state: &State<Map>) -> bool {
-        self.transfers.leave(self.me, state)
+    fn leave(&mut self, state: &P::State) -> bool {
+        self.transfers.leave(&state.replica(self.me))
     }
 
     fn duration(&mut self, timer: &Timer) -> Duration {
@@ -320,4 +328,18 @@ where
             Timer::Election => self.settings.election.mul_f64(1.0 + fastrand::f64() / 2.0),
         }
     }
+
+    /// A follower's heartbeat timer is the minimum election timeout (Raft thesis §4.2.3).
+    fn duration_in(&mut self, state: &P::State, timer: &Timer) -> Duration {
+        match timer {
+            Timer::Heartbeat if state.replica(self.me).leadership.is_none() => {
+                self.settings.election
+            }
+            _ => Service::<P>::duration(self, timer),
+        }
+    }
+}
+
+fn common<L: ReplicatedLog>(output: L::Output) -> Output<Map> {
+    output.into()
 }

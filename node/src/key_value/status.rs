@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use quorate::protocol::ProcessId;
-use quorate::raft::{Index, Message, Role as RaftRole, State};
+use quorate::replicated_log::Index;
 
-use super::{KeyValueSettings, Map, Role, Status};
+use super::{KeyValueSettings, Replica, Role, Status};
 use crate::environment::Tunable;
 use crate::storage::DiskSpace;
 
@@ -26,15 +26,10 @@ pub(super) struct Observations {
 }
 
 impl Observations {
-    pub(super) fn on_message(
-        &mut self,
-        state: &State<Map>,
-        from: ProcessId,
-        message: &Message<Map>,
-    ) {
-        if let Message::Appended { .. } = message {
+    pub(super) fn on_response(&mut self, from: ProcessId, has_forgotten: bool) {
+        if !has_forgotten {
             self.rejections.remove(&from);
-        } else if state.shows_lost_entries(from, message) {
+        } else {
             let count = self.rejections.entry(from).or_default();
             *count += 1;
             if *count == REJECTIONS {
@@ -42,7 +37,7 @@ impl Observations {
                     node = from.0,
                     "a follower has lost entries that it had acknowledged: its disk is an older \
                      copy. Stop the follower, because it could help elect a leader that lacks \
-                     these entries. Then run `quorate member replace`"
+                     these entries. With Raft, then run `quorate member replace`"
                 );
             }
         }
@@ -52,7 +47,7 @@ impl Observations {
         self.rejections.clear();
     }
 
-    pub(super) fn record_hash(&mut self, state: &State<Map>) {
+    pub(super) fn record_hash(&mut self, state: &Replica<'_>) {
         if self.hashes.back().map(|(index, _)| *index) != Some(state.commit) {
             if self.hashes.len() == HASHES_MAX.get() {
                 self.hashes.pop_front();
@@ -71,14 +66,12 @@ impl Observations {
         me: ProcessId,
         settings: &KeyValueSettings,
         disk: &DiskSpace,
-        state: &State<Map>,
+        state: &Replica<'_>,
     ) -> Status {
-        let (role, matched) = match &state.role {
-            RaftRole::Follower(_) => (Role::Follower, Vec::new()),
-            RaftRole::PreCandidate { .. } | RaftRole::Candidate { .. } => {
-                (Role::Candidate, Vec::new())
-            }
-            RaftRole::Leader(leader) => {
+        let (role, matched) = match &state.leadership {
+            None if state.campaigns => (Role::Candidate, Vec::new()),
+            None => (Role::Follower, Vec::new()),
+            Some(leader) => {
                 let matched = leader.progress.iter().map(|progress| progress.matched);
                 let servers = (0..).map(ProcessId).zip(matched);
                 let others = servers.filter(|(server, _)| *server != me);
@@ -95,11 +88,11 @@ impl Observations {
         Status {
             node: me,
             role,
-            term: state.term,
-            leader: state.leader(me),
+            term: state.epoch,
+            leader: state.leader,
             commit: state.commit,
-            last: state.log.last().index,
-            snapshot: state.log.before().index,
+            last: state.last,
+            snapshot: state.compacted(),
             keys: state.applied.machine.len() as u64,
             matched,
             forgetful: forgetful.map(|(follower, _)| *follower).collect(),

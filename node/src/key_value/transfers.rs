@@ -1,10 +1,10 @@
 //! Leadership transfers: those that clients request, and the one before a leader stops.
 
 use quorate::protocol::ProcessId;
-use quorate::raft::{Request, Role, State};
+use quorate::replicated_log::Request;
 
 use super::waiting::WaitingClient;
-use super::{Answer, Map};
+use super::{Answer, Map, Replica};
 
 /// The state of a node's departure: a leader transfers leadership before its node stops.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -51,10 +51,11 @@ impl Transfers {
     }
 
     /// Whether the node may stop. A leader transfers leadership first, and stays until it knows the
-    /// new leader, to which it redirects clients.
-    pub(super) fn leave(&mut self, me: ProcessId, state: &State<Map>) -> bool {
-        let Role::Leader(leader) = &state.role else {
-            return self.departure == Departure::None || state.leader(me).is_some();
+    /// new leader, to which it redirects clients. Multi-Paxos refuses the transfer, so its leader stops
+    /// at once.
+    pub(super) fn leave(&mut self, state: &Replica<'_>) -> bool {
+        let Some(leader) = &state.leadership else {
+            return self.departure == Departure::None || state.leader.is_some();
         };
         if self.departure == Departure::None {
             self.departure = Departure::HandsOver;

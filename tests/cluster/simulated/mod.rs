@@ -3,6 +3,7 @@
 
 use libtest_mimic::Trial;
 
+mod multi_paxos;
 mod objects;
 mod raft;
 mod resources;
@@ -12,6 +13,7 @@ mod search;
 pub fn trials() -> impl Iterator<Item = Trial> {
     raft::trials()
         .into_iter()
+        .chain(multi_paxos::trials())
         .chain(objects::trials())
         .chain(resources::trials())
 }

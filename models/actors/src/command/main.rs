@@ -13,7 +13,7 @@ mod spawn;
 
 const WRONG_USAGE: u8 = 2;
 
-/// Checks Stateright actor models of two-phase commit, Paxos and Raft for safety and liveness
+/// Checks Stateright actor models of two-phase commit, Paxos, Raft and Multi-Paxos for safety and liveness
 ///
 /// The exit status is 0 if every verdict is the expected one, 1 if one is not, 2 after a usage
 /// error, and 3 if a property is undecided.
@@ -28,7 +28,7 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Check one model, or all three (the default)
+    /// Check one model, or all four (the default)
     Check {
         #[command(subcommand)]
         model: Option<Model>,

@@ -70,7 +70,7 @@ fn run_in_directory(arguments: &Arguments, targets: &[Target]) -> Result<()> {
     let cluster = &targets[0].cluster;
     match arguments {
         Arguments { cut: true, .. } => cut::run(arguments, cluster),
-        Arguments { failover: true, .. } => failover::run(arguments, cluster),
+        Arguments { failover: true, .. } => failover::run(arguments, targets),
         Arguments {
             snapshots: true, ..
         } => snapshots::run(arguments, cluster),

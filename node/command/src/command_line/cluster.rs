@@ -314,11 +314,10 @@ pub(crate) fn restore(
             arguments.directory.display()
         );
     }
-    if let Some(protocol) = arguments
-        .protocol
-        .filter(|protocol| *protocol != Protocol::Raft)
-    {
-        bail!("a backup can be restored only to raft, not to {protocol}: omit --protocol");
+    if let Some(protocol) = arguments.protocol.filter(|protocol| !protocol.has_keys()) {
+        bail!(
+            "a backup can be restored only to raft or multi-paxos, not to {protocol}: omit --protocol"
+        );
     }
     create(arguments, &file, Some(backup), earlier)
 }
@@ -334,7 +333,8 @@ fn create(
     let directory = &arguments.directory;
     // No two clusters have the same name, so that none takes the nodes or clients of another.
     let name = format!("quorate-{:016x}", fastrand::u64(..));
-    let protocol = arguments.protocol.unwrap_or_default();
+    let inherited = earlier.map(|it| it.protocol).filter(|it| it.has_keys());
+    let protocol = arguments.protocol.or(inherited).unwrap_or_default();
     let nodes = arguments.nodes.unwrap_or(3);
     let at = |port| Cluster::local(&name, protocol, nodes, port, arguments.metrics);
     let port = arguments.port.filter(|port| *port != 0);
@@ -435,7 +435,10 @@ fn make_with(
         let mut store = store::create(&cluster, handshake, node, &directory)?;
         store.keep_settings(&cluster.fixed_settings())?;
         if let Some(backup) = backup {
-            let restored = backup.restore(&mut store, node);
+            let restored = match cluster.protocol {
+                Protocol::MultiPaxos => backup.restore_multi_paxos(&mut store, node),
+                _ => backup.restore(&mut store, node),
+            };
             restored.with_context(|| format!("{}", directory.display()))?;
         }
         cluster.disks.push(store.incarnation()?);
@@ -450,10 +453,10 @@ fn make_with(
     Ok(cluster)
 }
 
-/// Waits until the local voters of Raft respond. A majority serves without them, and a node that
+/// Waits until the local voters of a key-value store respond. A majority serves without them, and a node that
 /// cannot listen asks the leader for its address before it exits.
 async fn voters_respond(cluster: &Cluster, lost: &[u16]) -> bool {
-    if cluster.protocol != Protocol::Raft {
+    if !cluster.protocol.has_keys() {
         return true;
     }
     let (client, local) = (cluster.key_client(NOTE_INTERVAL), local_members(cluster));

@@ -48,7 +48,7 @@ pub(crate) struct Cluster {
     /// The limits of clients.
     #[serde(default)]
     pub(crate) clients: ClientSettings,
-    /// How Raft is run.
+    /// How Raft or Multi-Paxos is run.
     #[serde(default)]
     pub(crate) raft: RaftSettings,
     /// How atomic commit is run.
@@ -88,6 +88,8 @@ pub(crate) enum Protocol {
     /// Key-value store on Raft.
     #[default]
     Raft,
+    /// Key-value store on Multi-Paxos; fixed members.
+    MultiPaxos,
     /// Sharded accounts; blocks if node 0 is down.
     #[value(alias = "2pc")]
     TwoPhaseCommit,
@@ -110,10 +112,18 @@ pub(crate) enum Protocol {
     Crdt,
 }
 
+impl Protocol {
+    /// Whether its nodes offer the key-value store.
+    pub(crate) fn has_keys(self) -> bool {
+        matches!(self, Self::Raft | Self::MultiPaxos)
+    }
+}
+
 impl Display for Protocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Raft => "raft",
+            Self::MultiPaxos => "multi-paxos",
             Self::TwoPhaseCommit => "two-phase-commit",
             Self::ThreePhaseCommit => "three-phase-commit",
             Self::Paxos => "paxos",
@@ -186,7 +196,7 @@ impl ClientSettings {
     }
 }
 
-/// How Raft is run.
+/// How Raft or Multi-Paxos is run.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RaftSettings {
@@ -481,6 +491,7 @@ impl Cluster {
                 ("objects.write-quorum", objects.write_quorum.to_string()),
             ]),
             Protocol::Raft
+            | Protocol::MultiPaxos
             | Protocol::TwoPhaseCommit
             | Protocol::ThreePhaseCommit
             | Protocol::Paxos

@@ -11,7 +11,7 @@ use super::config::{Cluster, Protocol};
 pub(crate) fn serves_without(cluster: &Cluster, lost: usize) -> bool {
     let nodes = cluster.voters().len();
     let needed = match cluster.protocol {
-        Protocol::Raft | Protocol::Paxos | Protocol::Abd => nodes / 2 + 1,
+        Protocol::Raft | Protocol::MultiPaxos | Protocol::Paxos | Protocol::Abd => nodes / 2 + 1,
         Protocol::Quorum => usize::from(
             cluster
                 .objects
@@ -78,6 +78,15 @@ fn way_out(cluster: &Cluster) -> &'static str {
         (Protocol::Raft, false) => {
             "If the data is lost, the cluster has no majority. Run `quorate recover` on the \
              directory of another node, or `quorate restore` on the latest backup."
+        }
+        (Protocol::MultiPaxos, true) => {
+            "If the data is lost, leave this node out. The other nodes keep serving while a \
+             majority is up. To get a complete cluster again, run `quorate backup`, and then \
+             `quorate restore --protocol multi-paxos`."
+        }
+        (Protocol::MultiPaxos, false) => {
+            "If the data is lost, the cluster has no majority. Run `quorate restore --protocol \
+             multi-paxos` on the latest backup."
         }
         (_, true) => {
             "If the data is lost, leave this node out. The other nodes keep their data, but this protocol has no way to repair or replace a node."

@@ -84,6 +84,14 @@ impl Host<'_> {
         self.serve(assembled).await
     }
 
+    /// Runs a node of the key-value store on Multi-Paxos, until it is told to stop.
+    pub(crate) async fn run_multi_paxos(mut self, mut settings: MemberSettings) -> Result<()> {
+        let store = self.open()?;
+        settings.disk = self.disk();
+        let assembled = key_value::assemble_multi_paxos(self.site(store)?, settings).await;
+        self.serve(assembled).await
+    }
+
     fn site(&mut self, store: Store) -> Result<Site> {
         let (cluster, nodes) = (self.cluster, self.cluster.nodes.clone());
         let listener = self.listener.take().expect("a node is assembled once");

@@ -127,7 +127,7 @@ struct Operator {
 
 impl Operator {
     fn new(arguments: ClientArguments) -> Result<Self> {
-        let cluster = Cluster::read_with(&arguments, &["keys"])?;
+        let cluster = Cluster::read_of_raft(&arguments, "member")?;
         Ok(Self {
             client: cluster.key_client(arguments.timeout),
             file: RosterFile::beside(&arguments.config, &cluster),

@@ -37,7 +37,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("quorate_requests_total", "Requests received from clients."),
     (
         "quorate_snapshots_total",
-        "Snapshots that have replaced the Raft log.",
+        "Snapshots that have replaced the replicated log.",
     ),
     ("quorate_syncs_total", "Syncs of the log."),
     ("quorate_turns_total", "Iterations of the event loop."),
@@ -58,7 +58,7 @@ const GAUGES: &[(&str, &str)] = &[
     ),
     (
         "quorate_map_hash",
-        "Upper 53 bits of the hash of all keys and values at quorate_raft_commit_index.",
+        "Upper 53 bits of the hash of all keys and values at the commit index.",
     ),
     (
         "quorate_messages_dropped",
@@ -67,6 +67,19 @@ const GAUGES: &[(&str, &str)] = &[
     (
         "quorate_messages_sent",
         "Same value as quorate_messages_sent_total.",
+    ),
+    ("quorate_multi_paxos_ballot", "The highest promised ballot."),
+    (
+        "quorate_multi_paxos_commit_index",
+        "The last slot that is chosen and applied.",
+    ),
+    (
+        "quorate_multi_paxos_last_index",
+        "The last slot in the log.",
+    ),
+    (
+        "quorate_multi_paxos_leads",
+        "Whether this node is the leader (1) or not (0).",
     ),
     (
         "quorate_raft_commit_index",

@@ -53,7 +53,7 @@ mod zipf;
 
 /// Run and query clusters of model-checked protocols.
 ///
-/// Nodes offer a key-value store (Raft), sharded accounts (2PC or 3PC),
+/// Nodes offer a key-value store (Raft or Multi-Paxos), sharded accounts (2PC or 3PC),
 /// write-once registers (Paxos), or objects with weaker consistency.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, verbatim_doc_comment, max_term_width = 100)]
@@ -229,7 +229,7 @@ enum Command {
         #[command(flatten)]
         client: ClientArguments,
     },
-    /// Create a Raft cluster from a backup.
+    /// Create a key-value cluster from a backup.
     ///
     /// Run the new cluster with `quorate cluster`.
     Restore {
@@ -296,9 +296,9 @@ enum Command {
     },
     /// Print the status of each node.
     ///
-    /// With Raft, exits with 4 if there is no leader or its disk is nearly full.
+    /// With keys, exits with 4 if there is no leader or its disk is nearly full.
     ///
-    /// Also exits with 4 if a Raft node runs on an older copy of its data.
+    /// Also exits with 4 if such a node runs on an older copy of its data.
     ///
     /// With other protocols, exits with 4 if a node is down or its disk is nearly full.
     ///
@@ -382,8 +382,8 @@ fn seconds(text: &str) -> Result<Duration, String> {
 fn parser() -> clap::Command {
     Arguments::command()
         .mut_subcommands(allow_boolean_values)
-        .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_raft))
-        .mut_subcommand("recover", |recover| recover.mut_args(hide_unless_of_raft))
+        .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_keys))
+        .mut_subcommand("recover", |recover| recover.mut_args(hide_unless_of_keys))
 }
 
 /// Parses the command line, or exits with the help or a usage error.
@@ -410,12 +410,14 @@ fn allow_boolean_values(command: clap::Command) -> clap::Command {
     })
 }
 
-/// `restore` and `recover` share the flags of `cluster`, but create only Raft clusters.
-fn hide_unless_of_raft(flag: Arg) -> Arg {
+/// `restore` and `recover` share the flags of `cluster`, but create only key-value clusters.
+fn hide_unless_of_keys(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
-        "protocol" | "assume_synchronous" | "reads" | "replication" | "quorums" | "objects" => {
-            flag.hide(true)
-        }
+        "protocol" => flag
+            .hide_possible_values(true)
+            .long_help(None)
+            .help("raft or multi-paxos [default: that of --config, or raft]"),
+        "assume_synchronous" | "reads" | "replication" | "quorums" | "objects" => flag.hide(true),
         _ => flag,
     }
 }

@@ -17,7 +17,7 @@ use quorate_node::storage::Disks;
 use quorate_node::transport::{Address, Roster};
 use serde::{Deserialize, Serialize};
 
-use super::config::Cluster;
+use super::config::{Cluster, Protocol};
 use super::output::note;
 
 /// The version of the format. Version 1 has neither `version` nor `addresses`, and its readers
@@ -166,7 +166,12 @@ impl Cluster {
 
     /// A client of the key-value store.
     pub(crate) fn key_client(&self, patience: Duration) -> Client {
-        let client = Client::new(&self.name, self.nodes.clone(), patience);
+        let client = match self.protocol {
+            Protocol::MultiPaxos => {
+                Client::of_multi_paxos(&self.name, self.nodes.clone(), patience)
+            }
+            _ => Client::new(&self.name, self.nodes.clone(), patience),
+        };
         let client = client
             .with_tls(self.credentials.clone())
             .with_disks(self.disks());

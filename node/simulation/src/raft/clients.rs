@@ -10,7 +10,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin, StateMachine};
 use quorate_node::environment::now;
 use quorate_node::key_value::{
-    Answer, Backup, Command, Map, Operation, PROTOCOL, Query, Refusal, Reply, Session,
+    Answer, Backup, Command, Map, Operation, Query, Refusal, Reply, Session,
 };
 use quorate_node::transport::{CallError, Calls};
 
@@ -154,8 +154,11 @@ pub(super) async fn write_permanently(
 /// Uses the released wire at one node of the cluster file, which may have to forward the requests.
 async fn work_without_roster(run: &Run, rng: &mut Rng) -> Result<Infallible, CallError> {
     let (plan, workload) = (&run.cluster.plan, &run.workload);
-    let calls =
-        Calls::<Result<Answer, Refusal>>::new(CLUSTER, PROTOCOL, run.cluster.addresses.clone());
+    let calls = Calls::<Result<Answer, Refusal>>::new(
+        CLUSTER,
+        run.handshake(),
+        run.cluster.addresses.clone(),
+    );
     let (node, client) = (
         ProcessId(rng.u16(..calls.count())),
         ClientId(rng.u128(..).to_le_bytes()),

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use quorate::protocol::Protocol;
 use quorate::raft::{Message, Output, State};
@@ -10,7 +10,7 @@ use quorate_node::key_value::{self, Located, Map, MemberSettings, PROTOCOL, Star
 use quorate_node::runtime::{Assembly, Service, Site};
 use quorate_node::transport::Peers;
 
-use super::monitor::Probe;
+use super::monitor::{Monitor, Probe};
 use super::run::Shared;
 use crate::cluster::{Boot, CLUSTER, DIRECTORY, Exit, Running};
 use crate::observer::Observed;
@@ -68,9 +68,7 @@ impl MemberBoot {
         let in_file = shared.roster_files.borrow().get(&me.0).cloned();
         let mut startup = Startup::new(CLUSTER, nodes, me, Path::new(DIRECTORY));
         (startup.roster, startup.room) = (in_file.as_deref(), drawn.room);
-        let mut settings = MemberSettings::default();
-        (settings.service, settings.limits) = (drawn.raft.clone(), drawn.limits.clone());
-        settings.disk = boot.disk();
+        let mut settings = self.settings();
         if boot.is_new() {
             startup.check_new()?;
             settings.listens_at = Some((nodes[me.index()].clone(), 0));
@@ -89,6 +87,21 @@ impl MemberBoot {
         Ok((boot.site_with(PROTOCOL, store, listener), settings))
     }
 
+    pub(super) fn settings(&self) -> MemberSettings {
+        let (drawn, mut settings) = (&self.boot.cluster.plan.settings, MemberSettings::default());
+        (settings.service, settings.limits) = (drawn.raft.clone(), drawn.limits.clone());
+        settings.disk = self.boot.disk();
+        settings
+    }
+
+    /// A wiped node that runs is a cluster of its own. Only its clients can notice it.
+    pub(super) fn monitor(&self) -> Arc<Mutex<Monitor>> {
+        match self.boot.node.is_wiped.get() {
+            true => Arc::default(),
+            false => Arc::clone(&self.shared.monitor),
+        }
+    }
+
     /// Runs the node until it is stopped or removed.
     pub async fn run<P, S: Service<P>>(self, mut node: Assembly<P, S>) -> Result<(), Exit>
     where
@@ -99,14 +112,9 @@ impl MemberBoot {
         *limit = drawn.node.log_bytes_max.min(*limit);
         let peers = node.members().expect("the members can change").clone();
         self.follow_roster(&peers);
-        // A wiped node that runs is a cluster of its own. Only its clients can notice it.
-        let monitor = match self.boot.node.is_wiped.get() {
-            true => Arc::default(),
-            false => Arc::clone(&self.shared.monitor),
-        };
         let probe = Probe {
             me,
-            monitor,
+            monitor: self.monitor(),
             peers: peers.clone(),
             installing: None,
         };

@@ -1,4 +1,4 @@
-//! The scenario of the key-value store.
+//! The scenario of the key-value store, on Raft or on Multi-Paxos.
 
 use std::rc::Rc;
 
@@ -11,12 +11,14 @@ mod clients;
 mod healing;
 mod member;
 mod monitor;
+mod multi_paxos;
 mod operator;
 mod run;
 mod steadiness;
 
 pub use member::MemberBoot;
 pub(crate) use member::serve;
+pub(crate) use multi_paxos::serve as serve_multi_paxos;
 
 /// Runs a plan on nodes with this program. Returns `None` if a check has timed out.
 pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> Option<()> {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{
-    Index, Members, Membership, Message, Output, Position, Role, Stage, State, Term,
+    Applied, Index, Members, Membership, Message, Output, Position, Role, Stage, State, Term,
 };
 use quorate::roster::Roster;
 use quorate_node::key_value::Map;
@@ -38,7 +38,7 @@ pub(super) struct Monitor {
     pub(super) leader: (Term, u16),
     pub(super) committed: Position,
     /// The term of the node that first committed that position.
-    committed_in: Term,
+    pub(super) committed_in: Term,
     /// The term, the hash of the map and the number of sessions at each applied index.
     applied: BTreeMap<Index, (Term, u64, usize)>,
     votes: BTreeMap<(Term, ProcessId), ProcessId>,
@@ -49,15 +49,19 @@ pub(super) struct Monitor {
 }
 
 impl Monitor {
-    fn check_applied(&mut self, node: u16, state: &State<Map>) {
-        let (index, term) = (
-            state.commit,
-            state.log.term(state.commit).unwrap_or_default(),
-        );
+    /// A node in the term `by` has applied the entries up to a position.
+    pub(super) fn check_applied(
+        &mut self,
+        node: u16,
+        by: Term,
+        last: Position,
+        applied: &Applied<Map>,
+    ) {
+        let Position { term, index } = last;
         let own = (
             term,
-            state.applied.machine.pairs_hash(),
-            state.applied.sessions.iter().count(),
+            applied.machine.pairs_hash(),
+            applied.sessions.iter().count(),
         );
         let first = *self.applied.entry(index).or_insert(own);
         if own != first {
@@ -69,7 +73,7 @@ impl Monitor {
             );
         }
         if index > self.committed.index {
-            (self.committed, self.committed_in) = (Position { term, index }, state.term);
+            (self.committed, self.committed_in) = (last, by);
         }
     }
 
@@ -89,14 +93,13 @@ impl Monitor {
         }
     }
 
-    fn on_acknowledgement(&mut self, node: ProcessId, term: Term, index: Index) {
+    pub(super) fn on_acknowledgement(&mut self, node: ProcessId, term: Term, index: Index) {
         let latest = self.acknowledged.entry(node).or_default();
         *latest = (term, index).max(*latest);
     }
 
     /// Clients seldom notice a loss at one node, because the others still have the data.
-    fn check_acknowledged(&self, node: ProcessId, state: &State<Map>) {
-        let own = (state.term, state.log.last().index);
+    pub(super) fn check_acknowledged(&self, node: ProcessId, own: (Term, Index)) {
         if let Some(earlier) = self.acknowledged.get(&node).filter(|it| **it > own) {
             violate(
                 Violation::ForgottenAcknowledgement,
@@ -133,7 +136,7 @@ impl Monitor {
         }
     }
 
-    fn check_vote(&mut self, term: Term, voter: ProcessId, candidate: ProcessId) {
+    pub(super) fn check_vote(&mut self, term: Term, voter: ProcessId, candidate: ProcessId) {
         announce(voter.0, Event::Vote);
         self.on_acknowledgement(voter, term, 0);
         let first = *self.votes.entry((term, voter)).or_insert(candidate);
@@ -158,30 +161,41 @@ pub(super) struct Probe {
     pub(super) installing: Option<Position>,
 }
 
+/// Counts the events of a node's snapshots. `before` is the one of which it had some chunks.
+pub(super) fn count_snapshots(
+    me: ProcessId,
+    (commit, has_taken): (Index, bool),
+    installing: Option<Position>,
+    before: &mut Option<Position>,
+) {
+    if count_on_crash(Event::CrashInSnapshot, has_taken) && has_taken {
+        announce(me.0, Event::SnapshotTaken);
+    }
+    count_on_crash(Event::InterruptedSnapshot, installing.is_some());
+    let before = std::mem::replace(before, installing);
+    if before != installing && before.is_some_and(|last| commit < last.index) {
+        count(Event::InterruptedSnapshot);
+    }
+}
+
+/// Counts the arrival of a snapshot's chunk.
+pub(super) fn count_chunk(me: ProcessId, number: u64) {
+    announce(me.0, Event::SnapshotChunk);
+    // The sessions and the members have a chunk each, so the map has several.
+    if number >= 3 {
+        count(Event::LaterChunk);
+    }
+}
+
 impl Probe {
     fn count_events(&mut self, state: &State<Map>, members: &Members) {
-        for (holds, on_entry, on_crash) in [
-            (
-                members.latest.stage == Stage::Joint,
-                Event::JointConfiguration,
-                Event::CrashInJoint,
-            ),
-            (
-                state.taken.is_some(),
-                Event::SnapshotTaken,
-                Event::CrashInSnapshot,
-            ),
-        ] {
-            if count_on_crash(on_crash, holds) && holds {
-                announce(self.me.0, on_entry);
-            }
+        let is_joint = members.latest.stage == Stage::Joint;
+        if count_on_crash(Event::CrashInJoint, is_joint) && is_joint {
+            announce(self.me.0, Event::JointConfiguration);
         }
         let installing = state.installing.as_ref().map(|it| it.last);
-        count_on_crash(Event::InterruptedSnapshot, installing.is_some());
-        let before = std::mem::replace(&mut self.installing, installing);
-        if before != installing && before.is_some_and(|last| state.commit < last.index) {
-            count(Event::InterruptedSnapshot);
-        }
+        let own = (state.commit, state.taken.is_some());
+        count_snapshots(self.me, own, installing, &mut self.installing);
     }
 }
 
@@ -218,9 +232,18 @@ where
             proposed: (!members.is_committed).then_some(members.latest),
             reached: view.reached.max(last),
         };
-        monitor.check_acknowledged(self.me, state);
+        monitor.check_acknowledged(self.me, (state.term, last));
         monitor.check_promotion(&members);
-        monitor.check_applied(self.me.0, state);
+        let (index, term) = (
+            state.commit,
+            state.log.term(state.commit).unwrap_or_default(),
+        );
+        monitor.check_applied(
+            self.me.0,
+            state.term,
+            Position { term, index },
+            &state.applied,
+        );
         if let Role::Leader(_) = state.role {
             monitor.check_leader(self.me.0, state);
         }
@@ -239,13 +262,7 @@ where
             Message::Appended { term, matched, .. } => {
                 lock(&self.monitor).on_acknowledgement(from, term, matched)
             }
-            Message::InstallSnapshot { number, .. } => {
-                announce(self.me.0, Event::SnapshotChunk);
-                // The sessions and the members have a chunk each, so the map has several.
-                if number >= 3 {
-                    count(Event::LaterChunk);
-                }
-            }
+            Message::InstallSnapshot { number, .. } => count_chunk(self.me, number),
             _ => {}
         }
     }

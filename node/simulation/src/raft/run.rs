@@ -7,10 +7,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use quorate::roster::{Address, Disks, Roster};
-use quorate_node::key_value::Client;
+use quorate_node::key_value::{Client, MULTI_PAXOS, PROTOCOL};
 
 use super::monitor::Monitor;
 use crate::cluster::{CLUSTER, Cluster};
+use crate::protocol::Protocol;
 use crate::workload::Workload;
 use crate::world::machine::{Machine, Undo};
 use crate::world::pipe::{self, lock};
@@ -46,9 +47,20 @@ impl Run {
         self.monitor().roster.clone().unwrap_or_else(listed)
     }
 
+    pub(super) fn handshake(&self) -> &'static str {
+        match self.cluster.plan.protocol {
+            Protocol::MultiPaxos => MULTI_PAXOS,
+            _ => PROTOCOL,
+        }
+    }
+
     /// A client that has only the cluster file.
     pub(super) fn client_by_file(&self, patience: Duration) -> Client {
-        let client = Client::new(CLUSTER, self.cluster.addresses.clone(), patience);
+        let nodes = self.cluster.addresses.clone();
+        let client = match self.cluster.plan.protocol {
+            Protocol::MultiPaxos => Client::of_multi_paxos(CLUSTER, nodes, patience),
+            _ => Client::new(CLUSTER, nodes, patience),
+        };
         match self.cluster.plan.settings.clients_know_disks {
             true => client.with_disks(self.roster().first_disks()),
             false => client,

@@ -18,14 +18,19 @@ use crate::command_line::security;
 /// The flags of experiments that have their own loads and results.
 const EXPERIMENTS: [&str; 4] = ["cut", "failover", "snapshots", "replacement"];
 /// The protocols of `--protocol all`.
-const ALL: [Protocol; 3] = [Protocol::Raft, Protocol::Paxos, Protocol::TwoPhaseCommit];
+const ALL: [Protocol; 4] = [
+    Protocol::Raft,
+    Protocol::MultiPaxos,
+    Protocol::Paxos,
+    Protocol::TwoPhaseCommit,
+];
 /// With a longer delay, Raft's clients would resend requests that are merely slow.
 const DELAY_MILLISECONDS_MAX: f64 = 200.0;
 
 /// Measures throughput and latency.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Compare all protocols, from the strongest consistency to the weakest.
+    /// Compare the kinds of replication, from the strongest to the weakest.
     #[arg(long, conflicts_with_all = ["protocol", "reads", "replication", "quorums", "objects", "port", "history", "plot"])]
     pub(super) kinds: bool,
     /// Partition a cluster of each protocol, and then heal it.
@@ -34,10 +39,10 @@ pub(crate) struct Arguments {
     #[arg(long, conflicts_with_all = ["kinds", "protocol", "reads", "replication", "quorums", "objects", "port", "history",
         "metrics", "value_bytes", "connections"])]
     pub(super) cut: bool,
-    /// Measure how long Raft is unavailable when its leader changes.
+    /// Measure how long Raft or Multi-Paxos is down when its leader changes.
     ///
-    /// Runs 15 leadership transfers, 15 graceful stops and 15 kills.
-    #[arg(long, conflicts_with_all = ["kinds", "cut", "protocol", "reads", "replication", "quorums", "objects", "history",
+    /// Runs 15 leadership transfers (Raft only), 15 graceful stops and 15 kills.
+    #[arg(long, conflicts_with_all = ["kinds", "cut", "reads", "replication", "quorums", "objects", "history",
         "metrics", "value_bytes", "connections", "seconds", "plot"])]
     pub(super) failover: bool,
     /// Measure the effect of large Raft snapshots on clients.
@@ -53,7 +58,7 @@ pub(crate) struct Arguments {
     ///
     /// With --snapshots or --replacement, the default is 1000000.
     ///
-    /// [default: 10000 with Raft, otherwise 1000]
+    /// [default: 10000 with Raft or Multi-Paxos, otherwise 1000]
     #[arg(long, conflicts_with_all = ["cut", "failover"], value_parser = clap::value_parser!(u64).range(1..))]
     keys: Option<u64>,
     /// With --cut: how to connect the nodes.
@@ -105,7 +110,7 @@ pub(crate) struct Arguments {
     /// Compares the latency with the protocol's number of message delays.
     #[arg(long, value_name = "MS", conflicts_with_all = EXPERIMENTS, value_parser = delay)]
     pub(super) delay_ms: Option<Duration>,
-    /// Measure the running Raft cluster that this cluster file describes.
+    /// Measure the running key-value cluster that this cluster file describes.
     ///
     /// Writes only keys under a new prefix, and deletes them afterwards.
     #[arg(long, value_name = "FILE", conflicts_with_all = EXPERIMENTS, conflicts_with_all = ["kinds", "protocol", "reads",
@@ -171,7 +176,7 @@ pub(crate) struct Arguments {
 struct Selection(Vec<Protocol>);
 
 fn protocols() -> impl TypedValueParser<Value = Selection> {
-    let all = PossibleValue::new("all").help("Raft, Paxos and two-phase commit");
+    let all = PossibleValue::new("all").help("Raft, Multi-Paxos, Paxos and two-phase commit");
     let each = Protocol::value_variants().iter();
     let values = [all]
         .into_iter()
@@ -206,6 +211,11 @@ impl Arguments {
         }
         if self.seconds().is_zero() {
             bail!("--seconds must be greater than 0");
+        }
+        if self.failover && !self.protocols().iter().all(|it| it.has_keys()) {
+            bail!(
+                "--failover needs a leader: use --protocol raft, multi-paxos or raft,multi-paxos"
+            );
         }
         if self.history.is_some() && (self.has_list() || self.rounds() > 1) {
             bail!("--history records one cluster: use one --protocol and --rounds 1");

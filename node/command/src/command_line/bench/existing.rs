@@ -11,7 +11,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::Arguments;
 use super::plan::Plan;
 use super::target::Target;
-use crate::command_line::config::{Cluster, Protocol};
+use crate::command_line::config::Cluster;
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::note;
 use crate::command_line::services::keys::sessions;
@@ -19,10 +19,10 @@ use crate::command_line::services::keys::sessions;
 /// Reads the cluster file, and refuses a cluster that the benchmark could not clean up.
 pub(super) fn cluster(arguments: &Arguments, file: &Path) -> Result<Cluster> {
     let mut cluster = Cluster::read(file)?;
-    if cluster.protocol != Protocol::Raft {
+    if !cluster.protocol.has_keys() {
         bail!(
             "{} describes a {} cluster, whose {} could not be deleted afterwards: --config needs \
-             raft, and --protocol {1} measures a new cluster",
+             raft or multi-paxos, and --protocol {1} measures a new cluster",
             file.display(),
             cluster.protocol,
             cluster.service().objects()

@@ -1,4 +1,4 @@
-//! The failover time of Raft: how long clients wait when the leader transfers leadership, is stopped, or is killed.
+//! The failover time of Raft and Multi-Paxos: how long clients wait when the leader transfers leadership, is stopped, or is killed.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,8 +14,9 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Arguments;
+use super::target::{Target, title};
 use crate::command_line::cluster::make;
-use crate::command_line::config::Cluster;
+use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::measurement::PATIENCE;
 use crate::command_line::output::{Format, note, print_json, print_table};
 use crate::command_line::running::Running;
@@ -53,6 +54,7 @@ impl Way {
 /// The result for a kind of failover: for how long no client was answered.
 #[derive(Debug, Serialize)]
 struct Outcome {
+    protocol: Protocol,
     the_leader: Way,
     rounds: usize,
     median_milliseconds: f64,
@@ -69,14 +71,22 @@ struct Answers {
 }
 
 /// Measures, and prints the results.
-pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
+pub(super) fn run(arguments: &Arguments, targets: &[Target]) -> Result<()> {
     if arguments.nodes < 3 {
         bail!("--failover needs at least 3 --nodes, so that a majority outlives the leader");
     }
     let runtime = single_threaded()?;
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let directory = arguments.directory.join("cluster");
-    let outcomes = runtime.block_on(measure(&directory, &arguments.log(), cluster, clients))?;
+    let mut outcomes = Vec::new();
+    for Target { cluster, .. } in targets {
+        outcomes.extend(runtime.block_on(measure(
+            &directory,
+            &arguments.log(),
+            cluster,
+            clients,
+        ))?);
+    }
     if arguments.format == Format::Json {
         return print_json(&outcomes);
     }
@@ -84,7 +94,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
     table.set_header(["protocol", "event", "median downtime", "maximum downtime"]);
     for outcome in outcomes {
         table.add_row([
-            "Raft".to_owned(),
+            title(outcome.protocol).to_owned(),
             outcome.the_leader.name().to_owned(),
             format!("{:.0} ms", outcome.median_milliseconds),
             format!("{:.0} ms", outcome.longest_milliseconds),
@@ -111,7 +121,7 @@ async fn measure(
         last: Instant::now(),
         longest: Duration::ZERO,
     }));
-    let client = || Arc::new(Client::new(&cluster.name, cluster.nodes.clone(), PATIENCE));
+    let client = || Arc::new(cluster.key_client(PATIENCE));
     let writers: Vec<LocalBoxFuture<'_, Result<()>>> = (0..clients)
         .map(|_| Box::pin(write(client(), Arc::clone(&answers))) as _)
         .collect();
@@ -124,7 +134,7 @@ async fn measure(
         answers,
     };
     let outcomes = tokio::select! {
-        outcomes = leader.goes() => outcomes,
+        outcomes = leader.goes(cluster.protocol) => outcomes,
         ended = try_join_all(writers) => ended.and_then(|_| bail!("no client is writing")),
     };
     leader.running.stop().await;
@@ -156,11 +166,13 @@ struct Leader {
 }
 
 impl Leader {
-    async fn goes(&mut self) -> Result<Vec<Outcome>> {
+    async fn goes(&mut self, protocol: Protocol) -> Result<Vec<Outcome>> {
         let mut outcomes = Vec::new();
-        for way in [Way::HandsOver, Way::Stopped, Way::Killed] {
+        let transfer = (protocol == Protocol::Raft).then_some(Way::HandsOver);
+        for way in transfer.into_iter().chain([Way::Stopped, Way::Killed]) {
             note(format_args!(
-                "measuring Raft: {}, {ROUNDS} times",
+                "measuring {}: {}, {ROUNDS} times",
+                title(protocol),
                 way.name()
             ));
             let mut times = Vec::new();
@@ -169,6 +181,7 @@ impl Leader {
             }
             times.sort_by(f64::total_cmp);
             outcomes.push(Outcome {
+                protocol,
                 the_leader: way,
                 rounds: ROUNDS,
                 median_milliseconds: times[ROUNDS / 2],

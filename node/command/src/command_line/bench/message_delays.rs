@@ -9,6 +9,7 @@ use bytes::Bytes;
 use quorate::atomic_commit::COORDINATOR;
 use quorate::cluster::Cluster;
 use quorate::ledger::{self, AtomicCommit, Change, Ledger};
+use quorate::multi_paxos::MultiPaxos;
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{self, Limits, Proposal, Raft, Register};
 use quorate::registers::Registers;
@@ -24,7 +25,10 @@ const FIRST: ProcessId = ProcessId(0);
 /// The message delays of the operation with this name. `None` for a mix and for replicated objects.
 pub(super) fn count(protocol: config::Protocol, nodes: usize, work: &str) -> Option<usize> {
     match protocol {
-        config::Protocol::Raft => of_raft(nodes, work),
+        config::Protocol::Raft => of_log(Raft::new(nodes, Limits::default()).ok()?, work),
+        config::Protocol::MultiPaxos => {
+            of_log(MultiPaxos::new(nodes, Limits::default()).ok()?, work)
+        }
         config::Protocol::Paxos => of_paxos(nodes, work),
         config::Protocol::TwoPhaseCommit => of_ledger(TwoPhaseCommit::new(nodes - 1).ok()?, work),
         config::Protocol::ThreePhaseCommit => {
@@ -57,9 +61,12 @@ fn rounds<P: Protocol>(
     Some(rounds)
 }
 
-fn of_raft(nodes: usize, work: &str) -> Option<usize> {
-    let raft = Raft::<Register>::new(nodes, Limits::default()).ok()?;
-    let mut cluster = Cluster::without_disks(raft, 0);
+fn of_log<P>(protocol: P, work: &str) -> Option<usize>
+where
+    P: Protocol<Timer = raft::Timer, Request = raft::Request<Register>>,
+    P::Output: Into<raft::Output<Register>>,
+{
+    let mut cluster = Cluster::without_disks(protocol, 0);
     if cluster.timers(FIRST).contains(&raft::Timer::Election) {
         cluster.expire(FIRST, raft::Timer::Election);
     }
@@ -71,7 +78,7 @@ fn of_raft(nodes: usize, work: &str) -> Option<usize> {
     };
     rounds(&mut cluster, FIRST, request, |output| {
         matches!(
-            output,
+            output.clone().into(),
             raft::Output::Committed { .. } | raft::Output::Answered { .. }
         )
     })

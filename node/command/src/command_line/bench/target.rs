@@ -43,9 +43,10 @@ impl Target {
 }
 
 /// The name of a protocol in tables and plots.
-fn title(protocol: Protocol) -> &'static str {
+pub(super) fn title(protocol: Protocol) -> &'static str {
     match protocol {
         Protocol::Raft => "Raft",
+        Protocol::MultiPaxos => "Multi-Paxos",
         Protocol::TwoPhaseCommit => "2PC",
         Protocol::ThreePhaseCommit => "3PC",
         Protocol::Paxos => "Paxos",

@@ -1,4 +1,4 @@
-//! Keys with values, replicated by Raft: the service, and the commands of its clients.
+//! Keys with values, replicated by Raft or Multi-Paxos: the service, and the commands of its clients.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -11,13 +11,14 @@ use futures_util::future::{LocalBoxFuture, try_join_all};
 use quorate::protocol::ProcessId;
 use quorate_command::load::Measured;
 use quorate_node::key_value::{
-    Client, KeyValueSettings, MemberSettings, PROTOCOL, Query, Reply, Role, Session, Status,
+    Client, KeyValueSettings, MULTI_PAXOS, MemberSettings, PROTOCOL, Query, Reply, Role, Session,
+    Status,
 };
 use quorate_node::transport::CallError;
 use serde_json::Value;
 
 use super::{SERVES_WITHIN, Service, disk};
-use crate::command_line::config::Cluster;
+use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::data::{self, ValueArguments};
 use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
@@ -30,7 +31,10 @@ use crate::command_line::{ClientArguments, KeyArguments, services};
 const KEYS: u64 = 10_000;
 
 /// The service.
-pub(crate) struct Keys;
+pub(crate) enum Keys {
+    OnRaft,
+    OnMultiPaxos,
+}
 
 impl Service for Keys {
     fn objects(&self) -> &'static str {
@@ -38,7 +42,10 @@ impl Service for Keys {
     }
 
     fn handshake(&self) -> &'static str {
-        PROTOCOL
+        match self {
+            Self::OnRaft => PROTOCOL,
+            Self::OnMultiPaxos => MULTI_PAXOS,
+        }
     }
 
     fn examples(&self) -> [&'static str; 3] {
@@ -57,7 +64,10 @@ impl Service for Keys {
             election: Duration::from_millis(raft.election_milliseconds),
             snapshot_bytes: raft.snapshot_bytes,
         };
-        Box::pin(host.run_member(settings))
+        match self {
+            Self::OnRaft => Box::pin(host.run_member(settings)),
+            Self::OnMultiPaxos => Box::pin(host.run_multi_paxos(settings)),
+        }
     }
 
     fn serves<'a>(&self, cluster: &'a Cluster, _: &'a [u16]) -> LocalBoxFuture<'a, bool> {
@@ -232,7 +242,9 @@ pub(crate) fn range(
 
 /// Transfers leadership.
 pub(crate) fn transfer_leadership(arguments: &ClientArguments, to: Option<u16>) -> Result<Exit> {
-    ask(arguments, async |client| {
+    let client =
+        Cluster::read_of_raft(arguments, "transfer-leadership")?.key_client(arguments.timeout);
+    single_threaded()?.block_on(async {
         let ProcessId(leader) = client.transfer_leadership(to.map(ProcessId)).await?;
         let text = format!("node {leader} is the leader");
         (arguments.format).print(text, serde_json::json!({"leader": leader}))?;
@@ -253,6 +265,7 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
         .filter(leads)
         .max_by_key(|status| status.term);
     let forgetful = leader.map_or(&[][..], |leader| &leader.forgetful);
+    let is_raft = cluster.protocol == Protocol::Raft;
     let mut rows = Rows::new(&[
         "node",
         "address",
@@ -265,18 +278,10 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
         "behind the leader",
         "disk",
     ])
-    .with_headings(&[
-        "node",
-        "address",
-        "role",
-        "term",
-        "commit index",
-        "last index",
-        "snapshot index",
-        "keys",
-        "lag",
-        "disk",
-    ]);
+    .with_headings(match is_raft {
+        true => const { &headings("term") },
+        false => const { &headings("ballot") },
+    });
     for (node, address, status) in &all {
         let cells = status.as_ref().map(|status| {
             // By the leader's own status: the nodes' statuses are of different moments.
@@ -303,10 +308,14 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
     }
     rows.print(arguments.format)?;
     for node in forgetful {
+        let repair = match is_raft {
+            true => format!("`quorate member replace {}`", node.0),
+            false => "`quorate backup` and `quorate restore`".to_owned(),
+        };
         let warning = format!(
-            "node {0} has lost entries that it had acknowledged: its disk is an older \
+            "node {} has lost entries that it had acknowledged: its disk is an older \
                  copy.\nStop the node, because it could help elect a leader that lacks these \
-                 entries.\nThen run `quorate member replace {0}`.",
+                 entries.\nThen run {repair}.",
             node.0
         );
         match arguments.format {
@@ -319,6 +328,21 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
         && forgetful.is_empty()
         && !errors().any(CallError::is_wrong_store);
     Ok(Exit::done_if(is_well, Exit::unanswered(errors())))
+}
+
+const fn headings(epoch: &'static str) -> [&'static str; 10] {
+    [
+        "node",
+        "address",
+        "role",
+        epoch,
+        "commit index",
+        "last index",
+        "snapshot index",
+        "keys",
+        "lag",
+        "disk",
+    ]
 }
 
 fn role(role: Role) -> &'static str {

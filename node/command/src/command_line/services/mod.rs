@@ -120,7 +120,8 @@ impl Cluster {
     /// The service that its nodes offer.
     pub(crate) fn service(&self) -> &'static dyn Service {
         match (self.protocol, self.objects.kind) {
-            (Protocol::Raft, _) => &Keys,
+            (Protocol::Raft, _) => &Keys::OnRaft,
+            (Protocol::MultiPaxos, _) => &Keys::OnMultiPaxos,
             (Protocol::TwoPhaseCommit, _) => &Accounts::InTwoPhases,
             (Protocol::ThreePhaseCommit, _) => &Accounts::InThreePhases,
             (Protocol::Paxos, _) => &Registers,
@@ -181,6 +182,20 @@ impl Cluster {
             );
         }
         cluster.load_client(file, arguments.identity.as_deref())?;
+        Ok(cluster)
+    }
+
+    /// Like [`Cluster::read_with`], for a command that only Raft has.
+    pub(crate) fn read_of_raft(arguments: &ClientArguments, command: &str) -> Result<Self> {
+        let cluster = Self::read_with(arguments, &["keys"])?;
+        if cluster.protocol != Protocol::Raft {
+            bail!(
+                "`quorate {command}` needs Raft, but {} describes a {} cluster: to switch, run \
+                 `quorate backup` and `quorate restore --protocol raft`",
+                arguments.config.display(),
+                cluster.protocol
+            );
+        }
         Ok(cluster)
     }
 

@@ -1,0 +1,226 @@
+//! The application above Multi-Paxos: the clients of Raft's model, and the values that were chosen.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Debug};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
+use itertools::Itertools;
+use quorate::multi_paxos::{
+    Ballot, Durable, Message, Output, Published, Record, Role, Rules, Slot, State,
+};
+use quorate::protocol::{DiskState, ProcessId};
+use quorate::raft::Raft;
+use quorate::replicated_log::{self, Batch, Entry, Register, Request, Timer};
+use quorate_checker::shown::Fact;
+
+use super::parameters::Parameters;
+use super::{Paxos, shown};
+use crate::raft::application as raft;
+use crate::system::{Application, Envelope, Knowledge, Process};
+
+/// The rule for spent requests. Rule 0 is the one for responses.
+const REQUESTS: usize = 1;
+
+/// The entry that the centre of a star lacks, which the second server has proposed in its ballot.
+pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
+    2,
+    Entry::Command {
+        origin: None,
+        command: 9,
+    },
+);
+
+#[derive(Clone, Debug)]
+pub(super) struct Clients {
+    pub parameters: Parameters,
+    shared: raft::Clients,
+}
+
+/// The history of a run. Crashes do not erase it.
+#[derive(Clone, Eq, Hash, PartialEq)]
+pub(super) struct View {
+    pub clients: raft::View,
+    /// The values that servers have applied in each slot, with the lowest ballot that each had there.
+    pub chosen: BTreeMap<(Slot, Entry<u8>), Ballot>,
+}
+
+impl Clients {
+    pub fn new(parameters: &Parameters) -> Self {
+        Self {
+            parameters: parameters.clone(),
+            shared: raft::Clients(parameters.of_raft()),
+        }
+    }
+
+    fn shared(&self) -> &impl Application<Raft<Register>, View = raft::View> {
+        &self.shared
+    }
+}
+
+impl View {
+    fn with_clients(&self, clients: raft::View) -> Self {
+        let chosen = self.chosen.clone();
+        Self { clients, chosen }
+    }
+}
+
+impl Application<Paxos> for Clients {
+    type View = View;
+
+    fn initial(&self) -> View {
+        View {
+            clients: self.shared().initial(),
+            chosen: BTreeMap::new(),
+        }
+    }
+
+    fn disk(&self, server: ProcessId) -> Durable<Register> {
+        let mut disk = Durable::default();
+        if self.parameters.star {
+            let (ballot, entry) = STAR_VOTE;
+            disk.apply(&Record::Promised { ballot, commit: 0 });
+            let entries =
+                Batch::new(ballot, Vec::from_iter((server.0 > 0).then_some(entry))).into();
+            disk.apply(&Record::Accepted { after: 0, entries });
+        }
+        disk
+    }
+
+    fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request<Register>)>) {
+        self.shared().requests(&view.clients, requests);
+    }
+
+    fn submitted(&self, view: &View, to: ProcessId, request: &Request<Register>) -> Option<View> {
+        Some(view.with_clients(self.shared().submitted(&view.clients, to, request)?))
+    }
+
+    fn told(&self, view: &View, by: ProcessId, output: &Output<Register>) -> Option<View> {
+        match output {
+            Output::Chosen { first, entries } => {
+                let mut next = view.clone();
+                let votes = entries
+                    .batches()
+                    .flat_map(|it| it.iter().map(|entry| (it.term(), entry)));
+                for (slot, (ballot, entry)) in (*first..).zip(votes) {
+                    let lowest = next.chosen.entry((slot, entry.clone())).or_insert(ballot);
+                    *lowest = ballot.min(*lowest);
+                }
+                (next != *view).then_some(next)
+            }
+            Output::Common(replicated_log::Output::Committed { .. }) => None,
+            Output::Common(output) => {
+                Some(view.with_clients(self.shared().told(&view.clients, by, output)?))
+            }
+            _ => None,
+        }
+    }
+
+    fn is_exhausted(&self, view: &View) -> bool {
+        self.shared().is_exhausted(&view.clients)
+    }
+
+    fn facts(&self, _: &Paxos, process: &Process<Paxos>, state: &State<Register>) -> Vec<Fact> {
+        shown::facts(process.id, state, &process.durable)
+    }
+
+    fn facts_on_disk(&self, disk: &Durable<Register>) -> Vec<Fact> {
+        shown::facts_on_disk(disk)
+    }
+
+    fn permits(&self, server: ProcessId, state: &State<Register>, timer: &Timer) -> bool {
+        let Parameters {
+            servers, ballots, ..
+        } = self.parameters;
+        match timer {
+            Timer::Election => Published.ballot(state.promised, server, servers.into()) <= ballots,
+            Timer::Heartbeat => self.parameters.heartbeats,
+        }
+    }
+
+    fn may_withhold(&self, _: ProcessId, _: &State<Register>, _: &Timer) -> bool {
+        false
+    }
+
+    fn forgets(&self) -> bool {
+        true
+    }
+
+    fn is_lost(&self, Envelope { from, to, message }: &Envelope<Message<Register>>) -> bool {
+        let is_response = matches!(message, Message::Accepted { .. } | Message::Missing { .. });
+        self.parameters.star && from.0 > 0 && to.0 > 0
+            || self.parameters.first_unheard && to.0 == 0 && is_response
+    }
+
+    fn spent_rules(&self) -> usize {
+        usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
+    }
+
+    /// A rejection teaches nothing to a sender that has promised the last ballot.
+    fn is_past_for_sender(
+        &self,
+        rule: usize,
+        _: &Envelope<Message<Register>>,
+        sender: Knowledge<'_, Paxos>,
+    ) -> bool {
+        rule != REQUESTS || sender.durable.promised >= self.parameters.ballots
+    }
+
+    /// A server never returns to a ballot, or to a phase of one.
+    fn is_past_for_receiver(
+        &self,
+        rule: usize,
+        Envelope { from, message, .. }: &Envelope<Message<Register>>,
+        receiver: Knowledge<'_, Paxos>,
+    ) -> bool {
+        let (ballot, promised) = (message.ballot(), receiver.durable.promised);
+        let in_ballot = receiver.state.filter(|it| it.promised == ballot);
+        let role = in_ballot.map(|it| &it.role);
+        match message {
+            Message::Prepare { .. }
+            | Message::Accept { .. }
+            | Message::Commit { .. }
+            | Message::Install { .. }
+            | Message::RequestPreVote { .. } => rule == REQUESTS && ballot < promised,
+            _ if rule == REQUESTS || ballot > promised => false,
+            Message::Promise { .. } | Message::Compacted { .. } => {
+                !matches!(role, Some(Role::Candidate(it)) if !it.promises.contains(*from))
+            }
+            Message::Rejected { .. } => true,
+            Message::PreVote { .. } => ballot < promised,
+            _ => !matches!(role, Some(Role::Candidate(_) | Role::Leader(_))),
+        }
+    }
+
+    /// The keys say what each acceptor has reported, and what each ballot has proposed.
+    fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
+        let hasher = BuildHasherDefault::<DefaultHasher>::new();
+        match &envelope.message {
+            Message::Promise { .. } | Message::Compacted { .. } => Some(hasher.hash_one(envelope)),
+            Message::Accept {
+                ballot,
+                after,
+                entries,
+                ..
+            } => {
+                let last = entries.batches().last()?.last();
+                Some(hasher.hash_one((ballot, after + entries.len() as Slot, last)))
+            }
+            _ => None,
+        }
+    }
+
+    fn progress(&self, server: Knowledge<'_, Paxos>) -> u32 {
+        let (promised, last) = (server.durable.promised, server.durable.log.last());
+        u32::try_from(12 * (promised + last)).unwrap_or(u32::MAX)
+    }
+}
+
+impl Debug for View {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let chosen = (self.chosen.keys()).map(|(slot, entry)| format!("{entry:?} in slot {slot}"));
+        match self.chosen.is_empty() {
+            true => write!(f, "nothing chosen"),
+            false => write!(f, "chosen: {}", chosen.format(", ")),
+        }
+    }
+}

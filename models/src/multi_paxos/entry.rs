@@ -1,0 +1,121 @@
+//! The declaration of Multi-Paxos: how it is built, checked and presented.
+
+use quorate::multi_paxos::Published;
+use quorate_checker::Claimed;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
+
+use super::abstraction::Mapping;
+use super::application::Clients;
+use super::mutants::MUTANTS;
+use super::parameters::Parameters;
+use super::properties::{self, AGREEMENT, SETTLES};
+use super::protocol;
+use crate::actors;
+use crate::declaration::{All, Built, Declaration};
+use crate::entry::{in_system, right_or_wrong, summaries};
+use crate::instances::{Instances, NothingAdded};
+use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
+use crate::refinable::settles;
+use crate::system::System;
+use crate::system::refinement::refine;
+
+static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+
+pub(crate) struct MultiPaxosEntry;
+
+impl Declaration for MultiPaxosEntry {
+    type Parameters = Parameters;
+    type Added = NothingAdded;
+    const NAME: &'static str = "multi-paxos";
+    const SUMMARY: &'static str = "a replicated log on Paxos, with snapshots, reads and sessions";
+    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
+    const SWARM: &'static str = include_str!("swarm.txt");
+
+    fn validate(parameters: &All<Self>) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
+        let (parameters, own) = (parameters.released.clone(), parameters.released);
+        let paxos = right_or_wrong(mutant, MUTANTS, move |wrong| {
+            protocol(&own, wrong.unwrap_or(&Published))
+        });
+        Ok(in_system(move || {
+            let environment = parameters.environment.clone();
+            let mut checked = Claimed {
+                model: System::new(paxos(), Clients::new(&parameters), environment),
+                properties: properties::safety(&parameters),
+                fairness: Vec::new(),
+            };
+            parameters.restarts.apply(&mut checked.model);
+            if parameters.refinement.refinement {
+                refine(&mut checked, Box::new(Mapping::new(&parameters)));
+            }
+            (parameters.settles).apply(&mut checked, || properties::goals(&parameters));
+            checked
+        }))
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, MUTANTS)
+    }
+
+    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+        vec![settles::SETTLES.to_owned()]
+    }
+
+    fn presentation() -> Presentation {
+        static TITLES: Titles = Titles::of(&[properties::TITLES]);
+        let flags = [
+            (Group::Main, "servers ballots commands crashes network"),
+            (Group::Processes, "star first-unheard"),
+            (
+                Group::Clients,
+                "proposals persistent stranger reads reads-last",
+            ),
+            (
+                Group::Protocol,
+                "heartbeats pre-vote check-quorum snapshots takes-first keeps-tail unmarked-max \
+                 entries-max in-flight-max",
+            ),
+            (Group::Checking, "slot"),
+        ];
+        let first = "default two-commands three-ballots as-deployed star actors";
+        let mut shown = presentation::new(&TITLES, &flags, first);
+        shown.heading = Some("Multi-Paxos");
+        shown.headlines = vec![
+            Headline::holds(AGREEMENT, "one value in each slot").with_bounds_of("two-commands"),
+            Headline::holds(SETTLES, "one leader commits").with_bounds_of("two-commands"),
+            actors::headline("one value in each slot"),
+            actors::headline("all running servers commit one leader's log"),
+        ];
+        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
+        shown
+    }
+
+    fn bounds(parameters: &Value) -> Bounds {
+        Sizes::of(parameters)
+            .main("servers", "server")
+            .main("ballots", "ballot")
+            .main("commands", "command")
+            .other("reads", "read")
+            .other("snapshots", "snapshot")
+            .when("star", true, "star topology")
+            .when("first_unheard", true, "no acknowledgement reaches server 1")
+            .note(
+                (parameters["refinement"] == true).then(|| format!("slot {}", parameters["slot"])),
+            )
+            .bounds()
+    }
+
+    fn free_play(_: &About, parameters: &Value) -> FreePlay {
+        let mut play = crate::raft::entry::play(parameters);
+        play.fixed = play.fixed.replace("--terms", "--ballots");
+        play.processes = Play::sum(parameters, &["servers"]);
+        play.fixed += " --star false --first-unheard false";
+        play.in_environment(parameters)
+    }
+}

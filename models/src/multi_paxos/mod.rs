@@ -1,0 +1,34 @@
+//! Multi-Paxos in an environment: application, properties, instances and mutants.
+
+use std::num::NonZeroU16;
+
+use quorate::multi_paxos::{MultiPaxos, Rules};
+use quorate::replicated_log::Register;
+
+use crate::mutant::Mutated;
+use crate::system::System;
+
+mod abstraction;
+mod application;
+pub(crate) mod entry;
+mod mutants;
+mod parameters;
+mod properties;
+mod shown;
+
+/// The published protocol and its mutants have one type, so that the model is compiled once.
+type Paxos = Mutated<MultiPaxos<Register, &'static dyn Rules>>;
+
+type Model = System<Paxos, application::Clients>;
+
+fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPaxos<Register, R> {
+    let limits = crate::raft::limits(&parameters.of_raft());
+    let mut paxos = MultiPaxos::new(parameters.servers.into(), limits).expect("valid parameters");
+    if parameters.pre_vote {
+        paxos = paxos.with_pre_vote();
+    }
+    if let Some(heartbeats) = NonZeroU16::new(parameters.check_quorum.into()) {
+        paxos = paxos.with_check_quorum(heartbeats);
+    }
+    paxos.by_rules(rules)
+}

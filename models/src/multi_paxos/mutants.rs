@@ -1,0 +1,457 @@
+//! Bugs of Multi-Paxos, each with the property that it must violate and the instance that shows it.
+
+use quorate::multi_paxos::{
+    Ballot, Durable, Message, MultiPaxos, Phase, Published, Record, Rules, Slot, State,
+};
+use quorate::protocol::{DiskState, Effect, ProcessId};
+use quorate::replicated_log::{Batch, ClientId, Entries, Entry, Position, Register};
+
+use super::properties::{
+    AGREEMENT, APPLIED_ONCE, FETCHES, GROWS, LATER_LEADERS, LINEARIZABLE, NOT_FORGED,
+    REPLICAS_AGREE, SETTLES, STAYS, VALIDITY,
+};
+use crate::mutant::{self, instead, unforced};
+use crate::reduction::SPENT;
+use crate::system::refinement::REFINES;
+
+type Protocol = MultiPaxos<Register, &'static dyn Rules>;
+type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
+type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
+type Effects = Vec<Effect<Protocol>>;
+
+/// The bug that replaces one of the published rules.
+macro_rules! rule {
+    (fn $rule:ident $($rest:tt)*) => {{
+        struct Wrong;
+        impl Rules for Wrong {
+            fn $rule $($rest)*
+        }
+        Bug::Rule(stringify!($rule), &Wrong)
+    }};
+}
+
+const fn mutant(
+    (name, summary): (&'static str, &'static str),
+    (breaks, instance): (&'static str, &'static str),
+    bug: Bug,
+) -> Mutant {
+    Mutant {
+        name,
+        summary,
+        breaks,
+        instance,
+        bug,
+    }
+}
+
+/// An acceptor that lacks the requested slots reports that it has no votes.
+fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effects) -> Effects {
+    instead(all, |message| match *message {
+        Message::Compacted { ballot, .. } => Some(Message::Promise {
+            ballot,
+            after: 0,
+            votes: Entries::default(),
+            last: 0,
+        }),
+        _ => None,
+    })
+}
+
+/// A promise's votes begin at the first slot, although the candidate has asked for later ones.
+fn reports_from_the_start(_: &State<Register>, now: &State<Register>, mut all: Effects) -> Effects {
+    for effect in &mut all {
+        if let Effect::Send { message, .. } = effect
+            && let Message::Promise { votes, .. } = message
+        {
+            let first = now.log.votes().take(votes.len());
+            *votes = (first.map(|(_, ballot, it)| Batch::new(ballot, vec![it.clone()]))).collect();
+        }
+    }
+    all
+}
+
+fn acknowledges_gaps(_: &State<Register>, _: &State<Register>, all: Effects) -> Effects {
+    instead(all, |message| match *message {
+        Message::Missing {
+            ballot,
+            after,
+            round,
+            ..
+        } => Some(Message::Accepted {
+            ballot,
+            through: after,
+            round,
+        }),
+        _ => None,
+    })
+}
+
+fn sends_no_ops(_: &State<Register>, _: &State<Register>, mut all: Effects) -> Effects {
+    for effect in &mut all {
+        if let Effect::Send { message, .. } = effect
+            && let Message::Accept {
+                ballot, entries, ..
+            } = message
+            && !entries.is_empty()
+        {
+            *entries = Batch::new(*ballot, vec![Entry::NoOp; entries.len()]).into();
+        }
+    }
+    all
+}
+
+/// Recovery replays a record as Raft does: it drops the slots behind the record, which have lower ballots.
+fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
+    let highest = disk.log.votes().map(|(_, ballot, _)| ballot).max();
+    let records = std::mem::take(disk).records();
+    for mut record in records {
+        if let Record::Accepted { entries, .. } = &mut record {
+            let mut batches: Vec<_> = entries.batches().cloned().collect();
+            while batches.pop_if(|it| Some(it.term()) < highest).is_some() {}
+            *entries = batches.into_iter().collect();
+        }
+        disk.apply(&record);
+    }
+}
+
+pub(super) const MUTANTS: &[Mutant] = &[
+    mutant(
+        ("shared-ballots", "all servers use the same ballot numbers"),
+        (AGREEMENT, "two-commands"),
+        rule!(
+            fn ballot(&self, promised: Ballot, _: ProcessId, _: u64) -> Ballot {
+                promised + 1
+            }
+        ),
+    ),
+    mutant(
+        (
+            "promises-once",
+            "an acceptor rejects the Prepare for a promise's next chunk",
+        ),
+        (FETCHES, "snapshot"),
+        rule!(
+            fn promises(&self, promised: Ballot, ballot: Ballot) -> bool {
+                promised < ballot
+            }
+        ),
+    ),
+    mutant(
+        (
+            "accepts-below-promise",
+            "an acceptor accepts in a lower ballot than it has promised",
+        ),
+        (AGREEMENT, "two-commands"),
+        rule!(
+            fn accepts(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "needs-prepare",
+            "an acceptor that has missed Prepare never follows the leader",
+        ),
+        (SETTLES, "two-commands"),
+        rule!(
+            fn accepts(&self, promised: Ballot, ballot: Ballot) -> bool {
+                promised == ballot
+            }
+        ),
+    ),
+    mutant(
+        (
+            "accept-keeps-promise",
+            "accepting does not raise the promise",
+        ),
+        (REFINES, "refinement"),
+        rule!(
+            fn promised(&self, phase: Phase, before: Ballot, ballot: Ballot) -> Ballot {
+                if phase == Phase::One {
+                    before.max(ballot)
+                } else {
+                    before
+                }
+            }
+        ),
+    ),
+    mutant(
+        (
+            "counts-earlier-promises",
+            "a candidate counts the promises of its earlier ballots",
+        ),
+        (LATER_LEADERS, "second-ballot"),
+        rule!(
+            fn counts_promise(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "first-chunk-suffices",
+            "a promise counts before all its chunks have arrived",
+        ),
+        (LATER_LEADERS, "chunks"),
+        rule!(
+            fn is_complete(&self, _: Slot, _: Slot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "keeps-own-votes",
+            "a candidate adopts votes only for the slots that it lacks",
+        ),
+        (LATER_LEADERS, "four-ballots"),
+        rule!(
+            fn adopts(&self, _: Ballot, _: Ballot) -> bool {
+                false
+            }
+        ),
+    ),
+    mutant(
+        (
+            "ignores-own-ballots",
+            "a reported vote replaces the candidate's own, even a higher one",
+        ),
+        (LATER_LEADERS, "three-ballots"),
+        rule!(
+            fn adopts(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "records-adopted-ballot",
+            "a new leader records the adopted ballot instead of its own",
+        ),
+        (REFINES, "refinement"),
+        rule!(
+            fn ballot_of_vote(&self, _: Ballot, adopted: Ballot) -> Ballot {
+                adopted
+            }
+        ),
+    ),
+    mutant(
+        (
+            "skips-phase-1",
+            "a candidate leads without any promise but its own",
+        ),
+        (AGREEMENT, "two-commands"),
+        rule!(
+            fn is_quorum(&self, phase: Phase, count: usize, servers: usize) -> bool {
+                phase == Phase::One || Published.is_quorum(phase, count, servers)
+            }
+        ),
+    ),
+    mutant(
+        (
+            "acknowledges-any-ballot",
+            "a follower acknowledges its votes of earlier ballots",
+        ),
+        (AGREEMENT, "two-commands"),
+        rule!(
+            fn acknowledges(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "counts-earlier-responses",
+            "a leader counts acknowledgements of its earlier ballots",
+        ),
+        (SPENT, "leads-again"),
+        rule!(
+            fn counts_response(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "commits-old-votes",
+            "a follower commits slots that it accepted in an earlier ballot",
+        ),
+        (AGREEMENT, "two-commands"),
+        rule!(
+            fn commits_to(&self, leader: Slot, _: Slot) -> Slot {
+                leader
+            }
+        ),
+    ),
+    mutant(
+        (
+            "reads-before-recovery",
+            "a new leader reads before the recovered slots are applied",
+        ),
+        (LINEARIZABLE, "reads"),
+        rule!(
+            fn read_slot(&self, commit: Slot, _: Slot) -> Slot {
+                commit
+            }
+        ),
+    ),
+    mutant(
+        (
+            "reads-without-quorum",
+            "a leader reads without confirming its ballot",
+        ),
+        (LINEARIZABLE, "reads"),
+        rule!(
+            fn is_confirmed(&self, _: u64, _: u64) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "grants-any-pre-vote",
+            "a server with a live leader grants pre-votes",
+        ),
+        (STAYS, "returns"),
+        rule!(
+            fn grants_pre_vote(&self, _: bool) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        ("leads-on", "a leader without a quorum never steps down"),
+        (SETTLES, "unheard"),
+        rule!(
+            fn leads_on(&self, _: u16, _: u16) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "installs-old-snapshots",
+            "a server installs an outdated snapshot",
+        ),
+        (GROWS, "two-snapshots"),
+        rule!(
+            fn is_old_snapshot(&self, _: Slot, _: Slot) -> bool {
+                false
+            }
+        ),
+    ),
+    mutant(
+        (
+            "mixes-snapshot-chunks",
+            "a server mixes the chunks of two snapshots",
+        ),
+        (REPLICAS_AGREE, "two-snapshots"),
+        rule!(
+            fn continues_snapshot(&self, _: Position, _: Position) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "lets-strangers-in",
+            "any client can use a session that it guesses",
+        ),
+        (NOT_FORGED, "stranger"),
+        rule!(
+            fn may_use(&self, _: ClientId, _: ClientId) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        ("applies-again", "a retried command is applied again"),
+        (APPLIED_ONCE, "sessions"),
+        rule!(
+            fn is_repeated(&self, _: u64, _: u64) -> bool {
+                false
+            }
+        ),
+    ),
+    mutant(
+        (
+            "promise-omits-compacted",
+            "a promise omits the slots that a snapshot has replaced",
+        ),
+        (LATER_LEADERS, "snapshot"),
+        Bug::Effects(reports_nothing_compacted),
+    ),
+    mutant(
+        (
+            "merges-at-wrong-offset",
+            "a promise's votes are merged at the wrong slots",
+        ),
+        (LATER_LEADERS, "two-commands"),
+        Bug::Effects(reports_from_the_start),
+    ),
+    mutant(
+        (
+            "acknowledges-gaps",
+            "a follower is synchronised from beyond the end of its log",
+        ),
+        (LATER_LEADERS, "two-commands"),
+        Bug::Effects(acknowledges_gaps),
+    ),
+    mutant(
+        (
+            "sends-no-ops",
+            "a leader sends no-ops in place of its entries",
+        ),
+        (VALIDITY, "two-commands"),
+        Bug::Effects(sends_no_ops),
+    ),
+    mutant(
+        (
+            "promise-not-forced",
+            "a server responds before its promise is durable",
+        ),
+        (LATER_LEADERS, "buffered"),
+        Bug::Effects(|_, _, all| unforced(all, |it| matches!(it, Record::Promised { .. }))),
+    ),
+    mutant(
+        (
+            "votes-not-forced",
+            "a follower acknowledges votes before they are durable",
+        ),
+        (LATER_LEADERS, "buffered"),
+        Bug::Effects(|_, _, all| unforced(all, |it| matches!(it, Record::Accepted { .. }))),
+    ),
+    mutant(
+        (
+            "counts-itself-at-once",
+            "a leader counts its own vote before it is durable",
+        ),
+        (LATER_LEADERS, "buffered"),
+        Bug::Effects(|_, _, mut all| {
+            all.sort_by_key(|effect| !matches!(effect, Effect::ReportDurable(_)));
+            all
+        }),
+    ),
+    mutant(
+        ("rejoins-wiped", "an acceptor rejoins with an empty disk"),
+        (AGREEMENT, "two-commands"),
+        Bug::Recovered(|_, disk| *disk = Durable::default()),
+    ),
+    mutant(
+        (
+            "snapshot-forgets-promise",
+            "compaction forgets the promised ballot",
+        ),
+        (GROWS, "snapshot"),
+        Bug::Recovered(|_, disk| disk.promised *= u64::from(disk.snapshot.is_none())),
+    ),
+    mutant(
+        (
+            "truncates",
+            "in recovery, a batch of votes erases the later slots, as in Raft",
+        ),
+        (LATER_LEADERS, "three-ballots-chunks"),
+        Bug::Recovered(truncates),
+    ),
+];

@@ -1,0 +1,298 @@
+//! The invariants, witnesses and goals of Multi-Paxos.
+
+use itertools::Itertools;
+use quorate::multi_paxos::{Leader, Message, Role, State};
+use quorate::protocol::ProcessId;
+use quorate::replicated_log::{Entry, Proposal, Register, Request};
+use quorate_checker::{Condition, Property};
+
+use super::application::{Clients, STAR_VOTE, View};
+use super::parameters::Parameters;
+use super::{Model, Paxos};
+use crate::presentation::properties;
+use crate::raft::application::FORGED;
+use crate::register::History;
+use crate::system::scoped::{self, All, Any, running_eventually_always, without_network};
+use crate::system::{Action, Process, Settling, SystemState, Timers};
+
+type Server = Process<Paxos>;
+type ModelState = SystemState<Paxos, Clients>;
+
+properties! {
+    pub(super) AGREEMENT = "at most one value is chosen in each slot";
+    pub(super) VALIDITY = "only proposed values are chosen";
+    pub(super) LATER_LEADERS = "leaders of higher ballots have every chosen value",
+        title "P2b: leaders of higher ballots have every chosen value";
+    pub(super) REPLICAS_AGREE = "servers at the same slot have the same state";
+    pub(super) GROWS = "a server's promise, log and commit index never shrink";
+    pub(super) READS_BACK = "recovery restores exactly the durable state";
+    pub(super) LINEARIZABLE = "the replicated register is linearizable";
+    pub(super) APPLIED_ONCE = "a session's command is applied at most once";
+    pub(super) NOT_FORGED = "a forged command is never applied";
+    pub(super) STAYS = "no candidate deposes a leader that a majority follows";
+
+    CHOOSES = "a command is chosen";
+    ADOPTS = "a new leader adopts a value";
+    SHORTER_LOG = "a leader is elected with a shorter log than its voter's";
+    OVERWRITES = "a vote is overwritten with another value";
+    pub(super) FETCHES = "a candidate installs an acceptor's snapshot";
+    READS = "a read completes";
+
+    pub(super) SETTLES = "one leader stays, and all running servers commit its log";
+    ANSWERS_READS = "every read is answered or rejected";
+    RESPONDS = "a client that retries eventually gets its response";
+}
+
+/// The invariants and witnesses that apply under these parameters.
+pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
+    let Parameters {
+        servers,
+        ballots,
+        commands,
+        ref environment,
+        ..
+    } = *parameters;
+    let has_sessions = parameters.proposals > 0;
+    let has_values = commands > 0 && !parameters.star;
+    let has_rivals = ballots > 1 && environment.timers != Timers::Accurate && has_values;
+    let is_steady = environment.timers == Timers::Accurate && environment.crashes == 0;
+    let steps = scoped::process_steps;
+    let all = [
+        (true, AGREEMENT, of_view(one_value_a_slot)),
+        (true, VALIDITY, of_view(only_proposed_values)),
+        (
+            true,
+            LATER_LEADERS,
+            scoped::processes_with_view(All, has_chosen_values),
+        ),
+        (true, REPLICAS_AGREE, scoped::pairs(All, replicas_agree)),
+        (true, GROWS, steps(All, grows as fn(&_, &_) -> _)),
+        (true, READS_BACK, scoped::recovery_reads_back()),
+        (
+            has_sessions,
+            LINEARIZABLE,
+            of_view(|view| view.clients.history.iter().all(History::is_linearizable)),
+        ),
+        (
+            has_sessions,
+            APPLIED_ONCE,
+            of_applied(|it| it.iter().all_unique()),
+        ),
+        (
+            parameters.stranger,
+            NOT_FORGED,
+            of_applied(|it| !it.contains(&FORGED)),
+        ),
+        (
+            parameters.pre_vote && parameters.heartbeats && is_steady && servers <= 3,
+            STAYS,
+            Condition::every_step(the_leader_stays),
+        ),
+        (
+            commands > 0 || parameters.star,
+            CHOOSES,
+            scoped::processes(Any, |it| !applied(it).is_empty()),
+        ),
+        (has_rivals && servers > 1, ADOPTS, steps(Any, adopts)),
+        (
+            has_rivals && servers > 1 || parameters.star,
+            SHORTER_LOG,
+            steps(Any, had_a_shorter_log),
+        ),
+        (
+            has_rivals && servers > 2 && commands > 1,
+            OVERWRITES,
+            steps(Any, overwrites),
+        ),
+        (
+            has_rivals && servers > 1 && parameters.snapshots > 0,
+            FETCHES,
+            steps(Any, fetches),
+        ),
+        (
+            parameters.reads > 0,
+            READS,
+            scoped::views(Any, a_read_completes),
+        ),
+    ];
+    let applicable = all.into_iter().filter(|(applies, ..)| *applies);
+    (applicable.map(|(_, name, condition)| Property::holds(name, condition))).collect()
+}
+
+/// The goals after any faults, with any minority down forever.
+pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<Paxos>) {
+    let goal = |name, holds: fn(&[&Server]) -> bool| {
+        Property::holds(name, running_eventually_always(holds))
+    };
+    let mut goals = vec![goal(SETTLES, all_commit_one_log)];
+    if parameters.reads > 0 {
+        goals.push(goal(ANSWERS_READS, |running| {
+            (running.iter().filter_map(|it| leading(it))).all(|(_, it)| it.reads.is_empty())
+        }));
+    }
+    // A star cannot spare its centre.
+    let spare = (u16::from(parameters.star)..parameters.servers).map(ProcessId);
+    let minority = usize::from(parameters.servers - 1) / 2;
+    let mut settling = Settling::default().merging().tolerating(minority, spare);
+    if parameters.persistent {
+        let is_answered = Condition::eventually_always(|model: &Model, state: &ModelState| {
+            let mut clients = 0..model.application().parameters.commands;
+            clients.all(|client| state.view.clients.has_answer(client))
+        });
+        goals.push(without_network(Property::holds(RESPONDS, is_answered)));
+        settling = settling.retrying(|request| matches!(request, Request::Propose(_)));
+    }
+    (goals, settling)
+}
+
+fn of_view(holds: fn(&View) -> bool) -> Condition<Model> {
+    scoped::views(All, move |_: &Model, view| holds(view))
+}
+
+fn of_applied(holds: fn(&[u8]) -> bool) -> Condition<Model> {
+    scoped::processes(All, move |server| holds(applied(server)))
+}
+
+fn applied(server: &Server) -> &[u8] {
+    server.state().map_or(&[], |it| &it.applied.machine.0)
+}
+
+fn leading(server: &Server) -> Option<(&State<Register>, &Leader<Register>)> {
+    match server.state()? {
+        state @ State {
+            role: Role::Leader(leader),
+            ..
+        } => Some((state, leader)),
+        _ => None,
+    }
+}
+
+// Safety
+
+fn one_value_a_slot(view: &View) -> bool {
+    view.chosen.keys().map(|(slot, _)| slot).all_unique()
+}
+
+fn only_proposed_values(view: &View) -> bool {
+    let asked = view.clients.asked.iter().map(|(proposal, _)| proposal);
+    let proposals = view.clients.proposed.keys().chain(asked);
+    view.chosen.keys().all(|(_, entry)| {
+        let proposal = match *entry {
+            Entry::NoOp => return false,
+            Entry::OpenSession { client, ticket, .. } => Proposal::OpenSession { client, ticket },
+            Entry::Command { origin, command } => Proposal::Command { origin, command },
+        };
+        *entry == STAR_VOTE.1 || proposals.clone().contains(&proposal)
+    })
+}
+
+fn has_chosen_values(server: &Server, view: &View) -> bool {
+    leading(server).is_none_or(|(leader, _)| {
+        view.chosen.iter().all(|((slot, entry), ballot)| {
+            *ballot >= leader.promised
+                || *slot <= leader.log.before()
+                || (leader.log.votes()).any(|(at, _, own)| (at, own) == (*slot, entry))
+        })
+    })
+}
+
+fn replicas_agree(one: &Server, other: &Server) -> bool {
+    let both = one.state().zip(other.state());
+    both.is_none_or(|(one, other)| one.commit != other.commit || one.applied == other.applied)
+}
+
+fn grows(before: &Server, now: &Server) -> bool {
+    let commits = before.state().zip(now.state());
+    now.durable.promised >= before.durable.promised
+        && now.durable.log.last() >= before.durable.log.last()
+        && commits.is_none_or(|(before, now)| now.commit >= before.commit)
+}
+
+/// The leader that a connected majority follows, unless another server has already got a higher ballot
+/// or a pre-vote, or is about to get one from a server that has no leader.
+fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
+    let leaders = state.live().filter(|(id, it)| it.leader(*id) == Some(*id));
+    let (leader, own) = leaders.max_by_key(|(_, it)| it.promised)?;
+    let follows = |id: ProcessId| {
+        let is_cut = model.is_cut(state, leader, id) || model.is_cut(state, id, leader);
+        let server = state.processes[id.index()].state();
+        !is_cut && server.is_some_and(|it| it.leader(id) == Some(leader))
+    };
+    let is_threatened = state.live().any(|(_, it)| it.promised > own.promised)
+        || state.network.in_flight().any(|it| match it.message {
+            Message::PreVote { .. } => it.to != leader,
+            Message::RequestPreVote { .. } => it.from != leader && !follows(it.to),
+            _ => false,
+        });
+    let followers = state.live().filter(|(id, _)| follows(*id)).count();
+    (2 * followers > state.processes.len() && !is_threatened).then_some(leader)
+}
+
+fn the_leader_stays(
+    model: &Model,
+    state: &ModelState,
+    action: &Action<Paxos>,
+    next: &ModelState,
+) -> bool {
+    let leader = steady_leader(model, state);
+    matches!(action, Action::Partition(_))
+        || leader.is_none()
+        || steady_leader(model, next) == leader
+}
+
+// Witnesses
+
+/// The state of a candidate before and after the step in which it becomes the leader.
+fn elected<'a>(before: &'a Server, now: &'a Server) -> Option<[&'a State<Register>; 2]> {
+    let before = before
+        .state()
+        .filter(|it| matches!(it.role, Role::Candidate(_)))?;
+    Some([before, leading(now)?.0])
+}
+
+fn adopts(before: &Server, now: &Server) -> bool {
+    elected(before, now).is_some_and(|[_, now]| now.log.last() > now.commit)
+}
+
+fn had_a_shorter_log(before: &Server, now: &Server) -> bool {
+    elected(before, now).is_some_and(|[before, now]| now.log.last() > before.log.last())
+}
+
+fn overwrites(before: &Server, now: &Server) -> bool {
+    let (before, now) = (&before.durable.log, &now.durable.log);
+    let mut pairs = before.votes().zip(now.votes());
+    pairs.any(|((slot, _, old), (same, _, new))| slot == same && old != new)
+}
+
+fn fetches(before: &Server, now: &Server) -> bool {
+    before
+        .state()
+        .zip(now.state())
+        .is_some_and(|(before, now)| {
+            matches!(now.role, Role::Candidate(_)) && now.commit > before.commit
+        })
+}
+
+fn a_read_completes(model: &Model, view: &View) -> bool {
+    let parameters = &model.application().parameters;
+    let first = u16::from(parameters.commands);
+    view.clients.history.as_ref().is_some_and(|history| {
+        (first..first + u16::from(parameters.reads))
+            .any(|client| history.invoked(client) > 0 && !history.waits(client))
+    })
+}
+
+// Liveness
+
+fn all_commit_one_log(running: &[&Server]) -> bool {
+    let mut leaders = running
+        .iter()
+        .filter_map(|it| Some((it.id, leading(it)?.0)));
+    leaders.any(|(id, leader)| {
+        let goal = (leader.promised, Some(id), leader.log.last());
+        (running.iter()).all(|server| {
+            (server.state())
+                .is_some_and(|it| (it.promised, it.leader(server.id), it.commit) == goal)
+        })
+    })
+}

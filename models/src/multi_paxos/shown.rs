@@ -1,0 +1,59 @@
+//! How the Explorer shows a server: its role, its promise, and its log of votes.
+
+use quorate::multi_paxos::{self, Durable, Role, State};
+use quorate::protocol::ProcessId;
+use quorate::replicated_log::Register;
+use quorate_checker::shown::{Fact, Log, LogEntry, Mark, Value};
+use quorate_checker::words::words;
+
+pub(super) fn facts(me: ProcessId, state: &State<Register>, disk: &Durable<Register>) -> Vec<Fact> {
+    let mark = |index, name| Mark { index, name };
+    let mut marks = vec![mark(state.commit, "chosen".to_owned())];
+    let role = match &state.role {
+        Role::Leader(leader) => {
+            let others = (1..).zip(&leader.progress).filter(|it| it.0 != me.0 + 1);
+            marks.extend(others.map(|(number, progress)| {
+                mark(progress.matched, format!("acknowledged[server {number}]"))
+            }));
+            "leader".to_owned()
+        }
+        role => words(role),
+    };
+    let mut facts = vec![
+        Fact::new("role", role)
+            .meaning("A candidate is in phase 1, and a leader is in phase 2 of its ballot (§3)."),
+        Fact::new("promised", state.promised.to_string())
+            .meaning("The server accepts nothing in a lower ballot, in any slot (§2.2)."),
+        Fact::new("log", log(&state.log, disk, marks))
+            .meaning("The latest vote in each slot: its ballot and its value (§3)."),
+    ];
+    if let Some(snapshot) = &state.snapshot {
+        let meaning = "The snapshot replaces the votes up to this position, written ballot.slot.";
+        facts.push(Fact::new("snapshot", words(snapshot)).meaning(meaning));
+    }
+    if let Some((_, installing)) = &state.installing {
+        let meaning = "A snapshot that arrives in chunks, from the leader or from an acceptor.";
+        facts.push(Fact::new("installing", words(installing)).meaning(meaning));
+    }
+    let machine = Value::of(&state.applied.machine);
+    facts.push(Fact::new("state machine", machine).meaning("The result of the chosen commands."));
+    facts
+}
+
+pub(super) fn facts_on_disk(disk: &Durable<Register>) -> Vec<Fact> {
+    let log = log(&disk.log, disk, Vec::new());
+    vec![Fact::new("log", log).meaning("The votes on disk, which the server recovers.")]
+}
+
+fn log(log: &multi_paxos::Log<u8>, disk: &Durable<Register>, marks: Vec<Mark>) -> Log {
+    let entries = log.votes().map(|(slot, ballot, entry)| LogEntry {
+        term: ballot,
+        words: words(entry),
+        durable: disk.log.ballot(slot) == Some(ballot),
+    });
+    Log {
+        snapshot: log.before(),
+        entries: entries.collect(),
+        marks,
+    }
+}

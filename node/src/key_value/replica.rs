@@ -1,0 +1,221 @@
+//! The replicated logs on which the key-value service can run.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use quorate::protocol::{DiskState, PerProcess, ProcessId};
+use quorate::replicated_log::{Applied, Entry, Index, Output, Progress, Snapshot, Term};
+use quorate::{multi_paxos, raft};
+
+use super::{Command, Map, migration};
+use crate::storage::{self, Version1Log};
+
+/// A server's state as the service reads it. A term is also a ballot, and an index is also a slot.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Replica<'a> {
+    pub(super) epoch: Term,
+    pub(super) leader: Option<ProcessId>,
+    pub(super) leadership: Option<Leadership<'a>>,
+    pub(super) campaigns: bool,
+    pub(super) commit: Index,
+    pub(super) last: Index,
+    /// Whether the server has applied what was committed before this epoch, as far as it knows.
+    pub(super) is_current: bool,
+    pub(super) applied: &'a Applied<Map>,
+    pub(super) snapshot: Option<&'a Snapshot<Map>>,
+    /// The snapshot that does not replace the log yet.
+    pub(super) taken: Option<&'a Snapshot<Map>>,
+}
+
+/// A leader's part of a [`Replica`].
+#[derive(Debug)]
+pub(super) struct Leadership<'a> {
+    pub(super) progress: &'a PerProcess<Progress<Map>>,
+    /// The number of heartbeats in a row without responses from a quorum.
+    pub(super) unanswered: u16,
+    pub(super) transfer: Option<raft::Transfer>,
+}
+
+impl Replica<'_> {
+    /// The last index that the snapshot covers.
+    pub(super) fn compacted(&self) -> Index {
+        self.snapshot.map_or(0, |snapshot| snapshot.last.index)
+    }
+}
+
+type RecordOf<L> = <<L as ReplicatedLog>::Durable as DiskState>::Record;
+
+/// The state of a server of Raft or Multi-Paxos. Only this crate can build a [`Replica`].
+pub trait ReplicatedLog {
+    /// The protocol's messages.
+    type Message;
+    /// The contents of a disk.
+    type Durable: DiskState;
+    /// The protocol's outputs.
+    type Output: Into<Output<Map>>;
+
+    /// The gauges for whether the node leads, its epoch, its commit index and its last index.
+    const GAUGES: [&'static str; 4];
+
+    /// The state of the server `me`.
+    fn replica(&self, me: ProcessId) -> Replica<'_>;
+
+    /// The size of the entries behind `after`, up to the commit index, in bytes.
+    fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<Command>) -> usize) -> usize;
+
+    /// A value that keeps the log's entries in memory until it is dropped.
+    fn share_log(&self) -> Box<dyn Any + Send>;
+
+    /// The record of the snapshot that was taken, and the contents of the disk behind it.
+    fn compaction(&self) -> Option<(RecordOf<Self>, Self::Durable)>;
+
+    /// Whether a follower's response to its leader shows that it has lost acknowledged entries. `None`
+    /// if the message says nothing about that.
+    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
+
+    /// Converts a log of record version 1.
+    ///
+    /// # Errors
+    ///
+    /// If the log cannot be decoded, or the protocol had no such logs.
+    fn migrate(log: Version1Log) -> Result<Vec<RecordOf<Self>>, storage::Error>;
+}
+
+impl ReplicatedLog for raft::State<Map> {
+    type Message = raft::Message<Map>;
+    type Durable = raft::Durable<Map>;
+    type Output = Output<Map>;
+
+    const GAUGES: [&'static str; 4] = [
+        "quorate_raft_leads",
+        "quorate_raft_term",
+        "quorate_raft_commit_index",
+        "quorate_raft_last_index",
+    ];
+
+    #[inline]
+    fn replica(&self, me: ProcessId) -> Replica<'_> {
+        use raft::Role;
+        Replica {
+            epoch: self.term,
+            leader: self.leader(me),
+            leadership: match &self.role {
+                Role::Leader(leader) => Some(Leadership {
+                    progress: &leader.progress,
+                    unanswered: leader.unanswered,
+                    transfer: leader.transfer,
+                }),
+                _ => None,
+            },
+            campaigns: matches!(
+                self.role,
+                Role::PreCandidate { .. } | Role::Candidate { .. }
+            ),
+            commit: self.commit,
+            last: self.log.last().index,
+            is_current: self.log.term(self.commit) == Some(self.term),
+            applied: &self.applied,
+            snapshot: self.snapshot.as_deref(),
+            taken: self.taken.as_deref(),
+        }
+    }
+
+    fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<Command>) -> usize) -> usize {
+        self.log.bytes(after, self.commit, size)
+    }
+
+    fn share_log(&self) -> Box<dyn Any + Send> {
+        Box::new(self.log.clone())
+    }
+
+    fn compaction(&self) -> Option<(raft::Record<Map>, Self::Durable)> {
+        let snapshot = self.taken.as_ref()?;
+        let record = raft::Record::Snapshot {
+            snapshot: Arc::clone(snapshot),
+            keeps_suffix: true,
+        };
+        Some((record, self.durable_with(snapshot)))
+    }
+
+    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool> {
+        match message {
+            raft::Message::Appended { .. } => Some(false),
+            _ => self.shows_lost_entries(follower, message).then_some(true),
+        }
+    }
+
+    fn migrate(log: Version1Log) -> Result<Vec<raft::Record<Map>>, storage::Error> {
+        Ok(migration::convert(log.decode()?))
+    }
+}
+
+impl ReplicatedLog for multi_paxos::State<Map> {
+    type Message = multi_paxos::Message<Map>;
+    type Durable = multi_paxos::Durable<Map>;
+    type Output = multi_paxos::Output<Map>;
+
+    const GAUGES: [&'static str; 4] = [
+        "quorate_multi_paxos_leads",
+        "quorate_multi_paxos_ballot",
+        "quorate_multi_paxos_commit_index",
+        "quorate_multi_paxos_last_index",
+    ];
+
+    #[inline]
+    fn replica(&self, me: ProcessId) -> Replica<'_> {
+        use multi_paxos::Role;
+        Replica {
+            epoch: self.promised,
+            leader: self.leader(me),
+            leadership: match &self.role {
+                Role::Leader(leader) => Some(Leadership {
+                    progress: &leader.progress,
+                    unanswered: leader.unanswered,
+                    transfer: None,
+                }),
+                _ => None,
+            },
+            campaigns: matches!(self.role, Role::PreCandidate(_) | Role::Candidate(_)),
+            commit: self.commit,
+            last: self.log.last(),
+            is_current: match &self.role {
+                Role::Leader(leader) => self.commit >= leader.recovered,
+                _ => self.leader(me).is_some() && self.installing.is_none(),
+            },
+            applied: &self.applied,
+            snapshot: self.snapshot.as_deref(),
+            taken: self.taken.as_deref(),
+        }
+    }
+
+    fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<Command>) -> usize) -> usize {
+        self.log.bytes(after, self.commit, size)
+    }
+
+    fn share_log(&self) -> Box<dyn Any + Send> {
+        Box::new(self.log.clone())
+    }
+
+    fn compaction(&self) -> Option<(multi_paxos::Record<Map>, Self::Durable)> {
+        let snapshot = self.taken.as_ref()?;
+        let record = multi_paxos::Record::Snapshot(Arc::clone(snapshot));
+        Some((record, self.durable_with(snapshot)))
+    }
+
+    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool> {
+        use multi_paxos::{Message, Role};
+        match (message, &self.role) {
+            (Message::Accepted { .. }, _) => Some(false),
+            (Message::Missing { ballot, after, .. }, Role::Leader(leader)) => {
+                let acknowledged = leader.progress.get(follower)?.matched;
+                (*ballot == self.promised && *after <= acknowledged).then_some(true)
+            }
+            _ => None,
+        }
+    }
+
+    fn migrate(log: Version1Log) -> Result<Vec<multi_paxos::Record<Map>>, storage::Error> {
+        Err(log.refusal())
+    }
+}

@@ -1,0 +1,150 @@
+//! Multi-Paxos in situations that need more ballots or slots than its model has.
+
+use quorate::cluster::Cluster;
+use quorate::multi_paxos::{Message, MultiPaxos, Role};
+use quorate::protocol::{DiskState, ProcessId};
+use quorate::replicated_log::{
+    ClientId, ENTRY_BYTES, Limits, Origin, Proposal, Register, Request, Timer,
+};
+
+type Servers = Cluster<MultiPaxos<Register>>;
+
+const A: ProcessId = ProcessId(0);
+const B: ProcessId = ProcessId(1);
+const C: ProcessId = ProcessId(2);
+
+fn servers(limits: Limits) -> Servers {
+    Cluster::new(MultiPaxos::new(3, limits).unwrap(), 0)
+}
+
+/// Delivers the messages between two servers, and loses all others.
+fn settle_between(cluster: &mut Servers, pair: [ProcessId; 2]) {
+    loop {
+        (cluster.in_flight).retain(|it| pair.contains(&it.from) && pair.contains(&it.to));
+        if !cluster.deliver_next() {
+            return;
+        }
+    }
+}
+
+fn elect(cluster: &mut Servers, [leader, voter]: [ProcessId; 2]) {
+    cluster.expire(leader, Timer::Election);
+    settle_between(cluster, [leader, voter]);
+    assert!(matches!(
+        cluster.state(leader).unwrap().role,
+        Role::Leader(_)
+    ));
+}
+
+fn propose(cluster: &mut Servers, leader: ProcessId, origin: Option<Origin>, command: u8) {
+    let proposal = Proposal::Command { origin, command };
+    cluster.submit(leader, Request::Propose(vec![proposal]));
+}
+
+fn ballots(cluster: &Servers, server: ProcessId) -> Vec<u64> {
+    (cluster.disk(server).log.votes())
+        .map(|(_, ballot, _)| ballot)
+        .collect()
+}
+
+#[test]
+fn an_old_proposal_that_is_chosen_after_a_newer_one_of_its_session_is_skipped() {
+    let (mut cluster, client) = (servers(Limits::default()), ClientId([1; 16]));
+    let origin = |sequence| {
+        Some(Origin {
+            client,
+            session: 1,
+            sequence,
+        })
+    };
+    elect(&mut cluster, [A, B]);
+    cluster.submit(
+        A,
+        Request::Propose(vec![Proposal::OpenSession { client, ticket: 0 }]),
+    );
+    cluster.settle();
+    propose(&mut cluster, A, None, 9);
+    propose(&mut cluster, A, origin(1), 1);
+    cluster.in_flight.clear();
+
+    elect(&mut cluster, [B, C]);
+    propose(&mut cluster, B, origin(2), 2);
+    cluster.settle();
+    assert_eq!(
+        ballots(&cluster, A),
+        [1, 2, 1],
+        "a vote leaves later slots alone"
+    );
+    let disk = cluster.disk(A);
+    let mut folded = Default::default();
+    (disk.records().iter()).for_each(|record| DiskState::apply(&mut folded, record));
+    assert_eq!(*disk, folded);
+
+    elect(&mut cluster, [C, A]);
+    let leader = cluster.state(C).unwrap();
+    assert_eq!(
+        (leader.commit, &leader.applied.machine),
+        (3, &Register(vec![2]))
+    );
+}
+
+#[test]
+fn a_lagging_candidate_fetches_a_snapshot_and_the_later_votes_in_bounded_messages() {
+    let mut cluster = servers(Limits {
+        message_bytes_max: 2 * ENTRY_BYTES,
+        ..Limits::default()
+    });
+    elect(&mut cluster, [A, B]);
+    for command in 1..=12 {
+        propose(&mut cluster, A, None, command);
+        settle_between(&mut cluster, [A, B]);
+        if command == 5 {
+            cluster.submit(B, Request::Compact);
+        }
+    }
+    cluster.crash(A);
+    cluster.expire(C, Timer::Election);
+    let mut sizes = Vec::new();
+    while let Some(envelope) = cluster.in_flight.pop_front() {
+        if let Message::Promise { votes, .. } = &envelope.message {
+            sizes.push(votes.len());
+        }
+        cluster.deliver(envelope);
+    }
+    assert_eq!(sizes, [2, 2, 2, 1]);
+    let leader = cluster.state(C).unwrap();
+    assert_eq!((leader.log.before(), leader.promised), (5, 3));
+    assert_eq!(leader.applied.machine, Register((1..=12).collect()));
+}
+
+#[test]
+fn a_follower_that_restarts_still_acknowledges_the_chosen_slots_of_earlier_ballots() {
+    let mut cluster = servers(Limits::default());
+    elect(&mut cluster, [A, C]);
+    propose(&mut cluster, A, None, 1);
+    cluster.settle();
+    elect(&mut cluster, [B, C]);
+    cluster.crash(C);
+    cluster.restart(C);
+    propose(&mut cluster, B, None, 2);
+    settle_between(&mut cluster, [B, C]);
+    assert_eq!(ballots(&cluster, C), [1, 2]);
+    assert_eq!(cluster.state(B).unwrap().commit, 2);
+}
+
+#[test]
+fn a_leader_bounds_its_messages_in_flight_and_its_uncommitted_slots() {
+    let mut cluster = servers(Limits {
+        in_flight_messages_max: 2,
+        uncommitted_max: 5,
+        ..Limits::default()
+    });
+    elect(&mut cluster, [A, B]);
+    (1..=9).for_each(|command| propose(&mut cluster, A, None, command));
+    assert_eq!(cluster.in_flight.iter().filter(|it| it.to == B).count(), 2);
+    cluster.settle();
+    assert_eq!(
+        cluster.state(B).unwrap().applied.machine,
+        Register((1..=5).collect())
+    );
+}
