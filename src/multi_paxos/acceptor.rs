@@ -14,6 +14,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             return;
         }
         self.postpone_campaign();
+        if self.protocol.has_pre_vote
+            && let Role::Follower(None) | Role::Voter | Role::PreCandidate(_) = self.state.role
+        {
+            self.state.role = Role::Voter;
+            self.set_timer(Timer::Heartbeat);
+        }
         let log = &self.state.log;
         if after < log.before() {
             return self.report_snapshot(from, ballot, chunk);

@@ -3,6 +3,7 @@
 //! A promise can report a long log, so the candidate fetches it in chunks, with one Prepare for each.
 //! The acceptor's votes cannot change meanwhile, unless it promises a higher ballot.
 
+use super::messages::NO_VOTES;
 use super::{Ballot, Candidate, Message, Phase, Role, Rules, ServerStep, Slot};
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 use crate::replicated_log::{Entries, StateMachine};
@@ -21,10 +22,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 
     /// A pre-vote changes no state, and does not depend on the logs.
     pub(super) fn on_request_pre_vote(&mut self, from: ProcessId, ballot: Ballot) {
-        let has_leader = self.state.leader(self.me).is_some();
+        let is_idle = matches!(
+            self.state.role,
+            Role::Follower(None) | Role::PreCandidate(_)
+        );
         if ballot < self.state.promised {
             self.reject(from);
-        } else if self.protocol.rules.grants_pre_vote(has_leader) {
+        } else if self.protocol.rules.grants_pre_vote(!is_idle) {
             self.send(from, Message::PreVote { ballot });
         }
     }
@@ -57,32 +61,32 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 
     /// Requests the next part of a server's promise. `chunk` matters only if that is a snapshot.
     pub(super) fn request_votes(&mut self, from: ProcessId, chunk: u64) {
-        let Role::Candidate(candidate) = &self.state.role else {
-            return;
-        };
-        let after = match candidate.promises.contains(from) {
-            true => candidate.adopted.last(),
-            false => candidate.received[from].max(self.state.commit),
-        };
-        let ballot = self.state.promised;
-        let prepare = Message::Prepare {
-            ballot,
-            after,
-            chunk,
-        };
-        self.send(from, prepare);
+        if let Role::Candidate(candidate) = &self.state.role {
+            let after = candidate.received[from].max(self.state.commit);
+            self.send_prepare(from, after, chunk);
+        }
     }
 
-    /// Requests more from one server. The servers with complete promises are asked too, because they
-    /// would otherwise campaign while this phase 1 makes progress.
+    /// Requests more from one server. The others would campaign while this phase 1 makes progress, so
+    /// they get a Prepare too.
     pub(super) fn continue_with(&mut self, from: ProcessId, chunk: u64) {
         self.postpone_campaign();
         self.request_votes(from, chunk);
-        for peer in self.peers() {
-            if matches!(&self.state.role, Role::Candidate(it) if it.promises.contains(peer)) {
-                self.request_votes(peer, 0);
-            }
+        for peer in self.peers().filter(|peer| *peer != from) {
+            self.send_prepare(peer, NO_VOTES, 0);
         }
+    }
+
+    fn send_prepare(&mut self, to: ProcessId, after: Slot, chunk: u64) {
+        let ballot = self.state.promised;
+        self.send(
+            to,
+            Message::Prepare {
+                ballot,
+                after,
+                chunk,
+            },
+        );
     }
 
     /// Whether the server is a candidate that waits for the promise of `from` in this ballot.

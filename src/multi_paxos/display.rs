@@ -2,6 +2,7 @@
 
 use core::fmt::{self, Debug};
 
+use super::messages::NO_VOTES;
 use super::{Durable, Log, Message, Output, Record, Role, State};
 use crate::replicated_log::{Servers, StateMachine, number, write_entries, write_round};
 
@@ -9,6 +10,12 @@ impl<M: StateMachine> Debug for Message<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ballot = self.ballot();
         match self {
+            Self::Prepare {
+                after: NO_VOTES, ..
+            } => write!(f, "Prepare(ballot {ballot}, keep-alive"),
+            Self::Promise {
+                after: NO_VOTES, ..
+            } => write!(f, "Promise(ballot {ballot}, keep-alive"),
             Self::Prepare {
                 after, chunk: 0, ..
             } => {
@@ -124,6 +131,7 @@ impl<M: StateMachine> Debug for Role<M> {
         match self {
             Self::Follower(None) => write!(f, "follower"),
             Self::Follower(Some(leader)) => write!(f, "follower of {}", number(*leader)),
+            Self::Voter => write!(f, "voter"),
             Self::PreCandidate(votes) => write!(f, "pre-candidate, votes {:?}", Servers(*votes)),
             Self::Candidate(it) => write!(f, "candidate, {it:?}"),
             Self::Leader(it) => write!(f, "leader ({it:?})"),

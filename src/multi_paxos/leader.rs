@@ -179,8 +179,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.on_round(from, round);
     }
 
-    /// A leader sends heartbeats, or steps down without a quorum (thesis §6.2). A follower forgets a
-    /// leader that was silent for the minimum election timeout.
+    /// A leader sends heartbeats, or steps down without a quorum (thesis §6.2). Another server forgets a
+    /// leader or candidate that was silent for the minimum election timeout.
     pub(super) fn on_heartbeat(&mut self) {
         let Role::Leader(leader) = &mut self.state.role else {
             return self.become_follower(None);

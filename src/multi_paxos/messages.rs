@@ -7,6 +7,9 @@ use super::{Ballot, Slot};
 use crate::protocol::NUMBER_MAX;
 use crate::replicated_log::{self, Batch, Entries, Part, Position, StateMachine};
 
+/// A Prepare with this `after` requests no votes. It only keeps the acceptor from campaigning.
+pub(super) const NO_VOTES: Slot = NUMBER_MAX;
+
 /// A message between servers. `round` is the leader's latest read round, which responses echo.
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Serialize, Deserialize)]

@@ -19,7 +19,8 @@
 //! ```
 //!
 //! Any server that reaches a quorum can lead, because it catches up in phase 1. The members are fixed.
-//! Requests, timers and the driver's duties are those of [Raft](crate::raft).
+//! Requests, timers and the driver's duties are those of [Raft](crate::raft), with one addition: a promise
+//! can be as large as any message, so the driver should double the timeouts after each failed ballot.
 //!
 //! ```
 //! use quorate::cluster::Cluster;
@@ -114,8 +115,8 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
     /// Makes a server begin phase 1 only once a quorum has no leader (thesis §9.6). A server that
     /// returns then does not depose a working leader.
     ///
-    /// A follower that has a leader sets [`Timer::Heartbeat`], which must run for the minimum
-    /// election timeout.
+    /// A server that has heard a leader or a candidate sets [`Timer::Heartbeat`], which must run for
+    /// the minimum election timeout.
     #[must_use]
     pub fn with_pre_vote(mut self) -> Self {
         self.has_pre_vote = true;
@@ -275,6 +276,7 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
         match (timer, &state.role) {
             (Timer::Election, _) => TimerKind::Campaigns { epoch },
             (Timer::Heartbeat, Role::Follower(Some(leader))) => TimerKind::Suspects(*leader),
+            (Timer::Heartbeat, Role::Voter) => TimerKind::Plain,
             (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
     }

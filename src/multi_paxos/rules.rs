@@ -98,9 +98,10 @@ pub trait Rules: Send + Sync {
         confirmed >= round
     }
 
-    /// Whether a server grants a pre-vote (thesis §9.6): unless it has a leader.
-    fn grants_pre_vote(&self, has_leader: bool) -> bool {
-        !has_leader
+    /// Whether a server grants a pre-vote (thesis §9.6): unless it is, or has lately heard, a leader or
+    /// a candidate. Candidates count because phase 1 may take long, and must not be preempted forever.
+    fn grants_pre_vote(&self, is_engaged: bool) -> bool {
+        !is_engaged
     }
 
     /// Whether a leader stays after `unanswered` heartbeats in a row without responses from a quorum

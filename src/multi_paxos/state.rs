@@ -41,6 +41,8 @@ pub enum Role<M: StateMachine> {
     /// The server proposes nothing. It may know a leader.
     #[derive_where(default)]
     Follower(Option<ProcessId>),
+    /// With Pre-Vote: the server has answered a candidate's Prepare within the minimum election timeout.
+    Voter,
     /// The server has the pre-votes of these servers, including its own (thesis §9.6).
     PreCandidate(ProcessSet),
     /// The server is in phase 1.
@@ -86,7 +88,7 @@ impl<M: StateMachine> State<M> {
     pub fn leader(&self, me: ProcessId) -> Option<ProcessId> {
         match self.role {
             Role::Follower(leader) => leader,
-            Role::PreCandidate(_) | Role::Candidate(_) => None,
+            Role::Voter | Role::PreCandidate(_) | Role::Candidate(_) => None,
             Role::Leader(_) => Some(me),
         }
     }
@@ -103,6 +105,7 @@ impl<M: StateMachine> State<M> {
     pub(super) fn timers(&self, has_pre_vote: bool) -> &'static [Timer] {
         match self.role {
             Role::Follower(Some(_)) if has_pre_vote => &[Timer::Election, Timer::Heartbeat],
+            Role::Voter => &[Timer::Election, Timer::Heartbeat],
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => &[Timer::Election],
             Role::Leader(_) => &[Timer::Heartbeat],
         }

@@ -236,7 +236,7 @@ fn flags_that_select_nothing_are_refused_with_the_cause() {
         (2, "--seeds 0", "--seeds"),
         (2, "--faults 1", "--seed"),
         (2, "--log --seeds 3", "--log"),
-        (2, "--protocol 3pc", "raft, paxos or 2pc"),
+        (2, "--protocol 3pc", "raft, multi-paxos, paxos or 2pc"),
         (1, "--seeds 2 --shard 3/4", "has no seeds"),
         (1, "--first 18446744073709551615", "would exceed"),
         (1, "--seed 1 --faults 999", "there is no fault 999"),

@@ -134,3 +134,26 @@ fn a_client_is_not_forgotten_while_its_reply_is_held_back() {
     served.end_turn();
     assert_eq!((served.state().commit, served.waiting()), (3, 1));
 }
+
+#[test]
+fn multi_paxos_doubles_its_timeouts_with_each_failed_ballot_until_there_is_a_leader() {
+    type Paxos = quorate_node::key_value::MultiPaxosProtocol;
+    let mut cluster = Cluster::new(Paxos::new(3, Limits::default()).unwrap(), 0);
+    let settings = KeyValueSettings::default();
+    let mut service = KeyValue::new(LEADER, settings.clone());
+    let mut factor = |cluster: &Cluster<Paxos>| {
+        let state = cluster.state(LEADER).unwrap();
+        let minimum = Service::<Paxos>::duration_in(&mut service, state, &Timer::Heartbeat);
+        minimum.as_millis() / settings.election.as_millis()
+    };
+    let mut factors = vec![factor(&cluster)];
+    for _ in 0..6 {
+        cluster.expire(LEADER, Timer::Election);
+        factors.push(factor(&cluster));
+    }
+    cluster.settle();
+    cluster.expire(ProcessId(1), Timer::Election);
+    cluster.settle();
+    factors.push(factor(&cluster));
+    assert_eq!(factors, [1, 1, 2, 4, 8, 16, 16, 1]);
+}

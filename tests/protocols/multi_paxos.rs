@@ -1,10 +1,11 @@
 //! Multi-Paxos in situations that need more ballots or slots than its model has.
 
-use quorate::cluster::Cluster;
-use quorate::multi_paxos::{Message, MultiPaxos, Role};
+use quorate::cluster::{Cluster, Envelope};
+use quorate::multi_paxos::{Message, MultiPaxos, Output, Role};
 use quorate::protocol::{DiskState, ProcessId};
+use quorate::replicated_log::Output::Refused;
 use quorate::replicated_log::{
-    ClientId, ENTRY_BYTES, Limits, Origin, Proposal, Register, Request, Timer,
+    ClientId, ENTRY_BYTES, Limits, Origin, Proposal, Refusal, Register, Request, Timer,
 };
 
 type Servers = Cluster<MultiPaxos<Register>>;
@@ -147,4 +148,62 @@ fn a_leader_bounds_its_messages_in_flight_and_its_uncommitted_slots() {
         cluster.state(B).unwrap().applied.machine,
         Register((1..=5).collect())
     );
+}
+
+#[test]
+fn a_deposed_leader_refuses_its_pending_reads() {
+    let mut cluster = servers(Limits::default());
+    elect(&mut cluster, [A, B]);
+    let request = Request::Read(vec![(7, ())]);
+    cluster.submit(A, request.clone());
+    cluster.in_flight.clear();
+    elect(&mut cluster, [B, A]);
+    let why = Refusal::NotLeader { leader: None };
+    assert!(
+        cluster
+            .outputs
+            .contains(&(A, Output::Common(Refused { request, why })))
+    );
+}
+
+#[test]
+fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre_vote() {
+    let limits = Limits {
+        message_bytes_max: ENTRY_BYTES,
+        ..Limits::default()
+    };
+    let mut cluster = Cluster::new(MultiPaxos::new(3, limits).unwrap().with_pre_vote(), 0);
+    elect(&mut cluster, [A, B]);
+    (1..=3).for_each(|command| propose(&mut cluster, A, None, command));
+    cluster.in_flight.clear();
+    cluster.crash(A);
+    cluster.restart(A);
+
+    // C learns of ballot 1, and then fetches the votes of A. B receives nothing.
+    cluster.expire(C, Timer::Election);
+    settle_between(&mut cluster, [A, C]);
+    cluster.expire(C, Timer::Election);
+    let mut prepares = 0;
+    while !matches!(&cluster.state(C).unwrap().role, Role::Candidate(it) if it.adopted.last() == 2)
+    {
+        let envelope = cluster.in_flight.pop_front().unwrap();
+        match (envelope.to, &envelope.message) {
+            (B, Message::Prepare { .. }) => prepares += 1,
+            (B, _) => {}
+            _ => cluster.deliver(envelope),
+        }
+    }
+    assert_eq!(prepares, 2);
+
+    let ballot = cluster.state(C).unwrap().promised;
+    for to in [A, C] {
+        cluster.in_flight.clear();
+        let message = Message::RequestPreVote { ballot };
+        cluster.deliver(Envelope {
+            from: B,
+            to,
+            message,
+        });
+        assert!(cluster.in_flight.is_empty(), "{to:?}");
+    }
 }

@@ -1,8 +1,8 @@
 //! Multi-Paxos: one ballot for all slots of a log (Lamport, *Paxos Made Simple*, §3).
 //!
 //! Every server is a proposer, an acceptor and a learner, and the servers own the ballots in turn. The
-//! client sends each command to every server. There are no snapshots, reads or sessions: `cargo models`
-//! checks those.
+//! client gives its commands to the ballots' owners in turn, so that they compete for the first slot.
+//! There are no snapshots, reads or sessions: `cargo models` checks those.
 //!
 //! **Until the system stabilises**, the network loses, duplicates and reorders messages, any server
 //! may restart any number of times, and election timers fire at any moment. Heartbeats wait, unless
@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use clap::Args;
-use itertools::{Itertools, iproduct};
+use itertools::Itertools;
 use quorate::multi_paxos::{self as paxos, Output, Role, Rules, Slot};
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, Timer};
@@ -43,7 +43,7 @@ pub struct Size {
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
     pub ballots: u8,
     /// Different commands of the client
-    #[arg(long, default_value_t = 1)]
+    #[arg(long, default_value_t = 2)]
     pub commands: u8,
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
@@ -81,8 +81,8 @@ pub fn model(
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
     let protocol = paxos::MultiPaxos::new(size.servers.into(), Limits::default());
     let protocol = protocol.expect("there is a server").by_rules(code.rules);
-    let requests = iproduct!(0..size.servers, 1..=size.commands)
-        .map(|(server, command)| (ProcessId(server.into()), propose(command)));
+    let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
+    let requests = owners.cycle().zip((1..=size.commands).map(propose));
     ActorModel::new((), History::default())
         .actors(Node::all(&protocol, admits, code.tamper))
         .init_network(network(&protocol, requests))
@@ -170,7 +170,7 @@ fn is_due(running: &Running<'_, Node<MultiPaxos>>, id: Id, timer: &Timer) -> boo
 }
 
 /// There is a leader. Every running server has promised its ballot, and has committed its whole log.
-/// That log need not have the command, because the network may lose every request.
+/// That log need not have a command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

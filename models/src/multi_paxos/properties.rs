@@ -39,7 +39,7 @@ properties! {
     READS = "a read completes";
 
     pub(super) SETTLES = "one leader stays, and all running servers commit its log";
-    ANSWERS_READS = "every read is answered or rejected";
+    ANSWERS_READS = "no read waits at a leader forever";
     RESPONDS = "a client that retries eventually gets its response";
 }
 

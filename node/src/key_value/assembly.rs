@@ -14,8 +14,8 @@ use crate::transport::Peers;
 const HANDSHAKE: Duration = Duration::from_millis(200);
 
 /// After a restart of all nodes, a leader of Multi-Paxos fetches and rewrites every slot that it has not
-/// marked as chosen. This bounds their number.
-const UNMARKED_MAX: u64 = 256;
+/// marked as chosen. This bounds their number, so that even the longest values fit into a node's backlog.
+const UNMARKED_MAX: u64 = 32;
 
 /// The settings of a node of the key-value store.
 #[derive(Debug)]

@@ -32,6 +32,7 @@ mod operations;
 mod packed;
 mod page;
 mod pairs;
+mod patience;
 mod reclaim;
 mod recovery;
 mod replica;

@@ -58,6 +58,9 @@ pub trait ReplicatedLog {
     /// The gauges for whether the node leads, its epoch, its commit index and its last index.
     const GAUGES: [&'static str; 4];
 
+    /// Whether an election transfers entries, and may therefore need more than one election timeout.
+    const HAS_LONG_ELECTIONS: bool;
+
     /// The state of the server `me`.
     fn replica(&self, me: ProcessId) -> Replica<'_>;
 
@@ -93,6 +96,7 @@ impl ReplicatedLog for raft::State<Map> {
         "quorate_raft_commit_index",
         "quorate_raft_last_index",
     ];
+    const HAS_LONG_ELECTIONS: bool = false;
 
     #[inline]
     fn replica(&self, me: ProcessId) -> Replica<'_> {
@@ -161,6 +165,7 @@ impl ReplicatedLog for multi_paxos::State<Map> {
         "quorate_multi_paxos_commit_index",
         "quorate_multi_paxos_last_index",
     ];
+    const HAS_LONG_ELECTIONS: bool = true;
 
     #[inline]
     fn replica(&self, me: ProcessId) -> Replica<'_> {

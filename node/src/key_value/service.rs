@@ -7,6 +7,7 @@ use super::access::authorise;
 use super::backups::Backups;
 use super::compaction::Compaction;
 use super::metrics::Metrics;
+use super::patience::Patience;
 use super::status::Observations;
 use super::transfers::Transfers;
 use super::waiting::{Purpose, Waiting, WaitingClient};
@@ -35,6 +36,7 @@ pub struct KeyValue {
     backups: Backups,
     transfers: Transfers,
     observations: Observations,
+    patience: Patience,
     metrics: Metrics,
 }
 
@@ -52,6 +54,7 @@ impl KeyValue {
             backups: Backups::default(),
             transfers: Transfers::default(),
             observations: Observations::default(),
+            patience: Patience::default(),
             metrics: Metrics::new(),
         }
     }
@@ -331,11 +334,14 @@ where
 
     /// A follower's heartbeat timer is the minimum election timeout (Raft thesis §4.2.3).
     fn duration_in(&mut self, state: &P::State, timer: &Timer) -> Duration {
-        match timer {
-            Timer::Heartbeat if state.replica(self.me).leadership.is_none() => {
-                self.settings.election
-            }
+        let replica = state.replica(self.me);
+        let duration = match timer {
+            Timer::Heartbeat if replica.leadership.is_none() => self.settings.election,
             _ => Service::<P>::duration(self, timer),
+        };
+        match <P::State as ReplicatedLog>::HAS_LONG_ELECTIONS {
+            true => duration.saturating_mul(self.patience.factor(&replica)),
+            false => duration,
         }
     }
 }

@@ -53,7 +53,7 @@ mod zipf;
 
 /// Run and query clusters of model-checked protocols.
 ///
-/// Nodes offer a key-value store (Raft or Multi-Paxos), sharded accounts (2PC or 3PC),
+/// Nodes offer a key-value store (Raft or Multi-Paxos), accounts (2PC or 3PC),
 /// write-once registers (Paxos), or objects with weaker consistency.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, verbatim_doc_comment, max_term_width = 100)]
