@@ -24,7 +24,7 @@
 //! | [`registers`], [`register`] | write-once registers on Paxos, and their specification |
 //! | [`replication`] | replicated objects, and the atlas of their guarantees |
 //! | [`sketches`] | three protocols exactly as a textbook presents them |
-//! | [`museum`] | bugs of public Raft implementations, reproduced as mutants |
+//! | [`museum`] | bugs of public Raft and Paxos implementations, reproduced as mutants |
 //! | [`prove`], [`refinement`] | proofs of the abstract protocols, and their tie to the code |
 //! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
 //!

@@ -205,7 +205,8 @@ fn chosen(model: Option<&String>, mutant: Option<&String>) -> Result<Vec<Case>, 
         .partition(|(_, case)| mutant.is_none_or(|name| name == case.0.mutant));
     match (mutant, &chosen[..], &others[..]) {
         (_, [], []) => Err(UsageError(
-            "this model has no abstract protocol: give 2pc, paxos, raft or ledger".to_owned(),
+            "this model has no abstract protocol of its own: give 2pc, paxos, raft or ledger"
+                .to_owned(),
         )),
         (Some(name), [], _) => {
             let known = others.iter().map(|(_, case)| case.0.mutant);

@@ -63,6 +63,12 @@ fn fixed_seeds_pass_and_have_the_same_traces_in_separate_processes() {
 }
 
 #[test]
+fn a_seed_that_would_damage_both_the_mark_and_the_last_commit_passes() {
+    let [_, log] = simulate(0, "--protocol multi-paxos --seed 780 --log");
+    assert!(log.contains("spared the mark"), "choose another seed");
+}
+
+#[test]
 fn the_history_checker_reads_the_history_of_each_protocol() {
     for protocol in ["raft", "multi-paxos", "paxos", "2pc"] {
         let name = format!("simulated-{protocol}.ndjson");

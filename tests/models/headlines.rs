@@ -20,7 +20,7 @@ const MUTANTS: &[(&str, &str)] = &[
         "raft",
         "ignores-voted-for commits-alone half-is-a-quorum heartbeat-without-commit ignores-voted-for",
     ),
-    ("multi-paxos", "skips-phase-1 needs-prepare skips-phase-1"),
+    ("multi-paxos", "skips-phase-1 needs-prepare"),
     (
         "three-phase-commit",
         "commits-over-uncertain never-suspects",

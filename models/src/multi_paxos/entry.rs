@@ -87,12 +87,11 @@ impl Declaration for MultiPaxosEntry {
         let mut shown = presentation::new(&TITLES, &flags, first);
         shown.heading = Some("Multi-Paxos");
         shown.headlines = vec![
-            Headline::holds(AGREEMENT, "one value in each slot").with_bounds_of("two-commands"),
-            Headline::holds(SETTLES, "one leader commits").with_bounds_of("two-commands"),
+            Headline::holds(AGREEMENT, "all commit one log").with_bounds_of("two-commands"),
+            Headline::holds(SETTLES, "all commit one log").with_bounds_of("two-commands"),
             actors::headline("one value in each slot"),
             actors::headline("all running servers commit one leader's log"),
         ];
-        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
         shown
     }
 

@@ -235,7 +235,11 @@ fn the_leader_stays(
     next: &ModelState,
 ) -> bool {
     let leader = steady_leader(model, state);
+    // After lost messages, CheckQuorum may rightly make the leader step down by itself.
+    let may_step_down =
+        state.drops > 0 && matches!(action, Action::Timeout(id, _) if Some(*id) == leader);
     matches!(action, Action::Partition(_))
+        || may_step_down
         || leader.is_none()
         || steady_leader(model, next) == leader
 }

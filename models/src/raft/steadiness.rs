@@ -118,7 +118,11 @@ fn the_leader_stays<P: AnyRaft>(
     next: &ModelState<P>,
 ) -> bool {
     let leader = settled_leader(model, state);
+    // After lost messages, CheckQuorum may rightly make the leader step down by itself.
+    let may_step_down =
+        state.drops > 0 && matches!(action, Action::Timeout(id, _) if Some(*id) == leader);
     matches!(action, Action::Partition(_))
+        || may_step_down
         || leader.is_none()
         || settled_leader(model, next) == leader
 }

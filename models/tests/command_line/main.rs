@@ -248,6 +248,20 @@ fn stateright_engines_report_the_same_counts_and_leave_out_properties_of_steps()
 }
 
 #[test]
+fn a_leader_that_steps_down_after_lost_messages_has_not_been_deposed() {
+    for model in ["raft --terms 1", "multi-paxos --ballots 1"] {
+        let line = format!(
+            "check {model} --servers 2 --commands 0 --crashes 0 --pre-vote --heartbeats \
+             --check-quorum 2 --timers accurate --drops 6 --network fifo --link-max 2"
+        );
+        let output = models(&Vec::from_iter(line.split(' ')));
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(code(&output), 0, "{text}");
+        assert!(text.contains("No candidate deposes a leader"), "{text}");
+    }
+}
+
+#[test]
 fn the_number_of_threads_does_not_change_the_report() {
     let report = |threads: &str| {
         let with = [&SMALL[..], &["--threads", threads, "--format", "json"]].concat();

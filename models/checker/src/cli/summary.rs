@@ -178,11 +178,20 @@ fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[Report]) {
     let mut judged = judged.peekable();
     while let Some(first) = judged.next() {
         let (mark, bounds) = (first.shown.mark(), first.bounds(&presentation));
-        let mut text = format!("  {mark} {:<9} {}", first.kind, first.text());
+        let holds_alike = |next: &Judged<'_>| {
+            (first.shown, next.shown) == (Shown::Holds, Shown::Holds)
+                && next.bounds(&presentation) == bounds
+        };
+        // Safety and liveness share a line if it would otherwise be repeated.
+        let other_kind = judged.next_if(|next| {
+            holds_alike(next) && next.kind != first.kind && next.text() == first.text()
+        });
+        let kind = other_kind.map_or(first.kind, |_| "safe+live");
+        let mut text = format!("  {mark} {kind:<9} {}", first.text());
         // Properties of one kind that hold within the same bounds share a line.
         while let Some(next) = judged.next_if(|next| {
-            (first.shown, next.shown, next.kind) == (Shown::Holds, Shown::Holds, first.kind)
-                && next.bounds(&presentation) == bounds
+            holds_alike(next)
+                && next.kind == kind
                 && measure_text_width(&format!("{text}, {}{bounds}", next.text())) <= WIDTH_MAX
         }) {
             text = format!("{text}, {}", next.text());

@@ -90,13 +90,11 @@ pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
             [one] => format!("of {} with random features", one.entry.name()),
             all => format!(
                 "each of {}",
-                all.iter().map(|it| it.entry.name()).join(" and ")
+                all.iter().map(|it| it.entry.name()).join(", ")
             ),
         };
         let walks = count(last_seed as usize + 1);
-        paragraph(&format!(
-            "In addition, {walks} random walks {models}: {result}."
-        ));
+        paragraph(&format!("Also {walks} random walks {models}: {result}."));
     }
 }
 

@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use std::time::Duration;
 
 use fastrand::Rng;
-use quorate_node::storage::{Disk, ForgetfulDisk, Survives};
+use quorate_node::storage::{Disk, ForgetfulDisk, MARK_FILE_NAME, Survives};
 
 use super::machine::{Machine, Undo};
 use super::{defects, scheduler};
@@ -32,8 +32,10 @@ struct Contents {
     synced_names: BTreeMap<OsString, usize>,
     /// The inode, offset and length of each write.
     writes: Vec<(usize, u64, u64)>,
-    /// Whether the latest write of the high-water mark has succeeded, and no power cut followed.
+    /// Whether the latest write of the high-water mark has succeeded, and no power cut or damage followed.
     is_mark_current: bool,
+    /// Whether a bit has been flipped in a file other than the mark.
+    has_flipped_data: bool,
     /// Whether a sync has failed since the last power cut.
     has_lost_sectors: bool,
 }
@@ -205,10 +207,19 @@ pub fn cut_power(machine: Machine) {
 }
 
 /// Flips a bit, most often in a recent write. The system has flushed its cache before.
+///
+/// Damage to both the mark and the last commit is undetectable, so a disk gets at most one of the two.
 pub(crate) fn damage(machine: Machine, rng: &mut Rng) {
     drive(machine, |Drive { contents, .. }| {
         let recent = contents.writes.iter().rev().take(1 << rng.u8(2..8));
-        if let Some(&(inode, offset, length)) = rng.choice(recent) {
+        let mark = contents.inode(MARK_FILE_NAME.as_ref()).ok();
+        let chosen = rng.choice(recent).copied();
+        let hits_mark = chosen.is_some_and(|(inode, ..)| Some(inode) == mark);
+        if hits_mark && contents.has_flipped_data {
+            tracing::info!("spared the mark of a damaged store");
+        } else if let Some((inode, offset, length)) = chosen {
+            contents.is_mark_current &= !hits_mark;
+            contents.has_flipped_data |= !hits_mark;
             // The end of a page is often unused.
             let used = length.min(1 << rng.u8(4..16));
             let (file, offset, mut byte) = (&contents.files[inode], offset + rng.u64(..used), [0]);
