@@ -39,7 +39,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         {
             votes.insert(from);
             if self.protocol.is_quorum(Phase::One, *votes) {
-                self.postpone_campaign();
+                // A server that is a quorum alone leads in this step, and needs no election timer.
+                if from != self.me {
+                    self.postpone_campaign();
+                }
                 self.prepare();
             }
         }

@@ -56,6 +56,11 @@ fn raft_commits_the_command_after_its_no_op() {
 }
 
 #[test]
+fn multi_paxos_chooses_a_command_whichever_server_leads() {
+    respond("multi-paxos", (3, 6), &["Chosen"]);
+}
+
+#[test]
 fn the_command_is_also_a_client() {
     let mut cluster = Running::start("spawn paxos --port 0");
     let mut lines = std::iter::repeat_with(|| cluster.line()).take(100);

@@ -284,6 +284,11 @@ async fn shows_logs(page: &Page) -> Result {
     let columns = "return new Set([...document.querySelectorAll('#logs tbody tr')]
         .map((row) => row.cells[1].getBoundingClientRect().left)).size";
     assert_eq!(page.browser.value(columns).await?, json!(1));
+
+    page.show("?model=multi-paxos&mutant=skips-phase-1").await?;
+    page.browser.see("ballot 2:").await?;
+    let logs = page.text("#logs").await?;
+    assert!(!logs.contains("term"), "{logs}");
     Ok(())
 }
 

@@ -244,7 +244,11 @@ impl Model {
             Self::MultiPaxos(flags) => {
                 let code = self.code(mutants::multi_paxos()).map_err(text)?;
                 let model = multi_paxos::model(flags.size, code);
-                Cluster::new(&model, &addresses(model.actors.len())?)
+                let mut cluster = Cluster::new(&model, &addresses(model.actors.len())?)?;
+                // Without a bound on ballots, any server may lead, so each gets every command.
+                let commands = cluster.requests.iter().map(|it| it.1.clone());
+                cluster.requests = itertools::iproduct!(0..model.actors.len(), commands).collect();
+                Ok(cluster)
             }
         }
     }

@@ -262,6 +262,13 @@ fn a_leader_that_steps_down_after_lost_messages_has_not_been_deposed() {
 }
 
 #[test]
+fn a_single_server_of_multi_paxos_passes_with_pre_vote() {
+    let output = models(&["check", "multi-paxos", "--servers", "1", "--pre-vote"]);
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(code(&output), 0, "{text}");
+}
+
+#[test]
 fn the_number_of_threads_does_not_change_the_report() {
     let report = |threads: &str| {
         let with = [&SMALL[..], &["--threads", threads, "--format", "json"]].concat();

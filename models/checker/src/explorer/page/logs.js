@@ -15,6 +15,12 @@ const TERM_COLOURS = 6;
 export const marked = (isNew, text) => (isNew ? h("mark", { title: "changed by this step" }, text) : text);
 
 /**
+ * The ballot that a process with a log has promised, if its protocol has ballots and not terms.
+ * @param {Panel} panel
+ */
+export const ballotOf = ({ facts }) => (facts.some(({ value }) => value.log) ? facts.find(({ name }) => name === "promised") : undefined);
+
+/**
  * @param {State} state
  * @returns {Row[]}
  */
@@ -52,7 +58,8 @@ function cell(log, old, index) {
   const isCommitted = index <= (log.marks[0]?.index ?? 0);
   const classes = ["entry", `term${entry.term % TERM_COLOURS}`, isCommitted && "committed", !entry.durable && "volatile"];
   const title = `${entry.words}: ${isCommitted ? "" : "not known to be "}committed, ${entry.durable ? "" : "not yet "}on disk`;
-  return h("td", {}, h("div", { class: classes.filter(Boolean).join(" "), title }, h("b", {}, `term ${entry.term}:`), " ", marked(isNew, entry.words)));
+  const epoch = currentState().panels.some(ballotOf) ? "ballot" : "term";
+  return h("td", {}, h("div", { class: classes.filter(Boolean).join(" "), title }, h("b", {}, `${epoch} ${entry.term}:`), " ", marked(isNew, entry.words)));
 }
 
 function showLogs() {

@@ -1,6 +1,7 @@
 // The picture of the cluster: processes in the colours of their roles, links and messages in flight.
 
 import { $, h, refill, svg } from "./dom.js";
+import { ballotOf } from "./logs.js";
 import { describeMessage, hasLink, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
 import { placeMessages, placeProcesses } from "./placement.js";
 import { recording } from "./source.js";
@@ -23,11 +24,13 @@ function roleOf(panel) {
   return word?.[0].toLowerCase() ?? panel.name.replace(/\s*\d+$/, "");
 }
 
-/** @param {Panel} panel The role and the term, or else the first facts. */
+/** @param {Panel} panel The role and the term or ballot, or else the first facts. */
 export function statusOf(panel) {
   if (panel.down) return "down";
   const term = panel.facts.find(({ name }) => name === "currentTerm");
   if (term) return `${roleOf(panel)}, term ${headline(term)}`;
+  const ballot = ballotOf(panel);
+  if (ballot) return `${roleOf(panel)}, ballot ${headline(ballot)}`;
   // In a long run, the finished transactions would hide the current one.
   const current = panel.facts.filter(({ name }) => !isFree() || !["forgotten", "retired"].includes(name));
   const facts = current.filter((fact) => !["", "nothing", "none"].includes(headline(fact)));

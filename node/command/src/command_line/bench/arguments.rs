@@ -41,7 +41,7 @@ pub(crate) struct Arguments {
     pub(super) cut: bool,
     /// Measure how long Raft or Multi-Paxos is down when its leader changes.
     ///
-    /// Runs 15 leadership transfers (Raft only), 15 graceful stops and 15 kills.
+    /// Runs 15 graceful stops and 15 kills, and for Raft 15 transfers.
     #[arg(long, conflicts_with_all = ["kinds", "cut", "reads", "replication", "quorums", "objects", "history",
         "metrics", "value_bytes", "connections", "seconds", "plot"])]
     pub(super) failover: bool,
@@ -110,7 +110,7 @@ pub(crate) struct Arguments {
     /// Compares the latency with the protocol's number of message delays.
     #[arg(long, value_name = "MS", conflicts_with_all = EXPERIMENTS, value_parser = delay)]
     pub(super) delay_ms: Option<Duration>,
-    /// Measure the running key-value cluster that this cluster file describes.
+    /// Measure the running key-value cluster of this cluster file.
     ///
     /// Writes only keys under a new prefix, and deletes them afterwards.
     #[arg(long, value_name = "FILE", conflicts_with_all = EXPERIMENTS, conflicts_with_all = ["kinds", "protocol", "reads",

@@ -54,7 +54,7 @@ pub(crate) struct Arguments {
     /// Run only every Nth of the seeds, beginning with the Ith (1 to N).
     #[arg(long, value_name = "I/N", default_value = "1/1", value_parser = shard)]
     shard: (u32, u32),
-    /// Simulate only raft, multi-paxos, paxos or 2pc [default: the seed decides].
+    /// Only raft, multi-paxos, paxos or 2pc [default: the seed decides].
     #[arg(long, value_parser = protocol)]
     protocol: Option<Protocol>,
     /// Let disks ignore syncs, to see the checks fail.
