@@ -1,6 +1,7 @@
 //! Leadership transfer: on request, and when the leader's node is stopped.
 
 use std::fs;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -30,17 +31,24 @@ pub fn led_by_the_first(election: u32) -> (Cluster, Vec<Running>) {
     assert_ne!(text, patient, "{text}");
     let file = cluster.data().join("patient.toml");
     fs::write(&file, patient).unwrap();
-    let nodes = (0..3).map(|node| {
-        let data = cluster.data().join(format!("node-{node}"));
-        let file = match node {
-            0 => cluster.file(),
-            _ => file.clone(),
-        };
-        let mut running = Running::start(serve(&file, node, &data));
-        running.says("serving");
-        running
-    });
-    let nodes = nodes.collect();
+    let start = |others: &Path| {
+        Vec::from_iter((0..3).map(|node| {
+            let data = cluster.data().join(format!("node-{node}"));
+            let file = match node {
+                0 => cluster.file(),
+                _ => others.to_owned(),
+            };
+            let mut running = Running::start(serve(&file, node, &data));
+            running.says("serving");
+            running
+        }))
+    };
+    // Only node 0 will campaign, so its log must not lag: it leads, and stops after the others.
+    let mut nodes = start(&cluster.file());
+    cluster.prints(0, ["transfer-leadership", "--to", "0"]);
+    nodes.truncate(1);
+    nodes.remove(0).stop();
+    let nodes = start(&file);
     cluster.prints(0, ["put", "key", "value"]);
     (cluster, nodes)
 }
