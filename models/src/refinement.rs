@@ -76,9 +76,12 @@ pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
     if !flags.get_arguments().any(|it| it.get_id() == "refinement") {
         return Vec::new();
     }
+    // Mutants of different models may have the same name.
+    let instances = entry.instances();
+    let is_own = |name: &str| instances.iter().any(|it| it.instance == name);
     let case = |mut mutant: MutantSummary| {
         let mut flags = "";
-        if let Some(also) = ALSO.iter().find(|also| also.0 == mutant.mutant) {
+        if let Some(also) = ALSO.iter().find(|it| it.0 == mutant.mutant && is_own(it.1)) {
             (_, mutant.instance, flags, mutant.breaks) = *also;
         }
         PROVED.contains(&mutant.breaks).then_some((mutant, flags))

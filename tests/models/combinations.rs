@@ -13,12 +13,12 @@ pub fn is_generated(instance: &str) -> bool {
 }
 
 /// The sketches are wrong on purpose, so they guarantee nothing. The flags of `roster` describe
-/// scenarios, which cannot be combined mechanically.
+/// scenarios, which cannot be combined mechanically. `multi-paxos` has only written instances and a swarm.
 fn models() -> impl Iterator<Item = &'static dyn Entry> {
     MODELS
         .iter()
         .copied()
-        .filter(|model| !["sketches", "roster"].contains(&model.name()))
+        .filter(|model| !["sketches", "roster", "multi-paxos"].contains(&model.name()))
 }
 
 #[test]
