@@ -1,4 +1,4 @@
-//! Commands through the replicas of a log: what is measured, whoever replicates; and three servers of Raft or of Multi-Paxos that do.
+//! Measures the throughput of any replicated log, and implements that interface for three servers of Raft or Multi-Paxos.
 //!
 //! One thread takes all steps; a message is a value in a queue, nothing is encoded, and what is written is durable at once.
 //! In a round a client proposes so many commands, and messages are delivered until there are no more. Then all replicas must
