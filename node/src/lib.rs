@@ -25,6 +25,7 @@
 
 mod backoff;
 mod compatibility;
+mod compiled;
 #[expect(clippy::disallowed_methods, reason = "its threads are not simulated")]
 pub mod deployment;
 #[doc(hidden)]

@@ -136,6 +136,10 @@ impl Service<Mutated<Server>> for MutatedService {
         self.service.arrived(state, from, message);
     }
 
+    fn may_wait(&self, message: &raft::Message<Map>) -> bool {
+        self.service.may_wait(message)
+    }
+
     fn submit(&mut self, state: &State<Map>) -> Vec<raft::Request<Map>> {
         self.service.submit(state)
     }

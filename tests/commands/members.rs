@@ -305,8 +305,11 @@ fn a_member_moves_to_its_new_address_whether_it_was_up_or_down() {
     drop(nodes.pop());
     let address = free_address();
     eventually(|| (cluster.ask(["member", "set-address", "2", &address]).status).success());
-    fs::remove_file(cluster.roster_file()).unwrap();
-    let mut moved = cluster.start(2);
+    // No roster file lies beside this copy. The running nodes would restore one that is deleted.
+    let elsewhere = tempfile::tempdir().unwrap();
+    let file = elsewhere.path().join("cluster.toml");
+    fs::copy(cluster.file(), &file).unwrap();
+    let mut moved = Running::start(crate::programs::serve(&file, 2, &cluster.node(2)));
     moved.says("listening on the new address");
     drop(nodes.remove(0));
     cluster.rows("put key value");

@@ -24,4 +24,5 @@ mod storage;
 mod storage_format;
 mod summed_up;
 mod transport;
+mod waiting_messages;
 mod wire;

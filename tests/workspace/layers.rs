@@ -25,7 +25,8 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 17] = [
+const NODE: [&str; 18] = [
+    "compiled",
     "locks",
     "small_file",
     "environment",

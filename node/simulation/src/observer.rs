@@ -45,6 +45,10 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O> {
         self.0.ask(state, client, request);
     }
 
+    fn may_wait(&self, message: &P::Message) -> bool {
+        self.0.may_wait(message)
+    }
+
     fn submit(&mut self, state: &P::State) -> Vec<P::Request> {
         self.0.submit(state)
     }

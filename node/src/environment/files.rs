@@ -42,6 +42,10 @@ pub trait FileSystem: Sync {
     fn file_length(&self, path: &Path) -> io::Result<u64> {
         self.open(path, Access::Read)?.len()
     }
+    /// The results of [`FileSystem::file_id`] and [`FileSystem::file_length`].
+    fn file_id_and_length(&self, path: &Path) -> io::Result<((u64, u64), u64)> {
+        Ok((self.file_id(path)?, self.file_length(path)?))
+    }
     /// Gives a file the owner, the group and the permissions of another, if the owners differ.
     fn copy_owner(&self, _from: &Path, _to: &Path) -> io::Result<()> {
         Ok(())
@@ -98,32 +102,26 @@ impl FileSystem for OsFiles {
     }
 
     fn file_id(&self, path: &Path) -> io::Result<(u64, u64)> {
+        Ok(self.file_id_and_length(path)?.0)
+    }
+
+    fn file_length(&self, path: &Path) -> io::Result<u64> {
+        Ok(self.file_id_and_length(path)?.1)
+    }
+
+    fn file_id_and_length(&self, path: &Path) -> io::Result<((u64, u64), u64)> {
         // Asking for timestamps would slow every sync: Linux then updates the inode on the next write.
         #[cfg(target_os = "linux")]
         {
             use rustix::fs::{AtFlags, CWD, StatxFlags, makedev, statx};
 
-            if let Ok(file) = statx(CWD, path, AtFlags::empty(), StatxFlags::INO) {
-                return Ok((
-                    makedev(file.stx_dev_major, file.stx_dev_minor),
-                    file.stx_ino,
-                ));
+            let wanted = StatxFlags::INO | StatxFlags::SIZE;
+            if let Ok(file) = statx(CWD, path, AtFlags::empty(), wanted) {
+                let device = makedev(file.stx_dev_major, file.stx_dev_minor);
+                return Ok(((device, file.stx_ino), file.stx_size));
             }
         }
-        fs::metadata(path).map(|file| (file.dev(), file.ino()))
-    }
-
-    fn file_length(&self, path: &Path) -> io::Result<u64> {
-        // Without timestamps, as in `file_id`.
-        #[cfg(target_os = "linux")]
-        {
-            use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
-
-            if let Ok(file) = statx(CWD, path, AtFlags::empty(), StatxFlags::SIZE) {
-                return Ok(file.stx_size);
-            }
-        }
-        fs::metadata(path).map(|file| file.len())
+        fs::metadata(path).map(|file| ((file.dev(), file.ino()), file.len()))
     }
 
     fn copy_owner(&self, from: &Path, to: &Path) -> io::Result<()> {

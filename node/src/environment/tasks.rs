@@ -1,12 +1,31 @@
 //! Asynchronous tasks.
 
+use futures_util::future::BoxFuture;
+use tokio_util::sync::CancellationToken;
+
+use super::rarely::rarely;
 use super::simulator::simulator;
 
 /// Starts a detached task.
-pub(crate) fn spawn(task: impl Future + Send + 'static) {
-    let task = Box::pin(async move { drop(task.await) });
+pub(crate) fn spawn(task: impl Future<Output = ()> + Send + 'static) {
+    spawn_boxed(Box::pin(task));
+}
+
+/// Tokio's code for a task is compiled once for each type of future, so all tasks have one type.
+fn spawn_boxed(task: BoxFuture<'static, ()>) {
     match simulator() {
         Some(simulator) => simulator.spawn(task),
         None => drop(tokio::spawn(task)),
     }
+}
+
+/// Starts a detached task, which is dropped when the token is cancelled.
+pub(crate) fn spawn_until(stop: CancellationToken, task: BoxFuture<'static, ()>) {
+    spawn(async move {
+        tokio::select! {
+            biased;
+            () = rarely(stop.cancelled()) => {}
+            () = task => {}
+        }
+    });
 }

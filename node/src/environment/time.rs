@@ -9,7 +9,7 @@ use tokio::time::{Instant as Deadline, Sleep};
 
 use super::simulator::{Pending, simulator};
 
-type Timer = Either<Sleep, Pending<()>>;
+pub(crate) type Timer = Either<Sleep, Pending<()>>;
 
 /// A timeout has expired.
 #[derive(Debug)]

@@ -14,6 +14,7 @@ use super::operations::{Answer, Operation, Refusal, Status};
 use super::routing::Router;
 use super::{Backup, Change, Chunk, Command, MULTI_PAXOS, PROTOCOL, Query, Reply};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
+use crate::compiled::Compiled;
 use crate::environment::{deadline_in, secret};
 use crate::pending::FULL;
 use crate::tls::Tls;
@@ -278,28 +279,35 @@ impl Client {
     }
 
     /// Copies a part of a backup. No other node has it, so that this one is given all the time.
-    async fn copy_part(&self, node: ProcessId, backup: u64, part: u64) -> Result<Chunk, CallError> {
-        let copy = Call::Operation(Operation::CopyPart { backup, part });
-        let deadline = self.deadline();
-        let mut backoff = Backoff::until(deadline);
-        loop {
-            match self
-                .router
-                .ask(Speaker::Client, node, &copy, deadline)
-                .await
-            {
-                Ok(Response::Answer(Answer::Part(chunk))) => return Ok(chunk),
-                Ok(Response::Refusal(refusal)) => {
-                    return Err(CallError::not_done(Trouble::Refused(refusal)));
+    fn copy_part(
+        &self,
+        node: ProcessId,
+        backup: u64,
+        part: u64,
+    ) -> Compiled<'_, Result<Chunk, CallError>> {
+        Box::pin(async move {
+            let copy = Call::Operation(Operation::CopyPart { backup, part });
+            let deadline = self.deadline();
+            let mut backoff = Backoff::until(deadline);
+            loop {
+                match self
+                    .router
+                    .ask(Speaker::Client, node, &copy, deadline)
+                    .await
+                {
+                    Ok(Response::Answer(Answer::Part(chunk))) => return Ok(chunk),
+                    Ok(Response::Refusal(refusal)) => {
+                        return Err(CallError::not_done(Trouble::Refused(refusal)));
+                    }
+                    Ok(other) => return Err(CallError::senseless(&other)),
+                    // The connection may have broken.
+                    Err(why) if has_time(deadline) && !why.is_denied() => {
+                        backoff.pause(why.is_overload()).await
+                    }
+                    Err(why) => return Err(CallError::not_done(why)),
                 }
-                Ok(other) => return Err(CallError::senseless(&other)),
-                // The connection may have broken.
-                Err(why) if has_time(deadline) && !why.is_denied() => {
-                    backoff.pause(why.is_overload()).await
-                }
-                Err(why) => return Err(CallError::not_done(why)),
             }
-        }
+        })
     }
 
     /// The hash of a node's map after each of its latest changes, by the index of the last applied entry.
@@ -315,19 +323,27 @@ impl Client {
     }
 
     /// Asks a node how it is.
-    async fn inspect(&self, node: ProcessId, operation: Operation) -> Result<Answer, CallError> {
-        let deadline = self.deadline().min(deadline_in(self.turn));
-        let call = Call::Operation(operation);
-        match self
-            .router
-            .ask(Speaker::Operator, node, &call, deadline)
-            .await
-        {
-            Ok(Response::Answer(answer)) => Ok(answer),
-            Ok(Response::Refusal(refusal)) => Err(CallError::not_done(Trouble::Refused(refusal))),
-            Ok(other) => Err(CallError::senseless(&other)),
-            Err(why) => Err(CallError::not_done(why)),
-        }
+    fn inspect(
+        &self,
+        node: ProcessId,
+        operation: Operation,
+    ) -> Compiled<'_, Result<Answer, CallError>> {
+        Box::pin(async move {
+            let deadline = self.deadline().min(deadline_in(self.turn));
+            let call = Call::Operation(operation);
+            match self
+                .router
+                .ask(Speaker::Operator, node, &call, deadline)
+                .await
+            {
+                Ok(Response::Answer(answer)) => Ok(answer),
+                Ok(Response::Refusal(refusal)) => {
+                    Err(CallError::not_done(Trouble::Refused(refusal)))
+                }
+                Ok(other) => Err(CallError::senseless(&other)),
+                Err(why) => Err(CallError::not_done(why)),
+            }
+        })
     }
 
     /// The nodes that were given to [`Client::new`]. They may have been removed since.
@@ -362,64 +378,72 @@ impl Client {
     }
 
     /// Repeats a call until the leader has a final response, or the deadline has passed.
-    async fn call(&self, call: &Call, deadline: Instant) -> Result<(ProcessId, Response), Failed> {
-        let mut is_unknown = false;
-        let mut failures = Failures::default();
-        let mut backoff = Backoff::until(deadline);
-        loop {
-            let node = ProcessId(self.next.load(Ordering::Relaxed));
-            let ask = |deadline| self.router.ask(Speaker::Client, node, call, deadline);
-            let trouble = match backoff.attempt(node, self.turn, ask).await {
-                Ok(Response::Refusal(refusal)) => Trouble::Refused(refusal),
-                Ok(Response::Pending) => Trouble::Pending,
-                Ok(response) => return Ok((node, response)),
-                Err(why) => Trouble::NoAnswer(why),
-            };
-            is_unknown |= trouble.is_unknown();
-            // The leader has aborted the transfer: the outcomes of earlier attempts are known, too.
-            is_unknown &= !matches!(trouble, Trouble::Refused(Refusal::NotTransferred));
-            let has_ended = matches!(trouble, Trouble::Refused(Refusal::Ended));
-            let is_final = has_ended
-                || matches!(
-                    trouble,
-                    Trouble::Refused(
-                        Refusal::TooLong { .. } | Refusal::NotTransferred | Refusal::DiskNearlyFull
-                    )
-                );
-            failures.record(node, trouble.clue(), trouble.to_string());
-            let is_denied = match trouble {
-                Trouble::Refused(Refusal::NotLeader {
-                    leader: Some(leader),
-                }) => failures.has_denied(leader),
-                _ => failures.is_denied_by_all(self.router.count()),
-            };
-            // What cannot be answered any more is not asked.
-            if is_final || is_denied || !has_time(deadline) {
-                let why = match is_final {
-                    true => trouble.to_string(),
-                    false => failures.cause(),
+    fn call<'a>(
+        &'a self,
+        call: &'a Call,
+        deadline: Instant,
+    ) -> Compiled<'a, Result<(ProcessId, Response), Failed>> {
+        Box::pin(async move {
+            let mut is_unknown = false;
+            let mut failures = Failures::default();
+            let mut backoff = Backoff::until(deadline);
+            loop {
+                let node = ProcessId(self.next.load(Ordering::Relaxed));
+                let ask = |deadline| self.router.ask(Speaker::Client, node, call, deadline);
+                let trouble = match backoff.attempt(node, self.turn, ask).await {
+                    Ok(Response::Refusal(refusal)) => Trouble::Refused(refusal),
+                    Ok(Response::Pending) => Trouble::Pending,
+                    Ok(response) => return Ok((node, response)),
+                    Err(why) => Trouble::NoAnswer(why),
                 };
-                return Err(Failed {
-                    is_unknown,
-                    has_ended,
-                    why,
-                });
-            }
-            let leader = match trouble {
-                Trouble::Refused(Refusal::NotLeader { leader } | Refusal::Deposed { leader }) => {
-                    leader.filter(|leader| self.router.is_member(*leader))
+                is_unknown |= trouble.is_unknown();
+                // The leader has aborted the transfer: the outcomes of earlier attempts are known, too.
+                is_unknown &= !matches!(trouble, Trouble::Refused(Refusal::NotTransferred));
+                let has_ended = matches!(trouble, Trouble::Refused(Refusal::Ended));
+                let is_final = has_ended
+                    || matches!(
+                        trouble,
+                        Trouble::Refused(
+                            Refusal::TooLong { .. }
+                                | Refusal::NotTransferred
+                                | Refusal::DiskNearlyFull
+                        )
+                    );
+                failures.record(node, trouble.clue(), trouble.to_string());
+                let is_denied = match trouble {
+                    Trouble::Refused(Refusal::NotLeader {
+                        leader: Some(leader),
+                    }) => failures.has_denied(leader),
+                    _ => failures.is_denied_by_all(self.router.count()),
+                };
+                // What cannot be answered any more is not asked.
+                if is_final || is_denied || !has_time(deadline) {
+                    let why = match is_final {
+                        true => trouble.to_string(),
+                        false => failures.cause(),
+                    };
+                    return Err(Failed {
+                        is_unknown,
+                        has_ended,
+                        why,
+                    });
                 }
-                Trouble::Refused(_) | Trouble::Pending => Some(node),
-                Trouble::NoAnswer(_) => None,
-            };
-            let next = leader.unwrap_or_else(|| self.router.after(node));
-            // Others may have moved on already.
-            let order = Ordering::Relaxed;
-            let _ = self.next.compare_exchange(node.0, next.0, order, order);
-            if leader.is_none_or(|leader| leader == node) {
-                backoff.pause(trouble.is_overload()).await;
+                let leader = match trouble {
+                    Trouble::Refused(
+                        Refusal::NotLeader { leader } | Refusal::Deposed { leader },
+                    ) => leader.filter(|leader| self.router.is_member(*leader)),
+                    Trouble::Refused(_) | Trouble::Pending => Some(node),
+                    Trouble::NoAnswer(_) => None,
+                };
+                let next = leader.unwrap_or_else(|| self.router.after(node));
+                // Others may have moved on already.
+                let order = Ordering::Relaxed;
+                let _ = self.next.compare_exchange(node.0, next.0, order, order);
+                if leader.is_none_or(|leader| leader == node) {
+                    backoff.pause(trouble.is_overload()).await;
+                }
             }
-        }
+        })
     }
 }
 

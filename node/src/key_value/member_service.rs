@@ -308,6 +308,10 @@ impl Service<Protocol> for MemberService {
         self.inner().arrived(state, from, message);
     }
 
+    fn may_wait(&self, message: &Message<Map>) -> bool {
+        Service::<Protocol>::may_wait(&self.store, message)
+    }
+
     fn submit(&mut self, state: &State<Map>) -> Vec<Request<Map>> {
         // This precedes the write of the records that this iteration has produced.
         self.update_roster(state);

@@ -77,6 +77,9 @@ pub trait ReplicatedLog {
     /// if the message says nothing about that.
     fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
 
+    /// Whether a message only announces the commit index. The next entries announce it too.
+    fn is_commit_notice(message: &Self::Message) -> bool;
+
     /// Converts a log of record version 1.
     ///
     /// # Errors
@@ -149,6 +152,10 @@ impl ReplicatedLog for raft::State<Map> {
         }
     }
 
+    fn is_commit_notice(message: &Self::Message) -> bool {
+        matches!(message, raft::Message::Commit { .. })
+    }
+
     fn migrate(log: Version1Log) -> Result<Vec<raft::Record<Map>>, storage::Error> {
         Ok(migration::convert(log.decode()?))
     }
@@ -218,6 +225,10 @@ impl ReplicatedLog for multi_paxos::State<Map> {
             }
             _ => None,
         }
+    }
+
+    fn is_commit_notice(message: &Self::Message) -> bool {
+        matches!(message, multi_paxos::Message::Commit { .. })
     }
 
     fn migrate(log: Version1Log) -> Result<Vec<multi_paxos::Record<Map>>, storage::Error> {

@@ -275,6 +275,10 @@ where
         }
     }
 
+    fn may_wait(&self, message: &P::Message) -> bool {
+        <P::State as ReplicatedLog>::is_commit_notice(message)
+    }
+
     fn submit(&mut self, state: &P::State) -> Vec<Request<Map>> {
         (self.waiting.take_requests())
             .chain(self.compaction.take_request(state, self.me))

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::service::{ACCOUNT_MAX, Answer, CHANGES_MAX, Operation, Status};
 use crate::backoff::{Backoff, has_time};
+use crate::compiled::Compiled;
 use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::tls::Tls;
@@ -55,30 +56,38 @@ impl Client {
     ///
     /// If none is made, or nobody has said in time whether they are.
     pub async fn transfer(&self, changes: Vec<Change>) -> Result<(), CallError> {
-        let deadline = deadline_in(self.patience);
-        let operation = Operation::Transfer(changes);
-        let mut backoff = Backoff::until(deadline);
-        let answer = loop {
-            match self.calls.ask(COORDINATOR, &operation, deadline).await {
-                Ok(Answer::Full) if has_time(deadline) => backoff.pause(true).await,
-                Ok(answer) => break answer,
-                Err(why @ NoAnswer::NotConnected(_)) if has_time(deadline) && !why.is_denied() => {
-                    backoff.pause(why.is_overload()).await;
+        self.run_transfer(changes).await
+    }
+
+    fn run_transfer(&self, changes: Vec<Change>) -> Compiled<'_, Result<(), CallError>> {
+        Box::pin(async move {
+            let deadline = deadline_in(self.patience);
+            let operation = Operation::Transfer(changes);
+            let mut backoff = Backoff::until(deadline);
+            let answer = loop {
+                match self.calls.ask(COORDINATOR, &operation, deadline).await {
+                    Ok(Answer::Full) if has_time(deadline) => backoff.pause(true).await,
+                    Ok(answer) => break answer,
+                    Err(why @ NoAnswer::NotConnected(_))
+                        if has_time(deadline) && !why.is_denied() =>
+                    {
+                        backoff.pause(why.is_overload()).await;
+                    }
+                    Err(why) => return Err(why.into()),
                 }
-                Err(why) => return Err(why.into()),
+            };
+            match answer {
+                Answer::Finished {
+                    decision: Decision::Commit,
+                    ..
+                } => Ok(()),
+                Answer::Finished { obstacle, .. } => Err(match obstacle {
+                    Some(obstacle) => CallError::not_done(obstacle),
+                    None => CallError::not_done("a shard voted No or did not vote in time"),
+                }),
+                other => Err(unexpected(&other)),
             }
-        };
-        match answer {
-            Answer::Finished {
-                decision: Decision::Commit,
-                ..
-            } => Ok(()),
-            Answer::Finished { obstacle, .. } => Err(match obstacle {
-                Some(obstacle) => CallError::not_done(obstacle),
-                None => CallError::not_done("a shard voted No or did not vote in time"),
-            }),
-            other => Err(unexpected(&other)),
-        }
+        })
     }
 
     /// How much there is on an account. While that is in doubt it is asked again.
@@ -87,27 +96,35 @@ impl Client {
     ///
     /// If that is not known in time.
     pub async fn balance(&self, account: &str) -> Result<Amount, CallError> {
-        let deadline = deadline_in(self.patience);
-        let operation = Operation::Balance(account.to_owned());
-        let mut backoff = Backoff::until(deadline);
-        loop {
-            let answer = self.calls.ask(self.shard(account), &operation, deadline);
-            let (why, is_overload) = match answer.await {
-                Ok(Answer::Balance(Ok(balance))) => return Ok(balance),
-                Ok(Answer::Balance(Err(obstacle @ Obstacle::Locked { .. }))) => {
-                    (obstacle.to_string(), false)
+        self.read_balance(account).await
+    }
+
+    fn read_balance<'a>(&'a self, account: &'a str) -> Compiled<'a, Result<Amount, CallError>> {
+        Box::pin(async move {
+            let deadline = deadline_in(self.patience);
+            let operation = Operation::Balance(account.to_owned());
+            let mut backoff = Backoff::until(deadline);
+            loop {
+                let answer = self.calls.ask(self.shard(account), &operation, deadline);
+                let (why, is_overload) = match answer.await {
+                    Ok(Answer::Balance(Ok(balance))) => return Ok(balance),
+                    Ok(Answer::Balance(Err(obstacle @ Obstacle::Locked { .. }))) => {
+                        (obstacle.to_string(), false)
+                    }
+                    Ok(Answer::Balance(Err(obstacle))) => {
+                        return Err(CallError::not_done(obstacle));
+                    }
+                    Ok(Answer::Full) => (FULL.to_owned(), true),
+                    Ok(other) => return Err(unexpected(&other)),
+                    Err(why) if why.is_denied() => return Err(why.into()),
+                    Err(why) => (why.to_string(), why.is_overload()),
+                };
+                if !has_time(deadline) {
+                    return Err(CallError::not_done(why));
                 }
-                Ok(Answer::Balance(Err(obstacle))) => return Err(CallError::not_done(obstacle)),
-                Ok(Answer::Full) => (FULL.to_owned(), true),
-                Ok(other) => return Err(unexpected(&other)),
-                Err(why) if why.is_denied() => return Err(why.into()),
-                Err(why) => (why.to_string(), why.is_overload()),
-            };
-            if !has_time(deadline) {
-                return Err(CallError::not_done(why));
+                backoff.pause(is_overload).await;
             }
-            backoff.pause(is_overload).await;
-        }
+        })
     }
 
     /// How a node is, as it says itself.

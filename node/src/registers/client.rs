@@ -8,6 +8,7 @@ use bytes::Bytes;
 
 use super::service::{Answer, NAME_MAX, Name, Operation, PROTOCOL, Status, VALUE_MAX};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
+use crate::compiled::Compiled;
 use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::tls::Tls;
@@ -100,38 +101,40 @@ impl Client {
     }
 
     /// Asks one node after the other: what is asked twice is done once, for a register is written once.
-    async fn ask(&self, operation: &Operation) -> Result<Answer, CallError> {
-        let deadline = deadline_in(self.patience);
-        let mut is_unknown = false;
-        let mut failures = Failures::default();
-        let mut full_disks = HashSet::new();
-        let mut backoff = Backoff::until(deadline);
-        loop {
-            let node = ProcessId(self.next.load(Ordering::Relaxed) % self.calls.count());
-            let ask = |deadline| self.calls.ask(node, operation, deadline);
-            let (why, clue, is_overload) = match backoff.attempt(node, TURN, ask).await {
-                Ok(Answer::Full) => (FULL.to_owned(), Clue::Reason, true),
-                // Another node may have room.
-                Ok(Answer::DiskNearlyFull) => {
-                    full_disks.insert(node);
-                    (DISK_NEARLY_FULL.to_owned(), Clue::Reason, false)
+    fn ask<'a>(&'a self, operation: &'a Operation) -> Compiled<'a, Result<Answer, CallError>> {
+        Box::pin(async move {
+            let deadline = deadline_in(self.patience);
+            let mut is_unknown = false;
+            let mut failures = Failures::default();
+            let mut full_disks = HashSet::new();
+            let mut backoff = Backoff::until(deadline);
+            loop {
+                let node = ProcessId(self.next.load(Ordering::Relaxed) % self.calls.count());
+                let ask = |deadline| self.calls.ask(node, operation, deadline);
+                let (why, clue, is_overload) = match backoff.attempt(node, TURN, ask).await {
+                    Ok(Answer::Full) => (FULL.to_owned(), Clue::Reason, true),
+                    // Another node may have room.
+                    Ok(Answer::DiskNearlyFull) => {
+                        full_disks.insert(node);
+                        (DISK_NEARLY_FULL.to_owned(), Clue::Reason, false)
+                    }
+                    Ok(answer) => return Ok(answer),
+                    Err(why) => {
+                        is_unknown |= NoAnswer::is_unknown(&why);
+                        (why.to_string(), why.clue(), why.is_overload())
+                    }
+                };
+                failures.record(node, clue, why);
+                let next = (node.0 + 1) % self.calls.count();
+                self.next.store(next, Ordering::Relaxed);
+                let are_full = full_disks.len() == usize::from(self.calls.count());
+                let is_denied = failures.is_denied_by_all(self.calls.count().into());
+                if are_full || is_denied || !has_time(deadline) {
+                    return Err(CallError::new(is_unknown, failures.cause()));
                 }
-                Ok(answer) => return Ok(answer),
-                Err(why) => {
-                    is_unknown |= NoAnswer::is_unknown(&why);
-                    (why.to_string(), why.clue(), why.is_overload())
-                }
-            };
-            failures.record(node, clue, why);
-            let next = (node.0 + 1) % self.calls.count();
-            self.next.store(next, Ordering::Relaxed);
-            let are_full = full_disks.len() == usize::from(self.calls.count());
-            let is_denied = failures.is_denied_by_all(self.calls.count().into());
-            if are_full || is_denied || !has_time(deadline) {
-                return Err(CallError::new(is_unknown, failures.cause()));
+                backoff.pause(is_overload).await;
             }
-            backoff.pause(is_overload).await;
-        }
+        })
     }
 }
 

@@ -126,3 +126,15 @@ impl<P: Protocol> Log<P> for DiskLog<P> {
         })
     }
 }
+
+impl<P: Protocol> Log<P> for Batch {
+    type Error = storage::Error;
+
+    fn append(&mut self, process: ProcessId, record: &RecordOf<P>) -> Result<(), storage::Error> {
+        Batch::append::<P>(self, process, record)
+    }
+
+    fn replace(&mut self, process: ProcessId, durable: &P::Durable) -> Result<(), storage::Error> {
+        Batch::replace::<P>(self, process, durable)
+    }
+}

@@ -28,8 +28,11 @@ mod metrics;
 mod node;
 mod process;
 mod readiness;
+mod surroundings;
 mod timers;
 mod trace;
+mod turns;
+mod wakeups;
 
 pub use assembly::{Assembly, Site};
 pub use disks::{disks, disks_with_tls};
@@ -56,6 +59,12 @@ pub trait Service<P: Protocol>: Send + 'static {
 
     /// A message has arrived for the process, which is stepped with it next.
     fn arrived(&mut self, _state: &P::State, _from: ProcessId, _message: &P::Message) {}
+
+    /// Whether a message may wait a few milliseconds, to share a packet with the next one to the same
+    /// peer. The order of messages stays the same. This suits messages for which no client waits.
+    fn may_wait(&self, _message: &P::Message) -> bool {
+        false
+    }
 
     /// Takes the collected requests for the process, which then receives them one after the other. Called again until there are
     /// none.

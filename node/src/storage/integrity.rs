@@ -101,15 +101,14 @@ impl Integrity {
     }
 
     fn is_in_place(&self, file: &NamedFile) -> io::Result<bool> {
-        if file_system().file_id(&file.path)? != file.id {
-            return Ok(false);
-        }
         // A thread that is changing the length has checked it, and may keep the lock for long.
-        match file.length.try_read() {
-            Ok(length) if file_system().file_length(&file.path)? < *length => {
+        let expected = file.length.try_read();
+        let (id, length) = file_system().file_id_and_length(&file.path)?;
+        match expected {
+            Ok(expected) if id == file.id && length < *expected => {
                 Err(self.report_truncation(file.name))
             }
-            Ok(_) | Err(_) => Ok(true),
+            Ok(_) | Err(_) => Ok(id == file.id),
         }
     }
 

@@ -72,7 +72,7 @@ impl Store {
             return Ok(None);
         }
         let mut records = Vec::new();
-        reader.visit_bytes(|number, bytes| {
+        reader.visit_bytes(&mut |number, bytes| {
             records.push((number, bytes.to_vec()));
             Ok(())
         })?;

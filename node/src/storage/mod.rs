@@ -48,7 +48,7 @@ use crate::environment::Tunable;
 use batch::Write;
 use engine::{Engine, shared};
 use entry::Numbering;
-use integrity::Integrity;
+pub(crate) use integrity::Integrity;
 use log::Log;
 use mark::{Mark, Progress};
 use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};

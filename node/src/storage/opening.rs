@@ -243,7 +243,7 @@ impl Store {
     fn of(engine: Engine, integrity: Integrity) -> Result<(Self, u64), Error> {
         let (mut numbering, mut records, mut referred) = (Numbering::default(), 0, Vec::new());
         let contents = Contents::new(&engine)?;
-        contents.visit(0..=u16::MAX, |process, number, bytes| {
+        contents.visit(0..=u16::MAX, &mut |process, number, bytes| {
             let expected = numbering.next.insert(process, number + 1);
             if expected.is_some_and(|expected| expected != number) {
                 let (process, number) = (ProcessId(process), number.saturating_sub(1));

@@ -14,6 +14,11 @@ use super::record::{self, Reference};
 use super::tables::{self, RECORDS};
 use super::{BlobId, Error, blobs};
 
+/// Receives the process, number and bytes of a record.
+type Visitor<'a> = dyn FnMut(u16, u64, &[u8]) -> Result<(), Error> + 'a;
+/// Receives the number and bytes of a record.
+type BytesVisitor<'a> = dyn FnMut(u64, &[u8]) -> Result<(), Error> + 'a;
+
 /// The records of a store at one moment.
 pub(super) struct Contents<'a> {
     transaction: ReadTransaction,
@@ -52,7 +57,7 @@ impl<'a> Contents<'a> {
     pub(super) fn visit(
         &self,
         processes: RangeInclusive<u16>,
-        mut visit: impl FnMut(u16, u64, &[u8]) -> Result<(), Error>,
+        visit: &mut Visitor<'_>,
     ) -> Result<(), Error> {
         for (process, begin) in self.begins.range(processes.clone()) {
             let mut head = (begin.first..).zip(&begin.head);
@@ -60,14 +65,14 @@ impl<'a> Contents<'a> {
         }
         let is_live = |process: u16, number: u64| number >= self.after_head(process);
         let keys = self.keys(processes.clone());
-        tables::visit(&self.transaction, keys, is_live, &mut visit)?;
+        tables::visit(&self.transaction, keys, is_live, &mut *visit)?;
         self.visit_log_file(processes, visit)
     }
 
     fn visit_log_file(
         &self,
         processes: RangeInclusive<u16>,
-        mut visit: impl FnMut(u16, u64, &[u8]) -> Result<(), Error>,
+        visit: &mut Visitor<'_>,
     ) -> Result<(), Error> {
         let Some(log) = &self.log else {
             return Ok(());
@@ -93,7 +98,7 @@ impl<'a> Contents<'a> {
     /// The number of the place that a process has reserved last.
     fn last_reserved(&self, process: u16) -> Result<Option<u64>, Error> {
         let mut last = None;
-        self.visit_log_file(process..=process, |_, number, bytes| {
+        self.visit_log_file(process..=process, &mut |_, number, bytes| {
             if bytes == record::RESERVED {
                 last = Some(number);
             }
@@ -151,7 +156,7 @@ impl<'a> Reader<'a> {
         mut visit: impl FnMut(R, Option<BlobId>) -> Result<(), Error>,
     ) -> Result<(), Error> {
         let process = self.process;
-        self.visit_bytes(|number, bytes| match Reference::decode(bytes) {
+        self.visit_bytes(&mut |number, bytes| match Reference::decode(bytes) {
             None if bytes == record::RESERVED => Ok(()),
             None => visit(record::decode(process, number, bytes)?, None),
             Some(Reference::Record(blob)) => {
@@ -170,7 +175,7 @@ impl<'a> Reader<'a> {
     /// The size of the log with its checkpoint, and without other blobs, in bytes.
     pub(super) fn bytes(&self) -> Result<usize, Error> {
         let mut sum = 0;
-        self.visit_bytes(|number, bytes| {
+        self.visit_bytes(&mut |number, bytes| {
             sum += match Reference::decode(bytes) {
                 Some(Reference::Checkpoint(blob)) => self.blob(number, blob)?.len(),
                 Some(Reference::Record(_)) | None => bytes.len(),
@@ -187,16 +192,14 @@ impl<'a> Reader<'a> {
     }
 
     /// Visits the bytes of each record, with its number.
-    pub(super) fn visit_bytes(
-        &self,
-        mut visit: impl FnMut(u64, &[u8]) -> Result<(), Error>,
-    ) -> Result<(), Error> {
+    pub(super) fn visit_bytes(&self, visit: &mut BytesVisitor<'_>) -> Result<(), Error> {
         let process = self.process.0;
-        (self.contents).visit(process..=process, |_, number, bytes| {
-            match number < self.end {
+        (self.contents).visit(
+            process..=process,
+            &mut |_, number, bytes| match number < self.end {
                 true => visit(number, bytes),
                 false => Ok(()),
-            }
-        })
+            },
+        )
     }
 }

@@ -54,14 +54,14 @@ impl Agreement {
         }
     }
 
-    /// Compares settings as the listening side. Returns the first message of a peer that sends one
-    /// in their place.
-    pub(super) async fn respond<Message: serde::de::DeserializeOwned>(
+    /// Compares settings as the listening side. Returns the frame of the first message if the peer
+    /// sends one in their place.
+    pub(super) async fn respond(
         &self,
         peer: ProcessId,
         receiver: &mut Receiver,
         sender: &mut Sender,
-    ) -> Result<Option<Message>, Error> {
+    ) -> Result<Option<Vec<u8>>, Error> {
         match receiver.opening().await? {
             Some(Opening::Greeting(other)) => {
                 // Even a peer that is refused gets the settings, which tell it the reason.

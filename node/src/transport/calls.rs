@@ -18,7 +18,7 @@ use super::{
 };
 use crate::backoff::Clue;
 use crate::compatibility::{DENIAL, DENIED, WRONG_STORE};
-use crate::environment::{roster_rules, spawn, timeout_at};
+use crate::environment::{roster_rules, spawn_until, timeout_at};
 use crate::tls::{ClientRole, Principal, Tls};
 use quorate::protocol::ProcessId;
 use quorate::roster::Disks;
@@ -500,7 +500,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
                 *lock(&waiting) = None;
             }
         };
-        spawn(stop.clone().run_until_cancelled_owned(exchange));
+        spawn_until(stop.clone(), Box::pin(exchange));
         Self {
             has_rosters: hello.has_rosters(),
             disks: hello.disks,

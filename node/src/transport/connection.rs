@@ -1,7 +1,9 @@
 //! One connection, from its first frame on.
 
+use std::borrow::Cow;
 use std::future::pending;
 use std::io;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,8 +16,11 @@ use super::room::FREE;
 use super::stream;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
 use crate::compatibility::NAME;
-use crate::environment::{Halves, Reader, Stream, Writer, timeout};
+use crate::environment::{Halves, Reader, Stream, Writer, rarely, timeout};
 use crate::tls::{Authenticated, Principal, Tls, explain};
+
+/// Like [`Compiled`](crate::compiled::Compiled), and `Sync` as the public futures around it are.
+type Dial<'a> = Pin<Box<dyn Future<Output = Result<Connection, Error>> + Send + Sync + 'a>>;
 
 /// A connection, by which both sides have said who they are.
 #[derive(Debug)]
@@ -45,10 +50,10 @@ pub struct Receiver {
 pub struct Sender(Box<dyn Writer>);
 
 /// The first frame that a node sends after its hello.
-pub(super) enum Opening<Greeting, Message> {
+pub(super) enum Opening<Greeting> {
     Greeting(Greeting),
-    /// The node's program sends no greeting.
-    Message(Message),
+    /// The frame of a message, because the node's program sends no greeting.
+    Message(Vec<u8>),
 }
 
 impl Connection {
@@ -76,19 +81,30 @@ impl Connection {
         settings: &TransportSettings,
         tls: Option<&Tls>,
     ) -> Result<Self, Error> {
-        let dial = async {
-            let (halves, other) = stream::dial(address, settings, tls).await?;
-            let (mut receiver, mut sender) = ends(halves);
-            receiver.other = other.map(Arc::new);
-            sender.write(&first(hello)?).await?;
-            let answer = receiver.frame().await?.ok_or(Error::Closed)?;
-            let found = read::<Answer>(answer)?.map_err(Error::refusal)?;
-            check_speaker(&found, receiver.principal())?;
-            hello.check(&found)?;
-            Ok(Self::new(found, (receiver, sender), settings))
-        };
-        // In TLS 1.3, the refusal of a caller's certificate arrives after the caller's handshake.
-        within(settings.hello_timeout, dial).await.map_err(explain)
+        Self::open(address, hello, settings, tls).await
+    }
+
+    fn open<'a>(
+        address: &'a Address,
+        hello: &'a Hello,
+        settings: &'a TransportSettings,
+        tls: Option<&'a Tls>,
+    ) -> Dial<'a> {
+        Box::pin(async move {
+            let dial = async {
+                let (halves, other) = stream::dial(address, settings, tls).await?;
+                let (mut receiver, mut sender) = ends(halves);
+                receiver.other = other.map(Arc::new);
+                sender.write(&first(hello)?).await?;
+                let answer = receiver.frame().await?.ok_or(Error::Closed)?;
+                let found = read::<Answer>(answer)?.map_err(Error::refusal)?;
+                check_speaker(&found, receiver.principal())?;
+                hello.check(&found)?;
+                Ok(Self::new(found, (receiver, sender), settings))
+            };
+            // In TLS 1.3, the refusal of a caller's certificate arrives after the caller's handshake.
+            within(settings.hello_timeout, dial).await.map_err(explain)
+        })
     }
 
     /// Responds to the hello of the dialling side, unless `check` refuses it. `check` must
@@ -129,7 +145,9 @@ impl Connection {
         self.sender.greet(greeting).await?;
         match within(settings.hello_timeout, self.receiver.opening()).await? {
             Some(Opening::Greeting(response)) => Ok(Some(response)),
-            Some(Opening::Message(())) => Err(Error::Foreign),
+            Some(Opening::Message(message)) => {
+                frame::decode::<()>(&message).and(Err(Error::Foreign))
+            }
             None => Ok(None),
         }
     }
@@ -170,7 +188,7 @@ impl Receiver {
         let other = self.other.clone();
         async move {
             match other {
-                Some(other) => other.until_invalid().await,
+                Some(other) => rarely(other.until_invalid()).await,
                 None => pending().await,
             }
         }
@@ -193,36 +211,36 @@ impl Receiver {
     }
 
     /// Like [`Receiver::next`], for the first frame of a peer.
-    pub(super) async fn opening<G: DeserializeOwned, T: DeserializeOwned>(
+    pub(super) async fn opening<G: DeserializeOwned>(
         &mut self,
-    ) -> Result<Option<Opening<G, T>>, Error> {
+    ) -> Result<Option<Opening<G>>, Error> {
         let decode = |frame: &[u8]| match frame.strip_prefix(NAME) {
             Some(greeting) => frame::decode(greeting).map(Opening::Greeting),
-            None => frame::decode(frame).map(Opening::Message),
+            None => Ok(Opening::Message(frame.to_vec())),
         };
         self.next_with(decode).await
     }
 
-    /// The next request of the client with this outbox, and its length. A long one must arrive within `time`. It keeps room for its length, which the caller gives back.
-    pub(super) async fn request<T: DeserializeOwned>(
+    /// The frame of the next request of the client with this outbox. A long one must arrive within `time`. It keeps room for its length, which the caller gives back.
+    pub(super) async fn request(
         &mut self,
         client: &Outbox,
         time: Duration,
-    ) -> Result<Option<(T, usize)>, Error> {
+    ) -> Result<Option<Cow<'_, [u8]>>, Error> {
         let Some(length) = self.length().await? else {
             return Ok(None);
         };
         if length <= FREE.get() {
             read_body(&mut self.stream, &mut self.frame, length, |_, _| ()).await?;
-            return Ok(Some((frame::decode(&self.frame)?, length)));
+            return Ok(Some(Cow::Borrowed(&self.frame)));
         }
         let mut long = Vec::new();
         let grows = |from, to| client.resize(from, to);
         within(time, read_body(&mut self.stream, &mut long, length, grows)).await?;
-        Ok(Some((frame::decode(&long)?, length)))
+        Ok(Some(Cow::Owned(long)))
     }
 
-    async fn frame(&mut self) -> Result<Option<&[u8]>, Error> {
+    pub(super) async fn frame(&mut self) -> Result<Option<&[u8]>, Error> {
         let Some(length) = self.length().await? else {
             return Ok(None);
         };

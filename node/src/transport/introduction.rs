@@ -205,7 +205,7 @@ async fn answer_all(
             sender,
         } = &mut connection;
         match checks.agreement.as_ref().zip(hello.speaker.node()) {
-            Some((agreement, peer)) => agreement.respond::<()>(peer, receiver, sender).await,
+            Some((agreement, peer)) => agreement.respond(peer, receiver, sender).await,
             None => Ok(None),
         }
     };

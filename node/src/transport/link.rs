@@ -9,7 +9,7 @@ use super::{
     Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Program,
     Speaker, TransportSettings, count,
 };
-use crate::environment::sleep;
+use crate::environment::{rarely, sleep};
 use quorate::protocol::ProcessId;
 use quorate::roster::Route;
 
@@ -32,7 +32,7 @@ impl Link {
             let (address, route) = peers.until_dialled(self.peer).await;
             tokio::select! {
                 biased;
-                () = peers.until_ended(&route) => {}
+                () = rarely(peers.until_ended(&route)) => {}
                 () = self.keep_up(&address, Some((&peers, &route))) => {}
             }
             self.outbox.close();
@@ -87,7 +87,7 @@ impl Link {
         let _open = peers.register(route.clone(), Direction::Outbound(program));
         tokio::select! {
             biased;
-            error = peers.until_unsupported(self.peer, program) => error,
+            error = rarely(peers.until_unsupported(self.peer, program)) => error,
             error = sending => error,
         }
     }
@@ -157,7 +157,7 @@ async fn send_until_it_breaks(connection: Connection, outbox: &Outbox) -> Error 
         error = receiver.until_invalid() => error,
         error = sender.send_all(outbox) => error,
         // Nothing comes by a connection that this side has dialled, but its end.
-        end = receiver.next::<()>() => end.err().unwrap_or(Error::Closed),
+        end = rarely(receiver.next::<()>()) => end.err().unwrap_or(Error::Closed),
     }
 }
 

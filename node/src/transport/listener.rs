@@ -5,12 +5,13 @@ use std::future::poll_fn;
 use std::hash::Hash;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use serde::de::DeserializeOwned;
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::task::coop::{consume_budget, unconstrained};
 use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
@@ -19,11 +20,12 @@ use super::peers::Direction;
 use super::room::FREE;
 use super::slots::{Slots, host, occupy};
 use super::{
-    Address, Checks, Connection, Counters, Error, Hello, Inboxes, Limit, Outbox, Peers, Receiver,
+    Address, Checks, Connection, Counters, Error, Hello, Limit, Outbox, Peers, Receiver, Recipient,
     ReplyTo, Room, Sender, Speaker, TransportSettings, count, lock,
 };
 use crate::environment::{
-    Accept, Listener, Stream, Tunable, bind_tcp, look_up, simulator, sleep, spawn, timeout,
+    Accept, Listener, Stream, Tunable, bind_tcp, elapsed, look_up, now, rarely, simulator, sleep,
+    spawn,
 };
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
@@ -109,7 +111,7 @@ pub(super) async fn accept(listener: &dyn Accept, failures: &Limit) -> (Stream, 
 type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 
 /// The peers that a node accepts, and the channels for their messages and for clients' requests.
-pub(super) struct Reception<Message, Request> {
+pub(super) struct Reception {
     pub(super) hello: Hello,
     /// The connections of each peer. They take no places of clients.
     pub(super) peers: BTreeMap<ProcessId, Mutex<Slots<()>>>,
@@ -127,17 +129,13 @@ pub(super) struct Reception<Message, Request> {
     pub(super) inbox_bytes: Arc<Semaphore>,
     pub(super) counters: Arc<Counters>,
     pub(super) settings: TransportSettings,
-    pub(super) inboxes: Inboxes<Message, Request>,
+    pub(super) inboxes: Box<dyn Recipient>,
     pub(super) refusals: Limit,
     pub(super) breaks: Limit,
     pub(super) stop: CancellationToken,
 }
 
-impl<Message, Request> Reception<Message, Request>
-where
-    Message: DeserializeOwned + Send + 'static,
-    Request: DeserializeOwned + Send + 'static,
-{
+impl Reception {
     /// Receives whoever dials, for ever.
     pub(super) async fn receive_all(self: Arc<Self>, mut listener: Listener) {
         let members = self.checks.members.as_ref();
@@ -290,7 +288,7 @@ where
             // A new node compares hellos and settings, and sends no messages.
             Speaker::NewNode(peer) => {
                 if let Some(agreement) = &self.checks.agreement {
-                    let compared = agreement.respond::<()>(peer, &mut receiver, &mut sender);
+                    let compared = agreement.respond(peer, &mut receiver, &mut sender);
                     self.end(from, compared.await.map(drop));
                 }
             }
@@ -342,7 +340,10 @@ where
         };
         let (greeting, mut first) = match receiver.opening().await? {
             Some(Opening::Greeting(greeting)) => (Some(greeting), None),
-            Some(Opening::Message(message)) => (None, Some(message)),
+            Some(Opening::Message(message)) => {
+                self.inboxes.check_message(&message)?;
+                (None, Some(message))
+            }
             None => return Ok(()),
         };
         let admitted = peers.admit(peer, greeting);
@@ -353,16 +354,16 @@ where
         let program = admitted?;
         let receive = async {
             if first.is_none() {
-                first = receiver.next().await?;
+                first = receiver.frame().await?.map(<[u8]>::to_vec);
             }
             let _open = peers.register(route.clone(), Direction::Inbound);
             self.receive_messages(peer, first, receiver).await
         };
         tokio::select! {
             biased;
-            error = peers.until_unsupported(peer, program) => Err(error),
+            error = rarely(peers.until_unsupported(peer, program)) => Err(error),
             // The peer dials again, and learns of the removal or the new address.
-            () = peers.until_ended(&route) => Ok(()),
+            () = rarely(peers.until_ended(&route)) => Ok(()),
             ended = receive => ended,
         }
     }
@@ -373,7 +374,7 @@ where
         let ended = tokio::select! {
             biased;
             error = receiver.until_invalid() => Err(error),
-            () = outbox.evicted() => Err(Error::Evicted),
+            () = rarely(outbox.evicted()) => Err(Error::Evicted),
             error = sender.send_all(&outbox) => Err(error),
             ended = self.receive_requests(&outbox, receiver) => ended,
         };
@@ -384,19 +385,23 @@ where
     async fn receive_messages(
         &self,
         from: ProcessId,
-        mut first: Option<Message>,
+        mut first: Option<Vec<u8>>,
         mut receiver: Receiver,
     ) -> Result<(), Error> {
-        while let Some(message) = match first.take() {
-            None => receiver.next().await?,
-            first => first,
-        } {
+        loop {
+            let delivery = match first.take() {
+                Some(frame) => self.inboxes.deliver_message(from, &frame)?,
+                None => match receiver.frame().await? {
+                    Some(frame) => self.inboxes.deliver_message(from, frame)?,
+                    None => return Ok(()),
+                },
+            };
             count(&self.counters.received);
-            if self.inboxes.messages.send((from, message)).await.is_err() {
-                break;
+            if !delivery.await {
+                return Ok(());
             }
+            consume_budget().await;
         }
-        Ok(())
     }
 
     async fn receive_requests(
@@ -404,28 +409,30 @@ where
         outbox: &Arc<Outbox>,
         mut receiver: Receiver,
     ) -> Result<(), Error> {
-        let TransportSettings {
-            idle_max,
-            stall_timeout,
-            ..
-        } = self.settings;
-        while let Some((request, length)) =
-            timeout(idle_max, receiver.request(outbox, stall_timeout))
-                .await
-                .unwrap_or(Ok(None))?
-        {
-            let reply_to = self.admit(outbox, length).await;
-            if self
-                .inboxes
-                .requests
-                .send((reply_to, request))
-                .await
-                .is_err()
-            {
-                break;
+        let (idle_max, stall_timeout) = (self.settings.idle_max, self.settings.stall_timeout);
+        // One timer serves many requests. It may expire early, and is then set again.
+        let mut idle = pin!(sleep(idle_max));
+        loop {
+            let (since, mut request) = (now(), pin!(receiver.request(outbox, stall_timeout)));
+            let frame = loop {
+                tokio::select! {
+                    biased;
+                    frame = &mut request => break frame?,
+                    () = unconstrained(&mut idle) => match idle_max.checked_sub(elapsed(since)) {
+                        Some(left) if !left.is_zero() => idle.set(sleep(left)),
+                        _ => break None,
+                    },
+                }
+            };
+            let Some(frame) = frame else { return Ok(()) };
+            let reply_to = self.admit(outbox, frame.len()).await;
+            let delivery = self.inboxes.deliver_request(reply_to, &frame)?;
+            drop(frame);
+            if !delivery.await {
+                return Ok(());
             }
+            consume_budget().await;
         }
-        Ok(())
     }
 
     /// Waits until the inbox can take a request of this length, which then needs no room any more. That depends on the node, and on no client.

@@ -22,16 +22,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use derive_where::derive_where;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::net::TcpListener;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
-use crate::environment::spawn;
+use crate::environment::spawn_until;
 use crate::locks::lock;
 use crate::tls::Tls;
 
@@ -40,6 +39,7 @@ mod calls;
 mod connection;
 mod frame;
 mod hello;
+mod inboxes;
 mod introduction;
 mod limit;
 mod link;
@@ -58,14 +58,17 @@ pub use agreement::Agreement;
 pub use calls::{CallError, Caller, Calls, NoAnswer, Request, Response};
 pub use connection::{Connection, Receiver, Sender};
 pub use hello::{Hello, Speaker};
+pub use inboxes::Inboxes;
 pub(crate) use introduction::introduce_with;
 pub use introduction::{Introduction, introduce};
 pub use listener::{bind, listen};
 pub use outbox::Outbox;
+pub(crate) use outbox::Urgency;
 pub use peers::Peers;
 pub(crate) use peers::Program;
 pub use quorate::roster::{Address, Member, NotAnAddress, Roster};
 
+use inboxes::Recipient;
 use limit::Limit;
 use room::Room;
 use slots::Slots;
@@ -156,16 +159,6 @@ impl Deref for ReplyTo {
     }
 }
 
-/// Where it goes what comes in. While an inbox is full, nothing more of its kind is read.
-#[derive(Debug)]
-#[derive_where(Clone)]
-pub struct Inboxes<Message, Request> {
-    /// The messages of other nodes, each with who sent it.
-    pub messages: mpsc::Sender<(ProcessId, Message)>,
-    /// The requests of clients, each with where its responses go.
-    pub requests: mpsc::Sender<(ReplyTo, Request)>,
-}
-
 /// The counters of a transport.
 #[derive(Debug, Default)]
 pub struct Counters {
@@ -222,23 +215,19 @@ impl Transport {
             peers,
             &Checks::default(),
             settings,
-            inboxes,
+            Box::new(inboxes),
         )
     }
 
     /// Like [`Transport::start`]. If `checks` has members, their roster replaces the `fixed` peers.
-    pub(crate) fn start_with<Message, Request>(
+    pub(crate) fn start_with(
         hello: &Hello,
         listener: Listener,
         fixed: &BTreeMap<ProcessId, Address>,
         checks: &Checks,
         settings: &TransportSettings,
-        inboxes: Inboxes<Message, Request>,
-    ) -> Self
-    where
-        Message: DeserializeOwned + Send + 'static,
-        Request: DeserializeOwned + Send + 'static,
-    {
+        inboxes: Box<dyn Recipient>,
+    ) -> Self {
         let members = checks.members.as_ref();
         let peers: Vec<ProcessId> = match members {
             Some(members) => {
@@ -263,15 +252,13 @@ impl Transport {
             };
             let stop = stop.clone();
             match members {
-                Some(members) => {
-                    spawn(stop.run_until_cancelled_owned(link.follow(members.clone())))
-                }
+                Some(members) => spawn_until(stop, Box::pin(link.follow(members.clone()))),
                 None => {
                     let address = fixed[&peer].clone();
                     let keep_up = async move { link.keep_up(&address, None).await };
-                    spawn(stop.run_until_cancelled_owned(keep_up))
+                    spawn_until(stop, Box::pin(keep_up));
                 }
-            };
+            }
         }
         let of_peer = || Mutex::new(Slots::new(listener::OF_PEER_MAX.get()));
         let reception = listener::Reception {
@@ -293,7 +280,7 @@ impl Transport {
             stop: stop.clone(),
         };
         let receive = Arc::new(reception).receive_all(listener);
-        spawn(stop.clone().run_until_cancelled_owned(receive));
+        spawn_until(stop.clone(), Box::pin(receive));
         Self {
             outboxes,
             counters,
@@ -303,20 +290,28 @@ impl Transport {
 
     /// Sends a peer a message, or drops it.
     pub fn send(&self, to: ProcessId, message: &impl Serialize) {
+        self.send_with(to, message, Urgency::Now);
+    }
+
+    pub(crate) fn send_with(&self, to: ProcessId, message: &impl Serialize, urgency: Urgency) {
         let outbox = self.outboxes.get(&to);
-        let is_put = outbox.is_some_and(|outbox| match outbox.put(message) {
-            Ok(()) => true,
-            // Is told by who dials.
-            Err(Error::Closed) => false,
-            Err(error) => {
-                tracing::debug!(peer = to.0, %error, "message dropped");
-                false
-            }
-        });
-        count(match is_put {
-            true => &self.counters.sent,
-            false => &self.counters.dropped,
-        });
+        let put = outbox.map_or(Err(Error::Closed), |it| it.put_with(message, urgency));
+        self.count_message(to, put);
+    }
+
+    fn count_message(&self, to: ProcessId, put: Result<(), Error>) {
+        match put {
+            Ok(()) => return count(&self.counters.sent),
+            // The link reports this.
+            Err(Error::Closed) => {}
+            Err(error) => tracing::debug!(peer = to.0, %error, "message dropped"),
+        }
+        count(&self.counters.dropped);
+    }
+
+    /// Sends the messages that wait for the next one to this peer.
+    pub(crate) fn flush(&self, to: ProcessId) {
+        self.outboxes.get(&to).inspect(|outbox| outbox.flush());
     }
 
     /// The counters so far.

@@ -13,6 +13,9 @@ use crate::tls::Principal;
 /// Bytes of memory that stay with a connection when nothing waits, unless they would need room.
 const CAPACITY_MAX: Tunable = Tunable::new("bytes in an idle outbox", 0, 1 << 20);
 
+/// Appends a frame to these bytes, or leaves them as they are.
+type Encode<'a> = dyn Fn(&mut Vec<u8>) -> Result<(), Error> + 'a;
+
 /// The frames that wait to be sent by one connection. Adding a frame never waits for the network.
 #[derive(Debug)]
 pub struct Outbox {
@@ -31,6 +34,16 @@ pub struct Outbox {
 struct Queue {
     frames: Vec<u8>,
     is_open: bool,
+    /// Whether any of the frames must be sent now.
+    is_due: bool,
+}
+
+/// When a frame is sent.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Urgency {
+    Now,
+    /// Together with the next frame, or at the next [`Outbox::flush`].
+    Later,
 }
 
 impl Outbox {
@@ -62,6 +75,7 @@ impl Outbox {
         let waiting = Queue {
             frames: Vec::new(),
             is_open: false,
+            is_due: false,
         };
         Self {
             waiting: Mutex::new(waiting),
@@ -114,6 +128,17 @@ impl Outbox {
     ///
     /// If it is too long, or too much waits, or there is no connection: it is dropped.
     pub fn put(&self, message: &impl Serialize) -> Result<(), Error> {
+        self.put_with(message, Urgency::Now)
+    }
+
+    pub(super) fn put_with(&self, message: &impl Serialize, urgency: Urgency) -> Result<(), Error> {
+        self.append(
+            &|frames| frame::put(frames, message, self.frame_max),
+            urgency,
+        )
+    }
+
+    fn append(&self, encode: &Encode<'_>, urgency: Urgency) -> Result<(), Error> {
         let mut waiting = self.lock();
         if !waiting.is_open {
             return Err(Error::Closed);
@@ -121,8 +146,8 @@ impl Outbox {
         if waiting.frames.len() >= self.bytes_max {
             return Err(Error::Full);
         }
-        let (was_empty, before) = (waiting.frames.is_empty(), waiting.frames.capacity());
-        let put = frame::put(&mut waiting.frames, message, self.frame_max);
+        let before = waiting.frames.capacity();
+        let put = encode(&mut waiting.frames);
         if put.is_err() {
             waiting.frames.shrink_to(before);
         }
@@ -130,12 +155,20 @@ impl Outbox {
         let share = self.share.as_ref().filter(|_| after != before);
         // Counted before the sender can take the frames, and shrink their buffer.
         share.inspect(|share| share.resize(before, after));
+        let wakes = urgency == Urgency::Now && !std::mem::replace(&mut waiting.is_due, true);
         drop(waiting);
         share.inspect(|share| share.make_room());
-        if was_empty {
+        if wakes {
             self.changed.notify_one();
         }
         put
+    }
+
+    /// Sends the frames that were put in for [later](Urgency::Later).
+    pub(super) fn flush(&self) {
+        if !std::mem::replace(&mut self.lock().is_due, true) {
+            self.changed.notify_one();
+        }
     }
 
     /// Takes out all that waits, once something does. The bytes that are given back are used for what comes next.
@@ -153,7 +186,7 @@ impl Outbox {
     /// Puts what waits in the place of these bytes, and those in its place, if anything waits.
     fn swap(&self, bytes: &mut Vec<u8>) -> bool {
         let mut waiting = self.lock();
-        let any_waits = !waiting.frames.is_empty();
+        let any_waits = std::mem::take(&mut waiting.is_due) && !waiting.frames.is_empty();
         if any_waits {
             std::mem::swap(&mut waiting.frames, bytes);
         }

@@ -6,6 +6,8 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 use tokio_util::sync::CancellationToken;
 
+use crate::environment::rarely;
+
 /// Connections by source, oldest first. A connection cancels its token when it ends, and ends when
 /// its token is cancelled.
 #[derive(Debug)]
@@ -59,5 +61,9 @@ pub(super) fn host(from: SocketAddr) -> IpAddr {
 /// Runs a connection's task under its token.
 pub(super) async fn occupy(token: CancellationToken, task: impl Future) {
     let _ends = token.clone().drop_guard();
-    token.run_until_cancelled(task).await;
+    tokio::select! {
+        biased;
+        () = rarely(token.cancelled()) => {}
+        _ = task => {}
+    }
 }

@@ -4,24 +4,22 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, RwLock};
 
-use derive_where::derive_where;
-use quorate::protocol::{Data, DiskState, ProcessId};
-use serde::Serialize;
+use quorate::protocol::{DiskState, ProcessId};
 
-use super::table::{self, Pace};
-use super::{Blob, BlobId, headroom};
+use super::table::{self, Contents, Pace};
+use super::{BlobId, Order, headroom};
 use crate::environment::{Milestone, Worker, drop_in_background, reach};
 use crate::storage::engine::{Engine, shared};
-use crate::storage::{DiskSpace, Error, Reader, record};
+use crate::storage::{DiskSpace, Error, Reader};
 
 /// [`fold`], for the disk of some protocol.
-type Fold<R> = fn(&Engine, ProcessId, &Blob<R>) -> Result<Vec<R>, Error>;
+type Fold = fn(&Engine, ProcessId, &Order) -> Result<Box<dyn Contents>, Error>;
 
 /// The callback for a blob that is durable, with its size in bytes, or that cannot be written.
 type Done = Box<dyn Fn(BlobId, Result<usize, Arc<Error>>) + Send>;
 
-pub(super) enum Job<R> {
-    Write(Blob<R>, Source<R>),
+pub(super) enum Job {
+    Write(Order, Source),
     /// Write the postponed blobs, if the disk now has the space.
     Resume,
     /// Delete these blobs, and all records that were replaced durably.
@@ -30,23 +28,23 @@ pub(super) enum Job<R> {
 }
 
 /// The contents of a blob.
-pub(super) enum Source<R> {
-    Record(R),
-    Checkpoint(ProcessId, Fold<R>),
+pub(super) enum Source {
+    Record(Box<dyn Contents>),
+    Checkpoint(ProcessId, Fold),
 }
 
 /// The state of the thread.
-pub(super) struct Jobs<R> {
+pub(super) struct Jobs {
     pub(super) engine: Arc<RwLock<Engine>>,
     pub(super) space: DiskSpace,
     pub(super) pace: Pace,
     pub(super) done: Done,
     /// The blobs that wait for space, each with the free bytes that it needs.
-    pub(super) postponed: Vec<(Blob<R>, Source<R>, u64)>,
+    pub(super) postponed: Vec<(Order, Source, u64)>,
 }
 
-impl<R: Data> Jobs<R> {
-    fn perform(&mut self, job: Job<R>) {
+impl Jobs {
+    fn perform(&mut self, job: Job) {
         match job {
             Job::Write(blob, source) => self.write_or_postpone(blob, source),
             Job::Resume if self.space.can_resume() => self.retry(),
@@ -58,7 +56,7 @@ impl<R: Data> Jobs<R> {
             }
             Job::Shrink => note(headroom::shrink(&self.engine, &self.space)),
         }
-        let is_cancelled = |(blob, ..): &mut (Blob<R>, _, _)| blob.check_wanted().is_err();
+        let is_cancelled = |(blob, ..): &mut (Order, _, _)| blob.check_wanted().is_err();
         (self.postponed.extract_if(.., is_cancelled)).for_each(drop_in_background);
         let needed = self.postponed.iter().map(|(.., needed)| *needed).max();
         self.space.wait_for(needed);
@@ -78,12 +76,12 @@ impl<R: Data> Jobs<R> {
         }
     }
 
-    fn write_or_postpone(&mut self, blob: Blob<R>, source: Source<R>) {
+    fn write_or_postpone(&mut self, blob: Order, source: Source) {
         let write = || match &source {
-            Source::Record(record) => self.write(&blob, record),
+            Source::Record(record) => self.write(&blob, &**record),
             Source::Checkpoint(process, fold) => {
                 let records = fold(&shared(&self.engine), *process, &blob)?;
-                self.write(&blob, &records)
+                self.write(&blob, &*records)
             }
         };
         // After a panic, the node would wait for the blob forever, while its log grows.
@@ -98,9 +96,9 @@ impl<R: Data> Jobs<R> {
     }
 
     /// Fails with [`Error::NoRoom`] if the disk needs more free space, and then keeps no part.
-    fn write(&self, blob: &Blob<R>, contents: &impl Serialize) -> Result<usize, Error> {
+    fn write(&self, blob: &Order, contents: &dyn Contents) -> Result<usize, Error> {
         blob.check_wanted()?;
-        let size = record::size(contents)? as u64;
+        let size = contents.size()? as u64;
         let allowance = headroom::admit(&self.engine, &self.space, size)?;
         let database = &shared(&self.engine).database;
         let written = table::write(database, blob, contents, &self.pace, &allowance);
@@ -118,14 +116,14 @@ fn note(deleted: Result<(), Error>) {
 }
 
 /// A thread that does one job after the other. When this is dropped, it ends, after those that it was given.
-#[derive_where(Debug)]
-pub(super) struct Queue<R> {
-    jobs: Sender<Job<R>>,
-    worker: Worker<Jobs<R>, Job<R>>,
+#[derive(Debug)]
+pub(super) struct Queue {
+    jobs: Sender<Job>,
+    worker: Worker<Jobs, Job>,
 }
 
-impl<R: Data> Queue<R> {
-    pub(super) fn start(state: Jobs<R>) -> Self {
+impl Queue {
+    pub(super) fn start(state: Jobs) -> Self {
         let (jobs, queue) = channel();
         let worker = Worker::start("blobs", state, queue, 1, |state, jobs| {
             jobs.drain(..).for_each(|job| state.perform(job));
@@ -133,7 +131,7 @@ impl<R: Data> Queue<R> {
         Self { jobs, worker }
     }
 
-    pub(super) fn send(&self, job: Job<R>) {
+    pub(super) fn send(&self, job: Job) {
         let is_sent = self.jobs.send(job).is_ok();
         assert!(is_sent, "a thread that writes to the disk has panicked");
         self.worker.wake();
@@ -144,8 +142,8 @@ impl<R: Data> Queue<R> {
 pub(super) fn fold<D: DiskState>(
     engine: &Engine,
     process: ProcessId,
-    blob: &Blob<D::Record>,
-) -> Result<Vec<D::Record>, Error> {
+    blob: &Order,
+) -> Result<Box<dyn Contents>, Error> {
     // Without the place, the log was replaced meanwhile, and the checkpoint is cancelled.
     let log = Reader::new(engine, process)?.before_reserved()?;
     let mut durable = D::default();
@@ -153,5 +151,5 @@ pub(super) fn fold<D: DiskState>(
         durable.apply(&record);
         blob.check_wanted()
     })?;
-    Ok(durable.records())
+    Ok(Box::new(durable.records()))
 }

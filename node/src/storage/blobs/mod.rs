@@ -43,20 +43,38 @@ impl BlobId {
 /// A record or a checkpoint that is a blob, or becomes one.
 #[derive(Clone, Debug)]
 pub struct Blob<R> {
-    id: BlobId,
+    order: Order,
     /// `None` for a checkpoint.
     record: Option<R>,
     is_durable: bool,
+}
+
+/// What the thread that writes a blob knows of it, besides its contents.
+#[derive(Clone, Debug)]
+struct Order {
+    id: BlobId,
     /// Whether the disk is left to others half of the time.
     in_background: bool,
     /// Reset if the blob is not needed any more. Then it is written no further.
     is_wanted: Arc<AtomicBool>,
 }
 
-impl<R> Blob<R> {
+impl Order {
+    fn new(id: BlobId, in_background: bool) -> Self {
+        Self {
+            id,
+            in_background,
+            is_wanted: Arc::new(AtomicBool::new(true)),
+        }
+    }
+
     fn check_wanted(&self) -> Result<(), Error> {
         let is_wanted = self.is_wanted.load(Ordering::Relaxed);
         is_wanted.then_some(()).ok_or(Error::Stopped)
+    }
+
+    fn withdraw(&self) {
+        self.is_wanted.store(false, Ordering::Relaxed);
     }
 }
 
@@ -67,7 +85,7 @@ pub struct Blobs<R> {
     blobs: Vec<Blob<R>>,
     next: u64,
     pace: Pace,
-    writer: Queue<R>,
+    writer: Queue,
 }
 
 impl<R: Data> Blobs<R> {
@@ -104,11 +122,9 @@ impl<R: Data> Blobs<R> {
         let known = known.into_iter().map(|(id, record)| (id, Some(record)));
         let checkpoints = store.checkpoints.iter().map(|id| (*id, None));
         let blobs = known.chain(checkpoints).map(|(id, record)| Blob {
-            id,
+            order: Order::new(id, true),
             record,
             is_durable: true,
-            in_background: true,
-            is_wanted: Arc::new(AtomicBool::new(true)),
         });
         Self {
             blobs: blobs.collect(),
@@ -122,13 +138,10 @@ impl<R: Data> Blobs<R> {
     pub fn write(&mut self, record: &R, in_background: bool) -> BlobId {
         let is_same = |blob: &&Blob<R>| blob.record.as_ref() == Some(record);
         if let Some(blob) = self.blobs.iter().find(is_same) {
-            return blob.id;
+            return blob.order.id;
         }
-        let blob = self.begin(Some(record.clone()), in_background);
-        let id = blob.id;
-        self.writer
-            .send(Job::Write(blob, Source::Record(record.clone())));
-        id
+        let source = Source::Record(Box::new(record.clone()));
+        self.begin(Some(record.clone()), source, in_background)
     }
 
     /// Begins a checkpoint of a process's log, in the background: the fewest records whose fold is that of all before the place that was
@@ -136,24 +149,20 @@ impl<R: Data> Blobs<R> {
     ///
     /// The records are read back from the store, so that the process need not stand still while its state is copied.
     pub fn checkpoint<D: DiskState<Record = R>>(&mut self, process: ProcessId) -> BlobId {
-        let blob = self.begin(None, true);
-        let id = blob.id;
-        self.writer
-            .send(Job::Write(blob, Source::Checkpoint(process, fold::<D>)));
-        id
+        self.begin(None, Source::Checkpoint(process, fold::<D>), true)
     }
 
-    fn begin(&mut self, record: Option<R>, in_background: bool) -> Blob<R> {
-        let blob = Blob {
-            id: BlobId(self.next),
+    fn begin(&mut self, record: Option<R>, source: Source, in_background: bool) -> BlobId {
+        let id = BlobId(self.next);
+        let order = Order::new(id, in_background);
+        self.next += 1;
+        self.writer.send(Job::Write(order.clone(), source));
+        self.blobs.push(Blob {
+            order,
             record,
             is_durable: false,
-            in_background,
-            is_wanted: Arc::new(AtomicBool::new(true)),
-        };
-        self.next += 1;
-        self.blobs.push(blob.clone());
-        blob
+        });
+        id
     }
 
     /// Tries again to write the blobs that wait for space.
@@ -170,13 +179,16 @@ impl<R: Data> Blobs<R> {
     /// A blob is durable. Returns whether it is still needed.
     pub fn on_durable(&mut self, id: BlobId) -> bool {
         let mut blobs = self.blobs.iter_mut();
-        let blob = blobs.find(|blob| blob.id == id);
+        let blob = blobs.find(|blob| blob.order.id == id);
         blob.map(|blob| blob.is_durable = true).is_some()
     }
 
     /// Whether these blobs are durable.
     pub fn are_durable(&self, ids: &[BlobId]) -> bool {
-        let mut blobs = self.blobs.iter().filter(|blob| ids.contains(&blob.id));
+        let mut blobs = self
+            .blobs
+            .iter()
+            .filter(|blob| ids.contains(&blob.order.id));
         blobs.all(|blob| blob.is_durable)
     }
 
@@ -186,14 +198,14 @@ impl<R: Data> Blobs<R> {
     }
 
     fn remove(&mut self, is_removed: impl Fn(BlobId) -> bool) -> Vec<Blob<R>> {
-        let removed = self.blobs.extract_if(.., |blob| is_removed(blob.id));
-        let removed = removed.inspect(|blob| blob.is_wanted.store(false, Ordering::Relaxed));
+        let removed = self.blobs.extract_if(.., |blob| is_removed(blob.order.id));
+        let removed = removed.inspect(|blob| blob.order.withdraw());
         removed.collect()
     }
 
     /// Deletes blobs to which no log refers durably, and all records that were replaced durably. Frees their memory.
     pub fn delete(&self, blobs: Vec<Blob<R>>) {
-        let ids = blobs.iter().map(|blob| blob.id);
+        let ids = blobs.iter().map(|blob| blob.order.id);
         self.writer.send(Job::Delete(ids.collect()));
         drop_in_background(blobs);
     }
@@ -208,7 +220,7 @@ impl<R: Data> Blobs<R> {
 impl<R> Drop for Blobs<R> {
     fn drop(&mut self) {
         for blob in &self.blobs {
-            blob.is_wanted.store(false, Ordering::Relaxed);
+            blob.order.withdraw();
         }
         self.pace.0.store(false, Ordering::Relaxed);
     }

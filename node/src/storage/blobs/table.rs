@@ -13,7 +13,7 @@ use redb::{
 use serde::Serialize;
 
 use super::headroom::{Allowance, records_fit};
-use super::{Blob, BlobId};
+use super::{BlobId, Order};
 use crate::environment::{Tunable, block_for, elapsed, now};
 use crate::storage::engine::Engine;
 use crate::storage::tables::{self, BEGINS, PIECE, RECORDS};
@@ -62,11 +62,29 @@ impl Pace {
     }
 }
 
+/// A record or a checkpoint of any protocol.
+pub(super) trait Contents: Send {
+    /// The size of the encoding, in bytes.
+    fn size(&self) -> Result<usize, Error>;
+
+    fn encode(&self, parts: &mut Parts<'_>) -> Result<(), Error>;
+}
+
+impl<T: Serialize + Send> Contents for T {
+    fn size(&self) -> Result<usize, Error> {
+        record::size(self)
+    }
+
+    fn encode(&self, parts: &mut Parts<'_>) -> Result<(), Error> {
+        record::write(self, parts)
+    }
+}
+
 /// Writes a blob. Returns its size, in bytes.
-pub(super) fn write<R>(
+pub(super) fn write(
     database: &Database,
-    blob: &Blob<R>,
-    contents: &impl Serialize,
+    blob: &Order,
+    contents: &dyn Contents,
     pace: &Pace,
     allowance: &Allowance<'_>,
 ) -> Result<usize, Error> {
@@ -80,7 +98,7 @@ pub(super) fn write<R>(
         unsynced: 0,
         failure: None,
     };
-    let encoded = record::write(contents, &mut parts);
+    let encoded = contents.encode(&mut parts);
     match parts.failure.take() {
         Some(failure) => return Err(failure),
         None => encoded?,
@@ -92,9 +110,9 @@ pub(super) fn write<R>(
 }
 
 /// The parts of a blob that are not written yet.
-struct Parts<'a, R> {
+pub(super) struct Parts<'a> {
     database: &'a Database,
-    blob: &'a Blob<R>,
+    blob: &'a Order,
     pace: &'a Pace,
     allowance: &'a Allowance<'a>,
     /// The number of the next piece.
@@ -105,7 +123,7 @@ struct Parts<'a, R> {
     failure: Option<Error>,
 }
 
-impl<R> Parts<'_, R> {
+impl Parts<'_> {
     /// Writes the first `length` bytes.
     fn commit(&mut self, length: usize, durability: Durability) -> Result<(), Error> {
         self.allowance.check()?;
@@ -136,7 +154,7 @@ impl<R> Parts<'_, R> {
     }
 }
 
-impl<R> io::Write for Parts<'_, R> {
+impl io::Write for Parts<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let part = PART.get() * PIECE.get();
         let bytes = &bytes[..bytes.len().min(part - self.bytes.len())];

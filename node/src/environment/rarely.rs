@@ -1,0 +1,59 @@
+//! Futures that wait for a rare event beside a busy one.
+
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Wake, Waker};
+
+use crate::locks::lock;
+
+/// Polls a future only after it has been woken. `select!` polls all its branches whenever one is
+/// woken, so each message would otherwise pay for every branch that waits for a rare event.
+pub(crate) fn rarely<F: Future>(future: F) -> Rarely<F> {
+    let signal = Signal {
+        is_raised: AtomicBool::new(true),
+        task: Mutex::new(Waker::noop().clone()),
+    };
+    Rarely {
+        future: Box::pin(future),
+        signal: Arc::new(signal),
+        task: Waker::noop().clone(),
+    }
+}
+
+/// The future of [`rarely`].
+pub(crate) struct Rarely<F> {
+    future: Pin<Box<F>>,
+    signal: Arc<Signal>,
+    /// A copy of the signal's waker, which can be compared without a lock.
+    task: Waker,
+}
+
+struct Signal {
+    is_raised: AtomicBool,
+    task: Mutex<Waker>,
+}
+
+impl Wake for Signal {
+    fn wake(self: Arc<Self>) {
+        self.is_raised.store(true, Ordering::SeqCst);
+        let task = lock(&self.task).clone();
+        task.wake();
+    }
+}
+
+impl<F: Future> Future for Rarely<F> {
+    type Output = F::Output;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
+        if !self.task.will_wake(context.waker()) {
+            self.task.clone_from(context.waker());
+            lock(&self.signal.task).clone_from(context.waker());
+        }
+        if !self.signal.is_raised.swap(false, Ordering::SeqCst) {
+            return Poll::Pending;
+        }
+        let own = Waker::from(Arc::clone(&self.signal));
+        self.future.as_mut().poll(&mut Context::from_waker(&own))
+    }
+}

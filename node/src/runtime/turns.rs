@@ -1,0 +1,407 @@
+//! A node's event loop. One iteration of it is a *turn*.
+
+use std::task::Context;
+use std::time::{Duration, Instant};
+
+use tokio::sync::mpsc::{self, Receiver, UnboundedSender};
+use tokio_util::sync::CancellationToken;
+
+use super::log::{Checkpoint, DiskLog, Prepared};
+use super::metrics::Metrics;
+use super::surroundings::{Network, Surroundings};
+use super::wakeups::{Finished, Wakeups, Written};
+use super::{Error, Node, NodeSettings, Process, Readiness, Service};
+use crate::environment::{Listener, Milestone, Tunable, elapsed, now, reach};
+use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Writer};
+use crate::transport::{Checks, Inboxes, Peers, ReplyTo, Transport};
+use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
+
+/// Batches that wait for the disk, each the work of a turn.
+const BATCHES_MAX: Tunable = Tunable::new("batches that wait for the disk", 1, 1 << 8);
+/// The longest time between the signal to stop and the stop.
+const LEAVES_WITHIN: Duration = Duration::from_secs(1);
+
+/// Recovers a node's process from its store, and runs the event loop until the node is stopped.
+pub(super) async fn run<P: Protocol, S: Service<P>>(
+    mut node: Node<P, S, Listener>,
+    stop: CancellationToken,
+    readiness: &Readiness,
+    checks: Checks,
+) -> Result<(), Error> {
+    node.settings.check()?;
+    node.service.starts(&node.protocol);
+    let service = &node.service;
+    if (node.store).migrate::<P>(node.me, |log| service.migrate(log))? {
+        tracing::info!(version = storage::VERSION, "migrated the records");
+    }
+    let mut durable = P::Durable::default();
+    let mut blobs = Vec::new();
+    for (record, blob) in node.store.read_log::<P>(node.me)? {
+        durable.apply(&record);
+        blobs.extend(blob.map(|blob| (blob, record)));
+    }
+    // What earlier runs have written counts: otherwise a node that restarts often would never replace its log.
+    let fewest = storage::size(&durable, |record| {
+        blobs.iter().any(|(_, blob)| blob == record)
+    })?;
+    let log_bytes = node.store.bytes(node.me)?.saturating_sub(fewest);
+    let (to_messages, messages) = mpsc::channel(node.settings.inbox_max);
+    let (to_requests, requests) = mpsc::channel(node.settings.inbox_max);
+    let inboxes = Inboxes {
+        messages: to_messages,
+        requests: to_requests,
+    };
+    let transport = Transport::start_with(
+        &node.hello,
+        node.listener,
+        &node.peers,
+        &checks,
+        &node.settings.transport,
+        Box::new(inboxes),
+    );
+    let mut surroundings = Surroundings {
+        me: node.me,
+        network: Network::new(transport),
+        service: node.service,
+        trace: node.trace,
+    };
+    let now = now();
+    let mut process = Process::start(node.protocol, node.me, durable, now, &mut surroundings);
+    process.delay_timers(elapsed(now));
+    let space = surroundings.service.disk_space().or_of(&node.store);
+    let (wakeups, to_written) = Wakeups::new(stop, space.clone());
+    let to_blobs = to_written.clone();
+    let blobs = Blobs::within(space.clone(), &node.store, blobs, move |blob, result| {
+        // If the node has ended, nobody needs to know.
+        let _ = to_blobs.send(result.map(|bytes| Finished::Blob { blob, bytes }));
+    });
+    let turns = Turns {
+        log: DiskLog {
+            blobs,
+            batch: Batch::new(),
+            referred: Vec::new(),
+            prepared: None,
+            checkpoint: None,
+        },
+        obsolete: Vec::new(),
+        replaced_by: None,
+        shrinks: false,
+        space,
+        peers: checks.members,
+        process,
+        surroundings,
+        writer: Writer::new(node.store, BATCHES_MAX.get()),
+        to_written,
+        batch_records: 0,
+        batches: 0,
+        writer_bytes: 0,
+        lazy_since: None,
+        log_bytes,
+        log_bytes_max: node.settings.log_bytes_max.max(2 * fewest),
+        settings: node.settings,
+        metrics: Metrics::new(),
+    };
+    turns.run(messages, requests, wakeups, readiness).await
+}
+
+struct Turns<P: Protocol, S> {
+    process: Process<P>,
+    surroundings: Surroundings<S>,
+    /// Before the writer: they share the store.
+    log: DiskLog<P>,
+    /// The blobs to which the log referred before it was last replaced.
+    obsolete: Vec<Blob<RecordOf<P>>>,
+    /// The number of the batch that replaces the log, until it is durable.
+    replaced_by: Option<u64>,
+    /// Whether the file is to shrink once the log has been replaced durably.
+    shrinks: bool,
+    space: DiskSpace,
+    /// `None` if the members are fixed.
+    peers: Option<Peers>,
+    writer: Writer,
+    to_written: UnboundedSender<Written>,
+    /// The number of records in the next batch.
+    batch_records: usize,
+    /// The number of batches that the writer was given.
+    batches: u64,
+    /// The size of those that are not durable yet.
+    writer_bytes: usize,
+    /// Since when there are records that the disk was not given, because nothing waits for them.
+    lazy_since: Option<Instant>,
+    /// Bytes written since the log was last replaced.
+    log_bytes: usize,
+    log_bytes_max: usize,
+    settings: NodeSettings,
+    metrics: Metrics,
+}
+
+impl<P: Protocol, S: Service<P>> Turns<P, S> {
+    async fn run(
+        mut self,
+        mut messages: Receiver<(ProcessId, P::Message)>,
+        mut requests: Receiver<(ReplyTo, S::Request)>,
+        mut wakeups: Wakeups,
+        readiness: &Readiness,
+    ) -> Result<(), Error> {
+        let (mut received, mut asked, mut leaves_by) = (Vec::new(), Vec::new(), None);
+        let turn_max = self.settings.turn_max;
+        self.end_turn()?;
+        loop {
+            let is_ready = self.surroundings.service.is_ready(self.process.state());
+            readiness.set(is_ready && leaves_by.is_none());
+            let mut poll_inboxes = |context: &mut Context<'_>| {
+                messages
+                    .poll_recv_many(context, &mut received, turn_max)
+                    .is_ready()
+                    || requests
+                        .poll_recv_many(context, &mut asked, turn_max)
+                        .is_ready()
+            };
+            wakeups.wait(self.next_alarm(), &mut poll_inboxes).await;
+            let room = turn_max.saturating_sub(received.len());
+            received.extend(std::iter::from_fn(|| messages.try_recv().ok()).take(room));
+            let room = turn_max.saturating_sub(asked.len());
+            asked.extend(std::iter::from_fn(|| requests.try_recv().ok()).take(room));
+
+            if wakeups.is_stopping() {
+                let by = *leaves_by.get_or_insert_with(|| now() + LEAVES_WITHIN);
+                let service = &mut self.surroundings.service;
+                if service.leave(self.process.state()) || by <= now() {
+                    break;
+                }
+            }
+            self.turn(&mut wakeups.done, &mut received, &mut asked)?;
+        }
+        if self.process.has_more() {
+            self.give()?;
+        }
+        self.write()?;
+        if let Some(trace) = &mut self.surroundings.trace {
+            trace.flush().map_err(Error::Trace)?;
+        }
+        drop(self.log);
+        let store = self.writer.finish().ok_or(Error::WriterPanicked)?;
+        Ok(store.close()?)
+    }
+
+    fn turn(
+        &mut self,
+        done: &mut Vec<Written>,
+        received: &mut Vec<(ProcessId, P::Message)>,
+        asked: &mut Vec<(ReplyTo, S::Request)>,
+    ) -> Result<(), Error> {
+        let now = now();
+        self.metrics.turns.increment(1);
+        self.metrics
+            .messages_received
+            .increment(received.len() as u64);
+        self.metrics.requests.increment(asked.len() as u64);
+        for written in done.drain(..) {
+            match written.map_err(Error::Storage)? {
+                Finished::Batch {
+                    number,
+                    records,
+                    bytes,
+                    since,
+                } => {
+                    self.writer_bytes -= bytes;
+                    self.metrics.sync_seconds.record(now - since);
+                    self.on_batch(number);
+                    if records > 0 {
+                        self.process.durable(records, now, &mut self.surroundings);
+                    }
+                }
+                Finished::Blob { blob, bytes } => self.on_blob(blob, bytes),
+                Finished::Space => self.log.blobs.resume(),
+            }
+        }
+        let host = &mut self.surroundings;
+        let waits_for_space = self.space.has_postponed_write() && !self.log.is_ready();
+        if waits_for_space || self.writer_bytes + self.log.batch.bytes() > self.settings.backlog_max
+        {
+            self.metrics
+                .messages_ignored
+                .increment(received.len() as u64);
+            received.clear();
+            reach(Milestone::BacklogFull);
+        }
+        for (from, message) in received.drain(..) {
+            let state = self.process.state();
+            host.service.arrived(state, from, &message);
+            let input = Input::Receive { from, message };
+            self.process.step(input, now, host);
+        }
+        self.process.fire(now, host);
+        for (client, request) in asked.drain(..) {
+            let state = self.process.state();
+            host.service.ask(state, &client, request);
+        }
+        loop {
+            let requests = host.service.submit(self.process.state());
+            if requests.is_empty() {
+                break;
+            }
+            for request in requests {
+                self.process.step(Input::Submit(request), now, host);
+            }
+        }
+        host.network.flush_due(now);
+        self.end_turn()?;
+        self.metrics.turn_seconds.record(elapsed(now));
+        Ok(())
+    }
+
+    /// Has written what there is to write.
+    fn end_turn(&mut self) -> Result<(), Error> {
+        if self.is_time_to_write() {
+            self.give()?;
+        }
+        self.write()?;
+        self.metrics.pending.set(self.process.pending() as f64);
+        let counters = self.surroundings.network.transport.counters();
+        self.metrics.count_messages(counters);
+        let service = &mut self.surroundings.service;
+        service.turned(self.process.state());
+        self.shrinks |= service.requests_shrink(self.process.state());
+        if self.shrinks && self.replaced_by.is_none() && !self.process.has_more() {
+            self.shrinks = false;
+            self.log.blobs.shrink();
+        }
+        // The old data is deleted first, so that the disk never needs space for three copies.
+        let may_be_replacing =
+            self.replaced_by.is_some() || self.log.prepared.is_some() && self.process.has_more();
+        if !may_be_replacing && let Some((record, durable)) = service.prepare(self.process.state())
+        {
+            // The records so far come before the reserved places.
+            self.give()?;
+            self.log
+                .prepare(&self.process, record, &durable, self.log_bytes);
+        }
+        Ok(())
+    }
+
+    /// When the next timer expires, or lazy records or messages have waited for long enough.
+    fn next_alarm(&self) -> Option<Instant> {
+        let write = self.lazy_since.map(|since| since + self.settings.lazy_max);
+        let send = self.surroundings.network.next_due();
+        [self.process.next_timer(), write, send]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+
+    /// Whether there are records to be written that something waits for, or that have waited for long enough themselves.
+    fn is_time_to_write(&mut self) -> bool {
+        let is_time = self.process.is_log_awaited()
+            || self
+                .lazy_since
+                .is_some_and(|since| elapsed(since) >= self.settings.lazy_max);
+        self.lazy_since = match self.process.has_more() && !is_time {
+            true => self.lazy_since.or_else(|| Some(now())),
+            false => None,
+        };
+        is_time
+    }
+
+    /// Hands the batch to the writer, if there is anything in it, and if the blobs are durable to which it refers.
+    fn write(&mut self) -> Result<(), Error> {
+        if let Some(roster) = self.peers.as_ref().and_then(Peers::take_unsaved) {
+            self.log.batch.keep_roster(self.process.me(), &roster)?;
+        }
+        if !self.log.batch.is_empty() && self.log.is_ready() {
+            let (batch, records) = (std::mem::take(&mut self.log.batch), self.batch_records);
+            let (bytes, to_written) = (batch.bytes(), self.to_written.clone());
+            let finished = Finished::Batch {
+                number: self.batches,
+                records,
+                bytes,
+                since: now(),
+            };
+            let done = move |result: Result<(), _>| {
+                // If the node has ended, nobody needs to know.
+                let _ = to_written.send(result.map(|()| finished));
+            };
+            match self.writer.write(batch, done) {
+                Ok(()) => {
+                    self.metrics.records.record(records as f64);
+                    self.batch_records = 0;
+                    self.batches += 1;
+                    self.writer_bytes += bytes;
+                }
+                // When something is durable there is room.
+                Err(Refused::Full(batch)) => self.log.batch = batch,
+                Err(Refused::Ended) => return Err(Error::WriterPanicked),
+            }
+        }
+        Ok(())
+    }
+
+    /// Puts into the batch what the disk was not given, and begins a checkpoint if the log is long.
+    fn give(&mut self) -> Result<(), Error> {
+        let before = self.log.batch.bytes();
+        let given = self.process.give(&mut self.log)?;
+        self.batch_records += given.records;
+        self.log_bytes += self.log.batch.bytes().saturating_sub(before);
+        let referred = &self.log.referred;
+        let is_written = |prepared: &mut Prepared<_>| referred.contains(&prepared.blob);
+        if let Some(prepared) = self.log.prepared.take_if(is_written) {
+            self.log_bytes -= prepared.log_bytes;
+            self.on_replaced(0);
+        } else if given.replaced {
+            self.log_bytes = 0;
+            self.on_replaced(self.log.batch.bytes());
+        } else if self.log_bytes > self.log_bytes_max
+            && self.log.prepared.is_none()
+            && self.log.checkpoint.is_none()
+        {
+            reach(Milestone::CheckpointBegun);
+            self.log.batch.reserve(self.process.me(), 1);
+            self.log.checkpoint = Some(Checkpoint {
+                reserved_by: self.batches,
+                blob: None,
+                log_bytes: self.log_bytes,
+            });
+        }
+        Ok(())
+    }
+
+    /// The batch with this number is durable.
+    fn on_batch(&mut self, number: u64) {
+        if self.replaced_by.take_if(|by| number >= *by).is_some() {
+            let blobs = std::mem::take(&mut self.obsolete);
+            self.log.blobs.delete(blobs);
+            reach(Milestone::LogReplaced);
+        }
+        if let Some(checkpoint) = &mut self.log.checkpoint
+            && checkpoint.reserved_by == number
+        {
+            checkpoint.blob = Some(self.log.blobs.checkpoint::<P::Durable>(self.process.me()));
+        }
+    }
+
+    /// A blob of so many bytes is durable.
+    fn on_blob(&mut self, blob: BlobId, bytes: usize) {
+        if !self.log.blobs.on_durable(blob) {
+            return;
+        }
+        if (self.log.prepared.as_ref()).is_some_and(|prepared| prepared.blob == blob) {
+            self.surroundings.service.prepared();
+        }
+        let is_finished = |checkpoint: &mut Checkpoint| checkpoint.blob == Some(blob);
+        if let Some(checkpoint) = self.log.checkpoint.take_if(is_finished) {
+            self.log.batch.fill_with_checkpoint(self.process.me(), blob);
+            self.log.referred = vec![blob];
+            self.log_bytes -= checkpoint.log_bytes;
+            self.on_replaced(bytes);
+            tracing::info!(bytes, "a checkpoint replaces the log");
+        }
+    }
+
+    /// The next batch replaces the log by records of so many bytes, as [`Store::bytes`] counts.
+    fn on_replaced(&mut self, bytes: usize) {
+        self.log_bytes_max = self.settings.log_bytes_max.max(2 * bytes);
+        let obsolete = self.log.blobs.keep(&self.log.referred);
+        self.obsolete.extend(obsolete);
+        self.replaced_by = Some(self.batches);
+    }
+}

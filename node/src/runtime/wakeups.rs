@@ -1,0 +1,134 @@
+//! The events for which an event loop waits between its turns. They are the same for all protocols.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::{Duration, Instant};
+
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::task::yield_now;
+use tokio_util::sync::CancellationToken;
+
+use crate::environment::{Rarely, Timer, elapsed, rarely, sleep, sleep_until};
+use crate::storage::{self, BlobId, DiskSpace};
+
+/// The delay of a timer from which on the node reads its sockets before the timer fires.
+const OVERDUE: Duration = Duration::from_millis(20);
+
+/// A write that is durable, or the reason why one has failed.
+pub(super) type Written = Result<Finished, Arc<storage::Error>>;
+
+pub(super) enum Finished {
+    Batch {
+        /// The batch's number.
+        number: u64,
+        /// The number of its records.
+        records: usize,
+        /// Their size.
+        bytes: usize,
+        /// When the writer took it.
+        since: Instant,
+    },
+    Blob {
+        blob: BlobId,
+        bytes: usize,
+    },
+    /// The disk has the space for which a blob has waited.
+    Space,
+}
+
+/// Returns whether a message or a request has arrived, and otherwise registers the context's waker.
+type PollInboxes<'a> = dyn FnMut(&mut Context<'_>) -> bool + Send + 'a;
+
+pub(super) struct Wakeups {
+    /// The writes that have finished, for the next turn.
+    pub(super) done: Vec<Written>,
+    written: UnboundedReceiver<Written>,
+    /// Reports free disk space until the node is told to stop. `None` from then on.
+    running: Option<Rarely<BoxFuture<'static, ()>>>,
+    /// The timer, and the time for which it is set.
+    alarm: Option<(Pin<Box<Timer>>, Instant)>,
+}
+
+impl Wakeups {
+    /// Also returns the channel for finished writes.
+    pub(super) fn new(
+        stop: CancellationToken,
+        space: DiskSpace,
+    ) -> (Self, UnboundedSender<Written>) {
+        let (to_written, written) = unbounded_channel();
+        let to_space = to_written.clone();
+        let running = async move {
+            while stop
+                .run_until_cancelled(space.until_resumable())
+                .await
+                .is_some()
+            {
+                // The receiver outlives this future.
+                let _ = to_space.send(Ok(Finished::Space));
+            }
+        };
+        let wakeups = Self {
+            done: Vec::new(),
+            written,
+            running: Some(rarely(running.boxed())),
+            alarm: None,
+        };
+        (wakeups, to_written)
+    }
+
+    pub(super) fn is_stopping(&self) -> bool {
+        self.running.is_none()
+    }
+
+    /// Waits for the next event, or until `deadline`. The tasks that read and write sockets run
+    /// meanwhile, even if there is an event already.
+    pub(super) async fn wait(&mut self, deadline: Option<Instant>, inboxes: &mut PollInboxes<'_>) {
+        self.set_alarm(deadline);
+        let mut has_waited = false;
+        poll_fn(|context| {
+            if self.poll(context) || inboxes(context) || self.poll_alarm(context) {
+                return Poll::Ready(());
+            }
+            has_waited = true;
+            Poll::Pending
+        })
+        .await;
+        if !has_waited {
+            yield_now().await;
+        }
+        if deadline.is_some_and(|at| elapsed(at) > OVERDUE) {
+            // The node was paused or had no CPU time. It receives the messages that have arrived
+            // meanwhile before its timer fires.
+            sleep(OVERDUE / 10).await;
+        }
+        (self.done).extend(std::iter::from_fn(|| self.written.try_recv().ok()));
+    }
+
+    /// An earlier alarm stays. It causes a turn that has nothing to do, and is then set again.
+    fn set_alarm(&mut self, deadline: Option<Instant>) {
+        if let Some(at) = deadline
+            && self.alarm.as_ref().is_none_or(|(_, set)| *set > at)
+        {
+            self.alarm = Some((Box::pin(sleep_until(at)), at));
+        }
+    }
+
+    fn poll(&mut self, context: &mut Context<'_>) -> bool {
+        (self.running.take_if(|it| it.poll_unpin(context).is_ready())).is_some()
+            || (self
+                .written
+                .poll_recv_many(context, &mut self.done, usize::MAX))
+            .is_ready()
+    }
+
+    fn poll_alarm(&mut self, context: &mut Context<'_>) -> bool {
+        (self
+            .alarm
+            .take_if(|(timer, _)| timer.poll_unpin(context).is_ready()))
+        .is_some()
+    }
+}

@@ -1,0 +1,62 @@
+//! The channels from a transport to its node. Only this module depends on the protocol's types, so
+//! the rest of the transport is compiled once.
+
+use std::future::{Ready, ready};
+
+use derive_where::derive_where;
+use futures_util::future::{BoxFuture, Either};
+use quorate::protocol::ProcessId;
+use serde::de::DeserializeOwned;
+use tokio::sync::mpsc::{self, error::TrySendError};
+
+use super::{Error, ReplyTo, frame};
+
+/// Where it goes what comes in. While an inbox is full, nothing more of its kind is read.
+#[derive(Debug)]
+#[derive_where(Clone)]
+pub struct Inboxes<Message, Request> {
+    /// The messages of other nodes, each with who sent it.
+    pub messages: mpsc::Sender<(ProcessId, Message)>,
+    /// The requests of clients, each with where its responses go.
+    pub requests: mpsc::Sender<(ReplyTo, Request)>,
+}
+
+/// Waits for room in an inbox. The result is false if the inbox is closed.
+pub(super) type Delivery<'a> = Either<Ready<bool>, BoxFuture<'a, bool>>;
+
+/// [`Inboxes`] that decode frames. Each method fails if its frame is malformed.
+pub(crate) trait Recipient: Send + Sync {
+    fn check_message(&self, frame: &[u8]) -> Result<(), Error>;
+
+    fn deliver_message(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error>;
+
+    fn deliver_request(&self, from: ReplyTo, frame: &[u8]) -> Result<Delivery<'_>, Error>;
+}
+
+impl<Message, Request> Recipient for Inboxes<Message, Request>
+where
+    Message: DeserializeOwned + Send,
+    Request: DeserializeOwned + Send,
+{
+    fn check_message(&self, frame: &[u8]) -> Result<(), Error> {
+        frame::decode::<Message>(frame).map(drop)
+    }
+
+    fn deliver_message(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error> {
+        Ok(deliver(&self.messages, (from, frame::decode(frame)?)))
+    }
+
+    fn deliver_request(&self, from: ReplyTo, frame: &[u8]) -> Result<Delivery<'_>, Error> {
+        Ok(deliver(&self.requests, (from, frame::decode(frame)?)))
+    }
+}
+
+/// Allocates only if the inbox is full.
+fn deliver<T: Send>(inbox: &mpsc::Sender<T>, item: T) -> Delivery<'_> {
+    match inbox.try_send(item) {
+        Err(TrySendError::Full(item)) => {
+            Either::Right(Box::pin(async { inbox.send(item).await.is_ok() }))
+        }
+        sent => Either::Left(ready(sent.is_ok())),
+    }
+}
