@@ -834,7 +834,7 @@ fn what_a_benchmark_records_is_a_linearizable_history_of_registers() {
         let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         let path = directory.path().join("history.ndjson");
         let mut bench = quorate(["bench", "--protocol", protocol, "--clients", "1,3"]);
-        bench.args(["--seconds", "0.3", "--directory"]);
+        bench.args(["--keys", "100", "--seconds", "0.3", "--directory"]);
         bench.arg(directory.path().join("data"));
         let output = bench.arg("--history").arg(&path).output().unwrap();
         assert!(output.status.success(), "{output:?}");

@@ -120,10 +120,12 @@ fn the_status_fits_80_columns_and_explains_each_node_that_is_down() {
 
 #[test]
 fn a_benchmark_prints_only_progress_and_rows_that_name_the_protocol() {
-    let output = bench(&[]);
+    let output = bench(&["--keys", "10"]);
     assert!(output.status.success(), "{output:?}");
     let progress = String::from_utf8(output.stderr).unwrap();
-    let progress = progress.lines().filter(|line| !line.contains("/proc"));
+    let progress = progress
+        .lines()
+        .filter(|line| !line.contains("/proc") && !line.contains("stalled"));
     assert_eq!(Vec::from_iter(progress), ["measuring Raft with 1 client"]);
     let results = String::from_utf8(output.stdout).unwrap();
     assert_fits(&results);
@@ -145,7 +147,7 @@ fn the_benchmark_of_replacements_counts_the_election_that_replaces_the_leader() 
 
 #[test]
 fn a_wide_table_is_split_and_keeps_every_number_whole() {
-    let output = bench(&["--protocol", "primary-backup", "--metrics"]);
+    let output = bench(&["--protocol", "primary-backup", "--metrics", "--keys", "10"]);
     assert!(output.status.success(), "{output:?}");
     let results = String::from_utf8(output.stdout).unwrap();
     assert_fits(&results);
@@ -154,7 +156,7 @@ fn a_wide_table_is_split_and_keeps_every_number_whole() {
     assert_eq!(rows.len(), 2, "{results}");
     let numbers = rows.iter().flat_map(|row| &row[3..]);
     let numbers: Vec<f64> = numbers.map(|cell| cell.parse().unwrap()).collect();
-    assert_eq!(numbers.len(), 8, "{results}");
+    assert_eq!(numbers.len(), 9, "{results}");
 }
 
 #[test]

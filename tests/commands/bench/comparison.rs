@@ -23,12 +23,14 @@ fn all_protocols_share_one_table_that_explains_their_operations() {
     );
     assert_eq!(
         rows[0].join(" "),
-        "protocol operation clients ops/s range p50 ms p99 ms msgs syncs"
+        "protocol operation clients ops/s spread p50 p99 max msgs syncs"
     );
     let names = Vec::from_iter(rows[2..].iter().map(|row| row[..2].join(" ")));
     let expected = [
         "Raft put",
         "Raft get",
+        "Multi-Paxos put",
+        "Multi-Paxos get",
         "Paxos write",
         "Paxos read",
         "2PC transfer",
@@ -40,7 +42,7 @@ fn all_protocols_share_one_table_that_explains_their_operations() {
     }
     assert!(notes.contains("Disk limit: a sync takes"), "{notes}");
     for write in rows[2..].iter().step_by(2) {
-        let [messages, syncs] = [7, 8].map(|column| write[column].parse::<f64>().unwrap());
+        let [messages, syncs] = [9, 10].map(|column| write[column].parse::<f64>().unwrap());
         assert!(messages >= 2.0 && syncs >= 1.0, "{output}");
     }
 }

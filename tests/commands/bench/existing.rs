@@ -55,6 +55,25 @@ fn an_interrupted_benchmark_deletes_its_keys() {
 }
 
 #[test]
+fn a_benchmark_fails_if_a_read_returns_another_value_than_it_has_written() {
+    let (cluster, mut running, config) = target(&[]);
+    let site = Site::new();
+    let flags = format!("{config} --seconds 1000 --read-percent 100 --keys 1");
+    let mut bench = Running::start(site.command(&flags));
+    let line = bench.says("writing keys under quorate-bench/");
+    let key = format!("{}key-00000000", line.split(' ').next_back().unwrap());
+    eventually(|| cluster.prints(0, ["range"]).starts_with(&key));
+    cluster.prints(0, ["put", &key, "other"]);
+    let (status, errors) = bench.ends();
+    assert_eq!(status.code(), Some(1), "{errors}");
+    assert!(
+        errors.contains(&format!("a read of {key} returned a value that")),
+        "{errors}"
+    );
+    running.stop();
+}
+
+#[test]
 fn a_cluster_whose_objects_cannot_be_deleted_is_refused() {
     let (site, cluster) = (Site::new(), Cluster::made(&["--protocol", "2pc"]));
     let config = format!("--config {}", cluster.file().display());

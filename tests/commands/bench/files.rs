@@ -73,6 +73,11 @@ fn a_report_is_one_page_with_the_plots_the_machine_and_the_escaped_command() {
     ] {
         assert!(page.contains(part), "{part}: {page}");
     }
+    let (_, bar) = page.split_once(";background:").unwrap();
+    assert!(
+        page.contains(&format!("stroke=\"{}\"", &bar[..7])),
+        "the plot has the bars' colour"
+    );
     for reference in ["<script", "src=", "href=", "url("] {
         assert!(!page.contains(reference), "{reference}");
     }

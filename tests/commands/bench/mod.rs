@@ -9,8 +9,10 @@ use tempfile::TempDir;
 use crate::programs::quorate;
 
 mod comparison;
+mod directory;
 mod existing;
 mod files;
+mod honesty;
 mod workloads;
 
 /// A directory on a disk, in which short benchmarks run.

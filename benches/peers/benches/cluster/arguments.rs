@@ -45,6 +45,9 @@ pub struct Arguments {
     /// The duration of each measurement in seconds.
     #[arg(long, default_value = "5", value_parser = seconds)]
     seconds: Duration,
+    /// The longest duration to which a system's puts are extended, so that they include a snapshot.
+    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = seconds)]
+    pub seconds_max: Duration,
     /// The number of rounds. The table shows the median.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     pub rounds: u32,
@@ -99,6 +102,7 @@ impl Arguments {
             self.clients = [1, 8].into_iter().filter_map(NonZeroUsize::new).collect();
             self.seconds = Duration::from_millis(500);
             self.zookeeper_warm_up = self.seconds;
+            self.seconds_max = self.seconds;
             self.rounds = 1;
         }
     }
@@ -152,6 +156,7 @@ impl Arguments {
                 clients: clients.get(),
                 connections: self.connections.get(),
                 time: self.seconds,
+                put_time: self.seconds,
                 value_bytes: self.value_bytes,
             })
         };

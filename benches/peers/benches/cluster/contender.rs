@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 
 use crate::arguments::{Arguments, System};
-use crate::etcd::Etcd;
+use crate::etcd::{self, Etcd};
 use crate::floor;
 use crate::quorate::{self, Quorate};
 use crate::workload::{Protocol, Workload};
@@ -38,7 +38,9 @@ impl Contender {
             all.splice(..0, Self::under_test(arguments).await?);
         }
         if systems.contains(&System::Zookeeper) {
-            let cluster = ZooKeeper::start(&arguments.zookeeper, &arguments.directory).await?;
+            let workload = &arguments.workloads()[0];
+            let cluster =
+                ZooKeeper::start(&arguments.zookeeper, &arguments.directory, workload).await?;
             let time = arguments.zookeeper_warm_up;
             cluster.warm_up(time, arguments.value_bytes).await?;
             all.push(Self::ZooKeeper(cluster));
@@ -78,8 +80,19 @@ impl Contender {
         }
     }
 
+    /// The number of puts within which each server takes a snapshot, if it takes any.
+    pub fn puts_per_snapshot(&self, workload: &Workload) -> Option<f64> {
+        match self {
+            _ if workload.protocol != Protocol::Raft => None,
+            Self::Quorate(_) => Some(quorate::puts_per_snapshot(workload.value_bytes)),
+            Self::Etcd(_) => Some(etcd::PUTS_PER_SNAPSHOT),
+            Self::ZooKeeper(_) => Some(zookeeper::PUTS_PER_SNAPSHOT),
+            Self::Floor => None,
+        }
+    }
+
     /// Runs one round, with one row for each operation.
-    pub async fn measure(&self, workload: &Workload, directory: &Path) -> Result<Vec<Measured>> {
+    pub async fn measure(&self, workload: &Workload, directory: &Path) -> Result<Vec<Sample>> {
         match self {
             Self::Quorate(quorate) => quorate.measure(workload, directory).await,
             Self::Etcd(etcd) => etcd.measure(workload, directory).await,

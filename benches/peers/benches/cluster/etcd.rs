@@ -6,11 +6,16 @@ use std::process::Command;
 use anyhow::{Context, Result};
 use etcd_client::{Client, ConnectOptions};
 use futures_util::future::try_join_all;
-use quorate_command::load::{Measured, free_ports};
+use quorate_command::load::{Sample, free_ports};
 
 use crate::servers::{NODES, Servers};
-use crate::workload::{Workload, random_key};
+use crate::workload::{Key, Workload};
 use crate::{certificates, program};
+
+/// The default of `--snapshot-count` in etcd 3.4 and 3.5. Later series take snapshots more often.
+pub const PUTS_PER_SNAPSHOT: f64 = 100_000.0;
+/// etcd refuses requests if too many are pending.
+const PRELOADED_AT_ONCE: usize = 500;
 
 pub struct Etcd {
     program: PathBuf,
@@ -44,21 +49,28 @@ impl Etcd {
         if self.has_tls { "etcd, TLS" } else { "etcd" }
     }
 
-    pub async fn measure(&self, workload: &Workload, directory: &Path) -> Result<Vec<Measured>> {
+    pub async fn measure(&self, workload: &Workload, directory: &Path) -> Result<Vec<Sample>> {
         let mut cluster = self.start(directory, &[])?;
         let leader = cluster.leader().await?;
         let connect = |_| Client::connect([&cluster.endpoints[leader]], cluster.options.clone());
         let connections = try_join_all((0..workload.connections).map(connect)).await?;
         let mut clients = workload.share(&connections);
-        let value = workload.value();
-        let put = async |client: &mut Client| {
-            client.put(random_key(), value.clone(), None).await?;
+        let put_at = async |client: &mut Client, key: Key| -> Result<()> {
+            client
+                .put(key.to_string(), workload.value(key), None)
+                .await?;
             Ok(())
         };
+        let put = async |client: &mut Client| put_at(client, Key::random()).await;
         let get = async |client: &mut Client| {
-            client.get(random_key(), None).await?;
-            Ok(())
+            let key = Key::random();
+            let response = client.get(key.to_string(), None).await?;
+            workload.verify(key, response.kvs().first().map(|pair| pair.value()))
         };
+        for keys in Key::all().chunks(PRELOADED_AT_ONCE) {
+            let put_first = async |key: &Key| put_at(&mut connections[0].clone(), *key).await;
+            try_join_all(keys.iter().map(put_first)).await?;
+        }
         let servers = &cluster.servers;
         Ok(vec![
             workload.measure(servers, "put", &mut clients, put).await?,

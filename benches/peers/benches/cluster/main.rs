@@ -28,6 +28,7 @@ mod program;
 mod quorate;
 mod report;
 mod servers;
+mod snapshots;
 mod statistics;
 mod workload;
 mod zookeeper;
@@ -79,6 +80,7 @@ async fn run(mut arguments: Arguments) -> Result<()> {
     if arguments.markdown {
         report::print_markdown(&cases, arguments.tls);
     }
+    report::print_warnings(&cases);
     if let Some(file) = &arguments.plot {
         let title = format!("{}-byte values; {disk}", arguments.value_bytes);
         plot(&medians, &title, file)
@@ -103,13 +105,21 @@ async fn measure_rounds(
     arguments: &Arguments,
     progress: &str,
 ) -> Result<Case> {
-    let mut order: Vec<_> = contenders.iter().filter(|it| it.runs(workload)).collect();
+    let mut order = Vec::new();
+    for contender in contenders.iter().filter(|it| it.runs(workload)) {
+        order.push((
+            contender,
+            snapshots::lengthen(contender, workload, arguments).await?,
+        ));
+    }
     let mut case = Case::default();
     for round in 1..=arguments.rounds {
-        for contender in &order {
+        for (contender, workload) in &order {
             let name = contender.name();
             eprintln!("{progress}, round {round} of {}: {name}", arguments.rounds);
-            case.add(contender.measure(workload, &arguments.directory).await?);
+            let rows = contender.measure(workload, &arguments.directory).await?;
+            case.warn(snapshots::warning(contender, workload, &rows[0].measured));
+            case.add(rows);
         }
         // No system always runs after the same neighbour, whose writes may still occupy the disk.
         order.reverse();

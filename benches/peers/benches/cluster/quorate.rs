@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
-use quorate_command::load::Measured;
+use quorate_command::load::{Measured, Sample};
 use serde_json::Value;
 use tokio::process::Command;
 
@@ -13,6 +13,12 @@ use crate::workload::{Protocol, Workload};
 
 pub const UNDER_TEST: &str = "Quorate";
 pub const OLD: &str = "old Quorate";
+
+/// The most puts between two snapshots of Raft. By default, a node takes one after 64 to 96 MiB of
+/// commands, and a put of these benchmarks counts 28 bytes besides its value.
+pub fn puts_per_snapshot(value_bytes: usize) -> f64 {
+    f64::from(96 << 20) / (28 + value_bytes) as f64
+}
 
 pub struct Quorate {
     title: &'static str,
@@ -44,27 +50,29 @@ impl Quorate {
         name(self.title, self.has_tls)
     }
 
-    pub async fn measure(&self, workload: &Workload, directory: &Path) -> Result<Vec<Measured>> {
+    pub async fn measure(&self, workload: &Workload, directory: &Path) -> Result<Vec<Sample>> {
         let protocol = workload.protocol.to_possible_value();
         let protocol = protocol.expect("no variant is skipped");
         let mut flags = vec![
             format!("--protocol={}", protocol.get_name()),
             format!("--clients={}", workload.clients),
             format!("--connections={}", workload.connections),
-            format!("--seconds={}", workload.time.as_secs_f64()),
+            format!("--seconds={}", workload.put_time.as_secs_f64()),
             format!("--value-bytes={}", workload.value_bytes),
         ];
         // Releases without TLS do not know this flag.
         flags.extend(self.has_tls.then(|| "--tls".to_owned()));
         let mut rows = Vec::new();
         for row in self.bench(directory, &flags).await? {
+            // Older releases do not report the longest wait.
+            let longest = row["longest_milliseconds"].as_f64().unwrap_or(f64::NAN);
             let row = serde_json::from_value(row);
             let mut row: Measured = row.context("quorate bench printed an unknown kind of row")?;
             row.system = self.name();
             if workload.protocol != Protocol::Raft {
                 row.work = format!("{} {}", workload.protocol.title(), row.work);
             }
-            rows.push(row);
+            rows.push(Sample::new(row, longest));
         }
         Ok(rows)
     }

@@ -1,16 +1,25 @@
 //! The results: the median rounds, and Quorate's ratios to the other systems within each round.
 
-use quorate_command::load::Measured;
+use std::collections::BTreeSet;
+
+use quorate_command::load::{Measured, Sample, disagree, is_stall};
 
 use crate::quorate;
 use crate::statistics::{Spread, median_by};
 
 /// The results of all systems under one workload.
 #[derive(Default)]
-pub struct Case(Vec<Series>);
+pub struct Case {
+    series: Vec<Series>,
+    warnings: BTreeSet<String>,
+}
 
 /// All rounds of one operation on one system.
-struct Series(Vec<Measured>);
+struct Series {
+    rounds: Vec<Measured>,
+    /// NaN if the system does not report it.
+    longest_milliseconds: f64,
+}
 
 /// The same rounds of one operation, on the Quorate under test and on another system.
 struct Pair<'a> {
@@ -20,21 +29,36 @@ struct Pair<'a> {
 
 impl Case {
     /// Adds one round of one system.
-    pub fn add(&mut self, rows: Vec<Measured>) {
+    pub fn add(&mut self, rows: Vec<Sample>) {
         for row in rows {
-            match self.0.iter_mut().find(|it| it.is(&row.system, &row.work)) {
-                Some(series) => series.0.push(row),
-                None => self.0.push(Series(vec![row])),
+            let (longest, row) = (row.longest_milliseconds, row.measured);
+            match self
+                .series
+                .iter_mut()
+                .find(|it| it.is(&row.system, &row.work))
+            {
+                Some(series) => {
+                    series.rounds.push(row);
+                    series.longest_milliseconds = series.longest_milliseconds.max(longest);
+                }
+                None => self.series.push(Series {
+                    rounds: vec![row],
+                    longest_milliseconds: longest,
+                }),
             }
         }
+    }
+
+    pub fn warn(&mut self, warning: Option<String>) {
+        self.warnings.extend(warning);
     }
 
     /// Empty if Quorate was not measured.
     fn pairs(&self, has_tls: bool) -> impl Iterator<Item = Pair<'_>> {
         let name = quorate::name(quorate::UNDER_TEST, has_tls);
-        self.0.iter().filter_map(move |theirs| {
+        self.series.iter().filter_map(move |theirs| {
             let Measured { system, work, .. } = theirs.median();
-            let ours = self.0.iter().find(|series| series.is(&name, work))?;
+            let ours = self.series.iter().find(|series| series.is(&name, work))?;
             (*system != name).then_some(Pair { ours, theirs })
         })
     }
@@ -42,18 +66,38 @@ impl Case {
 
 impl Series {
     fn is(&self, system: &str, work: &str) -> bool {
-        self.0[0].system == system && self.0[0].work == work
+        self.rounds[0].system == system && self.rounds[0].work == work
     }
 
     /// The round with the median throughput.
     fn median(&self) -> &Measured {
-        median_by(&self.0, |row| row.operations_per_second)
+        median_by(&self.rounds, |row| row.operations_per_second)
+    }
+
+    fn warnings(&self) -> impl Iterator<Item = String> {
+        let (row, longest) = (self.median(), self.longest_milliseconds);
+        let rates = Spread::of(
+            self.rounds
+                .iter()
+                .map(|it| it.operations_per_second)
+                .collect(),
+        );
+        let stall = is_stall(longest, row.p50_milliseconds)
+            .then(|| format!("it stalled, and an operation waited {longest:.0} ms"));
+        let spread = disagree(rates.minimum, rates.maximum).then(|| {
+            format!(
+                "its rounds disagree, with {:.0} to {:.0} ops/s",
+                rates.minimum, rates.maximum
+            )
+        });
+        let sentence = |it| format!("{} {}, {} clients: {it}", row.system, row.work, row.clients);
+        stall.into_iter().chain(spread).map(sentence)
     }
 }
 
 impl Pair<'_> {
     fn ratio(&self, figure: fn(&Measured) -> f64) -> Spread {
-        let rounds = self.ours.0.iter().zip(&self.theirs.0);
+        let rounds = self.ours.rounds.iter().zip(&self.theirs.rounds);
         let ratios = rounds.map(|(ours, theirs)| figure(ours) / figure(theirs));
         Spread::of(ratios.collect())
     }
@@ -83,10 +127,20 @@ impl Pair<'_> {
     }
 
     fn markdown(&self) -> String {
-        let figures = |row: &Measured| {
+        let figures = |series: &Series| {
+            let (row, longest) = (series.median(), series.longest_milliseconds);
+            let longest = if longest.is_nan() {
+                "-".to_owned()
+            } else {
+                rounded(longest)
+            };
             let throughput = with_commas(row.operations_per_second);
             let (p50, p99) = (row.p50_milliseconds, row.p99_milliseconds);
-            format!("{throughput} | {}, {}", rounded(p50), rounded(p99))
+            format!(
+                "{throughput} | {}, {}, {longest}",
+                rounded(p50),
+                rounded(p99)
+            )
         };
         let cell = |it: Spread| {
             let [median, minimum, maximum] = [it.median, it.minimum, it.maximum].map(rounded);
@@ -97,8 +151,8 @@ impl Pair<'_> {
             "| {} | {} | {} | {} | {} | {} |",
             ours.work,
             with_commas(ours.clients as f64),
-            figures(ours),
-            figures(self.theirs.median()),
+            figures(self.ours),
+            figures(self.theirs),
             cell(self.ratio(|row| row.operations_per_second)),
             cell(self.ratio(|row| row.p50_milliseconds)),
         )
@@ -107,7 +161,7 @@ impl Pair<'_> {
 
 /// The median round of each operation on each system.
 pub fn medians(cases: &[Case]) -> Vec<Measured> {
-    let series = cases.iter().flat_map(|case| &case.0);
+    let series = cases.iter().flat_map(|case| &case.series);
     series.map(|series| series.median().clone()).collect()
 }
 
@@ -117,14 +171,23 @@ pub fn print_ratios(cases: &[Case], has_tls: bool) {
     }
 }
 
-/// Prints one table for each other system, in the form of docs/benchmarks.md.
+pub fn print_warnings(cases: &[Case]) {
+    for case in cases {
+        let of_series = case.series.iter().flat_map(Series::warnings);
+        for warning in of_series.chain(case.warnings.iter().cloned()) {
+            eprintln!("warning: {warning}");
+        }
+    }
+}
+
+/// Prints one table for each other system.
 pub fn print_markdown(cases: &[Case], has_tls: bool) {
     let pairs = cases.iter().flat_map(|case| case.pairs(has_tls)).collect();
     for table in grouped(pairs, |row| &row.system) {
         let [ours, theirs] = [table[0].ours, table[0].theirs].map(|it| &it.median().system);
         println!(
-            "\n| operation | clients | {ours}, ops/s | p50, p99 (ms) | {theirs}, ops/s \
-             | p50, p99 (ms) | throughput ratio | p50 ratio |\n| --- |{}",
+            "\n| operation | clients | {ours}, ops/s | p50, p99, max (ms) | {theirs}, ops/s \
+             | p50, p99, max (ms) | throughput ratio | p50 ratio |\n| --- |{}",
             " ---: |".repeat(7)
         );
         for pair in grouped(table, |row| &row.work).iter().flatten() {

@@ -3,9 +3,9 @@
 use std::fmt::{self, Display};
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::ValueEnum;
-use quorate_command::load::{Load, Measured};
+use quorate_command::load::{Load, Pacing, Sample};
 
 use crate::servers::Servers;
 
@@ -37,12 +37,28 @@ pub struct Workload {
     pub connections: usize,
     /// The duration for each operation, excluding the warm-up.
     pub time: Duration,
+    /// The same for puts, which may need longer to include a snapshot.
+    pub put_time: Duration,
     pub value_bytes: usize,
 }
 
 impl Workload {
-    pub fn value(&self) -> Vec<u8> {
-        vec![b'x'; self.value_bytes]
+    /// The value of a key, with the same bytes as in `quorate bench`.
+    pub fn value(&self, key: Key) -> Vec<u8> {
+        self.letters(key).collect()
+    }
+
+    fn letters(&self, key: Key) -> impl Iterator<Item = u8> {
+        let letters = b'!'..=b'~';
+        let skipped = key.0 as usize % letters.len();
+        letters.cycle().skip(skipped).take(self.value_bytes)
+    }
+
+    /// Fails unless a get has returned the key's value.
+    pub fn verify(&self, key: Key, read: Option<&[u8]>) -> Result<()> {
+        let is_right = read.is_some_and(|read| read.iter().copied().eq(self.letters(key)));
+        ensure!(is_right, "{key} does not have the value that was written");
+        Ok(())
     }
 
     /// Assigns a connection to each client, in turn.
@@ -58,15 +74,19 @@ impl Workload {
         work: &str,
         clients: &mut [C],
         operation: impl AsyncFn(&mut C) -> Result<()>,
-    ) -> Result<Measured> {
+    ) -> Result<Sample> {
         let load = Load {
             system: servers.system(),
             work,
             processes: &servers.processes(),
             metrics: &[],
-            time: self.time,
+            time: if work == "put" {
+                self.put_time
+            } else {
+                self.time
+            },
         };
-        let measured = load.measure(clients, operation).await;
+        let measured = load.sample(Pacing::default(), clients, operation).await;
         measured.map_err(|error| servers.failure(format_args!("failed a {work}: {error:#}")))
     }
 }
@@ -79,14 +99,21 @@ impl Display for Workload {
     }
 }
 
-pub fn all_keys() -> impl Iterator<Item = String> {
-    (0..KEYS).map(key)
+#[derive(Clone, Copy, Debug)]
+pub struct Key(u64);
+
+impl Key {
+    pub fn all() -> Vec<Self> {
+        (0..KEYS).map(Self).collect()
+    }
+
+    pub fn random() -> Self {
+        Self(fastrand::u64(..KEYS))
+    }
 }
 
-pub fn random_key() -> String {
-    key(fastrand::u64(..KEYS))
-}
-
-fn key(number: u64) -> String {
-    format!("key-{number:08}")
+impl Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "key-{:08}", self.0)
+    }
 }

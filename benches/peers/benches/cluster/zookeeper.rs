@@ -1,7 +1,7 @@
 //! ZooKeeper, with one cluster for all rounds, because a new JVM is slow until it has warmed up.
 //!
-//! A put is `setData` on an existing znode. A get is `sync` followed by `getData`, which is
-//! ZooKeeper's strongest read. It is not linearizable, because `sync` does not consult a quorum.
+//! A put is `setData` on an existing znode. A get is `getData`, which the leader serves from its
+//! memory without a quorum, so it is not linearizable. On the leader, `sync` would add nothing.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -11,17 +11,19 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use futures_util::future::{join_all, try_join, try_join_all};
-use quorate_command::load::{Measured, free_ports};
+use futures_util::future::{join_all, try_join_all};
+use quorate_command::load::{Sample, free_ports};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use zookeeper_client::{Acls, Client, CreateMode};
 
 use crate::servers::{NODES, Servers};
-use crate::workload::{Protocol, Workload, all_keys, random_key};
+use crate::workload::{Key, Protocol, Workload};
 use crate::{nagle, program};
 
 pub const NAME: &str = "ZooKeeper";
+/// The default of `snapCount`. A server takes a snapshot after at most this many transactions.
+pub const PUTS_PER_SNAPSHOT: f64 = 100_000.0;
 /// The server of the package libzookeeper-java, and a logger that writes to standard error.
 pub const DEBIAN_CLASS_PATH: &str =
     "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
@@ -61,13 +63,13 @@ pub async fn find(class_path: &OsStr) -> Result<()> {
          or omit ZooKeeper with --systems",
     )?;
     let version = version.trim_start_matches("Apache ZooKeeper, version ");
-    println!("{NAME}: {version}; a get is sync and getData, which is not linearizable");
+    println!("{NAME}: {version}; a get is getData, which is not linearizable");
     Ok(())
 }
 
 impl ZooKeeper {
     /// Starts the servers, and creates a znode for each key.
-    pub async fn start(class_path: &OsStr, directory: &Path) -> Result<Self> {
+    pub async fn start(class_path: &OsStr, directory: &Path, workload: &Workload) -> Result<Self> {
         eprintln!("starting {NAME}");
         let mut servers = Servers::new(NAME, &directory.join("zookeeper"))?;
         let first_port = free_ports(3 * NODES);
@@ -78,7 +80,7 @@ impl ZooKeeper {
         }
         let leader = servers.wait_for(async || leader(first_port).await).await?;
         let cluster = Self { servers, leader };
-        let created = cluster.create_znodes().await;
+        let created = cluster.create_znodes(workload).await;
         let failure = |error| {
             cluster
                 .servers
@@ -90,11 +92,13 @@ impl ZooKeeper {
 
     /// Alternates puts and gets for at least this time. The progress shows whether it was enough.
     pub async fn warm_up(&self, time: Duration, value_bytes: usize) -> Result<()> {
+        let round = Duration::from_secs(1).min(time / 4);
         let workload = Workload {
             protocol: Protocol::Raft,
             clients: 64,
             connections: 8,
-            time: Duration::from_secs(1).min(time / 4),
+            time: round,
+            put_time: round,
             value_bytes,
         };
         let begin = Instant::now();
@@ -103,29 +107,30 @@ impl ZooKeeper {
             eprintln!(
                 "warming up {NAME}, {:.0?} of {time:?}: {:.0} puts/s, {:.0} gets/s",
                 begin.elapsed(),
-                rows[0].operations_per_second,
-                rows[1].operations_per_second,
+                rows[0].measured.operations_per_second,
+                rows[1].measured.operations_per_second,
             );
         }
         Ok(())
     }
 
-    pub async fn measure(&self, workload: &Workload) -> Result<Vec<Measured>> {
+    pub async fn measure(&self, workload: &Workload) -> Result<Vec<Sample>> {
         let sessions = try_join_all((0..workload.connections).map(|_| self.connect())).await?;
         if let Err(error) = nagle::disable(self.leader) {
             eprintln!("warning: cannot set TCP_NODELAY, which may slow {NAME}'s clients: {error}");
         }
         let mut clients = workload.share(&sessions);
-        let value = workload.value();
         let put = async |client: &mut Client| {
-            client.set_data(&path(&random_key()), &value, None).await?;
+            let key = Key::random();
+            client
+                .set_data(&path(key), &workload.value(key), None)
+                .await?;
             Ok(())
         };
         let get = async |client: &mut Client| {
-            let path = path(&random_key());
-            // A session's requests execute in order, so the read need not wait for the response.
-            try_join(client.sync(&path), client.get_data(&path)).await?;
-            Ok(())
+            let key = Key::random();
+            let (value, _) = client.get_data(&path(key)).await?;
+            workload.verify(key, Some(&value))
         };
         let servers = &self.servers;
         Ok(vec![
@@ -134,11 +139,15 @@ impl ZooKeeper {
         ])
     }
 
-    async fn create_znodes(&self) -> Result<()> {
+    async fn create_znodes(&self, workload: &Workload) -> Result<()> {
         let client = self.connect().await?;
         let options = CreateMode::Persistent.with_acls(Acls::anyone_all());
-        let paths: Vec<_> = all_keys().map(|key| path(&key)).collect();
-        try_join_all(paths.iter().map(|path| client.create(path, &[], &options))).await?;
+        let create = async |key| {
+            client
+                .create(&path(key), &workload.value(key), &options)
+                .await
+        };
+        try_join_all(Key::all().into_iter().map(create)).await?;
         Ok(())
     }
 
@@ -149,7 +158,7 @@ impl ZooKeeper {
     }
 }
 
-fn path(key: &str) -> String {
+fn path(key: Key) -> String {
     format!("/{key}")
 }
 

@@ -6,10 +6,12 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use quorate_command::load::has_proc;
 
 pub(crate) use self::arguments::Arguments;
+use self::runner::{Interruption, Runner};
+use self::scratch::Scratch;
 use self::target::Target;
 use super::output::{Exit, note};
 
@@ -29,10 +31,13 @@ mod report;
 mod results;
 mod rounds;
 mod rows;
+mod runner;
+mod scratch;
 mod setup;
 mod snapshots;
 mod summary;
 mod target;
+mod warnings;
 
 /// The number of lines of the nodes' log that are shown after a failure.
 const LOG_LINES_SHOWN: usize = 100;
@@ -40,44 +45,49 @@ const LOG_LINES_SHOWN: usize = 100;
 /// Measures, and prints the results.
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     arguments.check()?;
+    let runner = Runner::new().context("cannot handle SIGINT and SIGTERM")?;
     if let Some(file) = &arguments.config {
         let target = Target::new(existing::cluster(arguments, file)?);
         publish::check_files(arguments)?;
-        rounds::run(arguments, &[target])?;
+        rounds::run(arguments, &runner, &[target])?;
         return Ok(Exit::Done);
     }
-    let (targets, directory) = (Target::all_local(arguments)?, &arguments.directory);
-    if directory.exists() {
-        bail!(
-            "{} already exists: use another --directory",
-            directory.display()
-        );
-    }
+    let targets = Target::all_local(arguments)?;
+    let scratch = Scratch::create(&arguments.directory)?;
     if !has_proc() {
         note("quorate: CPU time and memory are not measured, because /proc is missing");
     }
-    fs::create_dir_all(directory).with_context(|| format!("{}", directory.display()))?;
-    let measured = run_in_directory(arguments, &targets);
-    if measured.is_err() {
+    let measured = run_in_directory(arguments, &runner, &targets);
+    let error = measured.as_ref().err();
+    let interruption = error
+        .and_then(|it| it.downcast_ref::<Interruption>())
+        .copied();
+    if error.is_some() && interruption.is_none() {
         show_log(&arguments.log());
     }
-    fs::remove_dir_all(directory).with_context(|| format!("{}", directory.display()))?;
+    scratch.remove()?;
+    // `--cut` reports Ctrl-C as an error, as `--config` does.
+    let is_fatal = |it: &Interruption| !arguments.cut || *it == Interruption::Terminated;
+    interruption
+        .filter(is_fatal)
+        .map(Interruption::raise)
+        .transpose()?;
     measured.map(|()| Exit::Done)
 }
 
-fn run_in_directory(arguments: &Arguments, targets: &[Target]) -> Result<()> {
+fn run_in_directory(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
     publish::check_files(arguments)?;
     let cluster = &targets[0].cluster;
     match arguments {
-        Arguments { cut: true, .. } => cut::run(arguments, cluster),
-        Arguments { failover: true, .. } => failover::run(arguments, targets),
+        Arguments { cut: true, .. } => cut::run(arguments, runner, cluster),
+        Arguments { failover: true, .. } => failover::run(arguments, runner, targets),
         Arguments {
             snapshots: true, ..
-        } => snapshots::run(arguments, cluster),
+        } => snapshots::run(arguments, runner, cluster),
         Arguments {
             replacement: true, ..
-        } => replacement::run(arguments, cluster),
-        _ => rounds::run(arguments, targets),
+        } => replacement::run(arguments, runner, cluster),
+        _ => rounds::run(arguments, runner, targets),
     }
 }
 

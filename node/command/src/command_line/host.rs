@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::{self, LineWriter};
 use std::os::unix::fs::OpenOptionsExt;
+use std::panic::resume_unwind;
 use std::path::Path;
 use std::thread;
 
@@ -12,6 +13,7 @@ use quorate_node::key_value::{self, Located, MemberSettings};
 use quorate_node::runtime::{self, Assembly, Readiness, Service, Site, Trace};
 use quorate_node::storage::{self, DiskSpace, Store};
 use quorate_node::transport::{Address, Listener, Peers, TransportSettings};
+use quorate_servers::Server;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::spawn_blocking;
@@ -60,9 +62,10 @@ impl Host<'_> {
         store: Store,
         protocol: P,
         service: S,
+        wrap: fn(Assembly<P, S>) -> Server,
     ) -> Result<()> {
         let assembled = self.site(store)?.assemble(protocol, service).await;
-        self.serve(assembled).await
+        self.serve(assembled.map(wrap)).await
     }
 
     /// Runs a node of the key-value store, until it is told to stop or is removed.
@@ -81,7 +84,7 @@ impl Host<'_> {
             let (peers, directory) = (peers.clone(), self.directory.to_owned());
             tokio::spawn(relocation::note_completion(relocation, peers, directory));
         }
-        self.serve(assembled).await
+        self.serve(assembled.map(Server::raft)).await
     }
 
     /// Runs a node of the key-value store on Multi-Paxos, until it is told to stop.
@@ -89,7 +92,7 @@ impl Host<'_> {
         let store = self.open()?;
         settings.disk = self.disk();
         let assembled = key_value::assemble_multi_paxos(self.site(store)?, settings).await;
-        self.serve(assembled).await
+        self.serve(assembled.map(Server::multi_paxos)).await
     }
 
     fn site(&mut self, store: Store) -> Result<Site> {
@@ -118,10 +121,7 @@ impl Host<'_> {
         Ok(site)
     }
 
-    async fn serve<P: Protocol, S: Service<P>>(
-        self,
-        assembled: Result<Assembly<P, S>, runtime::Error>,
-    ) -> Result<()> {
+    async fn serve(self, assembled: Result<Server, runtime::Error>) -> Result<()> {
         let (me, node) = (self.me, assembled.map_err(|error| self.explain(error))?);
         last_cluster::keep(self.directory, self.cluster)?;
         let stop = CancellationToken::new();
@@ -139,7 +139,9 @@ impl Host<'_> {
             tokio::spawn(stop_at_removal(members.clone(), me, stop.clone()));
         }
         tracing::info!(node = me.0, address = %self.address, "serving");
-        let ran = node.run(stop, &self.readiness).await;
+        // Before it polls its main future, tokio polls the sockets again. A task saves that system call.
+        let ran = tokio::spawn(node.run(stop, self.readiness.clone())).await;
+        let ran = ran.unwrap_or_else(|error| resume_unwind(error.into_panic()));
         ran.map_err(|error| self.explain(error))?;
         tracing::info!(node = me.0, "stopped");
         Ok(())

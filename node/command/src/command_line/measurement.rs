@@ -1,13 +1,15 @@
 //! The workload of a benchmark, and the parts that the loads of all services share.
 
 use std::cell::Cell;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Error, Result};
+use anyhow::{Error, Result, bail};
 use bytes::Bytes;
+use futures_util::FutureExt;
 use futures_util::future::try_join_all;
-use quorate_command::load::{Load, Measured, Pacing, metric};
+use quorate_command::load::{Load, Pacing, Sample};
 
 use super::config::Cluster;
 use super::output::note;
@@ -18,6 +20,13 @@ use super::zipf;
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 /// The number of clients that write or delete all keys outside a measurement.
 const BULK_CLIENTS: usize = 256;
+/// The most bytes of values that those clients have outstanding. A node drops the responses that
+/// exceed a connection's outbox.
+const BULK_BYTES: usize = 8 << 20;
+/// The most bytes that are written in advance only so that a measurement of reads finds them.
+const PRELOADED_BYTES: usize = 64 << 20;
+/// About the size of an object without its value, in bytes.
+const OBJECT_BYTES: usize = 64;
 
 /// What the clients of a measurement do.
 #[derive(Clone, Debug)]
@@ -33,7 +42,7 @@ pub(crate) struct Workload {
     pub(crate) skew: Option<f64>,
     /// The share of reads in one mixed measurement. `None` measures writes and reads separately.
     pub(crate) read_percent: Option<u8>,
-    /// Whether every service measures a write and a read of objects that exist.
+    /// Whether every service measures a write and a read.
     pub(crate) compares_services: bool,
 }
 
@@ -46,9 +55,18 @@ impl Workload {
         }
     }
 
-    /// Whether all objects are written before the measurement.
-    pub(crate) fn preloads(&self) -> bool {
+    /// Whether the flags ask for reads of all objects: in a mix, or in a comparison of services.
+    pub(crate) fn reads_all(&self) -> bool {
         self.compares_services || self.read_percent.is_some()
+    }
+
+    /// The number of the `keys` objects that are written in advance. Only those are read.
+    fn preloaded(&self, keys: u64) -> u64 {
+        let fitting = PRELOADED_BYTES / self.value_bytes.saturating_add(OBJECT_BYTES);
+        match self.reads_all() {
+            true => keys,
+            false => keys.min(fitting.max(1) as u64),
+        }
     }
 }
 
@@ -63,6 +81,8 @@ pub(crate) struct Bench<'a> {
     /// The beginning of every key of the key-value store.
     pub(crate) prefix: &'a str,
     pub(crate) recorder: Option<&'a Recording>,
+    /// Whether an earlier measurement on this cluster has written all objects.
+    pub(crate) is_preloaded: bool,
 }
 
 /// A client, and the process that it is in a recorded history.
@@ -82,59 +102,54 @@ impl Bench<'_> {
         }
     }
 
-    /// Measures one operation.
-    pub(crate) async fn measure<C>(
-        &self,
-        clients: &mut [C],
-        (work, operation): (&str, impl AsyncFn(&mut C) -> Result<()>),
-    ) -> Result<Measured> {
-        let (load, shed_before) = (self.load(work), self.shed().await);
-        let measured = (load.measure_with(self.workload.pacing, clients, operation)).await?;
-        if let shed @ 1.0.. = self.shed().await - shed_before {
-            note(format_args!(
-                "{work}: the overloaded nodes refused {shed} attempts, which the clients repeated"
-            ));
-        }
-        Ok(measured)
-    }
-
-    /// The requests that the nodes have refused under overload. Older releases do not count them.
-    async fn shed(&self) -> f64 {
-        let mut sum = 0.0;
-        for node in &self.cluster.metrics {
-            sum += (metric(node, "quorate_requests_shed_total").await).unwrap_or(0.0);
-        }
-        sum
-    }
-
     /// Measures a write and then a read, or their mix.
     pub(crate) async fn measure_both<C>(
         &self,
         clients: &mut [C],
         write: (&str, impl AsyncFn(&mut C) -> Result<()>),
         read: (&str, impl AsyncFn(&mut C) -> Result<()>),
-    ) -> Result<Vec<Measured>> {
-        let Some(percent) = self.workload.read_percent else {
-            let writes = self.measure(clients, write).await?;
-            return Ok(vec![writes, self.measure(clients, read).await?]);
+    ) -> Result<Vec<Sample>> {
+        let mixes = match self.workload.read_percent {
+            Some(percent) => vec![(format!("{}+{}", write.0, read.0), percent)],
+            None => vec![(write.0.to_owned(), 0), (read.0.to_owned(), 100)],
         };
-        let mix = async |client: &mut C| match fastrand::u8(..100) < percent {
-            true => read.1(client).await,
-            false => write.1(client).await,
-        };
-        let work = format!("{}+{}", write.0, read.0);
-        Ok(vec![self.measure(clients, (&work, mix)).await?])
+        let mut samples = Vec::new();
+        for (work, read_percent) in mixes {
+            let mix = async |client: &mut C| match fastrand::u8(..100) < read_percent {
+                true => read.1(client).await,
+                false => write.1(client).await,
+            };
+            samples.push((self.load(&work).sample(self.workload.pacing, clients, mix)).await?);
+        }
+        Ok(samples)
     }
 
     /// The same parameters, with enough clients to write this number of objects quickly.
     pub(crate) fn bulk(&self, keys: u64) -> Self {
-        let clients = keys.min(BULK_CLIENTS as u64) as usize;
+        let most = (BULK_BYTES / self.workload.value_bytes.max(1)).clamp(1, BULK_CLIENTS);
+        let clients = keys.min(most as u64) as usize;
         Self { clients, ..*self }
     }
 
-    /// The value that clients write unless a history is recorded.
-    pub(crate) fn constant_value(&self) -> Bytes {
-        vec![b'x'; self.workload.value_bytes].into()
+    /// Like [`Workload::preloaded`]. The first measurement tells the user if that is not all objects.
+    pub(crate) fn readable(&self, keys: u64) -> u64 {
+        let readable = self.workload.preloaded(keys);
+        if readable < keys && !self.is_preloaded {
+            note(format_args!(
+                "reads use only the first {readable} of {keys} keys, which are written first"
+            ));
+        }
+        readable
+    }
+
+    pub(crate) fn values(&self) -> Values<'_> {
+        let length = self.workload.value_bytes;
+        let letters = LETTERS.cycle().take(length + LETTERS.len());
+        Values {
+            letters: letters.collect(),
+            length,
+            recorder: self.recorder,
+        }
     }
 
     /// For each client one of the few connections.
@@ -151,13 +166,6 @@ impl Bench<'_> {
             client,
         });
         clients.collect()
-    }
-
-    pub(crate) fn value(&self, same: &Bytes) -> Bytes {
-        match self.recorder {
-            Some(recorder) => recorder.value(same.len()),
-            None => same.clone(),
-        }
     }
 
     /// Writes, and records that if a history is asked for.
@@ -188,6 +196,46 @@ impl Bench<'_> {
     }
 }
 
+/// The bytes of values: all printable characters of ASCII.
+const LETTERS: RangeInclusive<u8> = b'!'..=b'~';
+
+/// The values that clients write. An object's number determines its value, so that a read can be
+/// verified. In a recorded history each write has a value of its own instead.
+pub(crate) struct Values<'a> {
+    /// Each value is a slice of these.
+    letters: Bytes,
+    length: usize,
+    recorder: Option<&'a Recording>,
+}
+
+impl Values<'_> {
+    fn range(&self, number: u64) -> Range<usize> {
+        let start = (number % LETTERS.len() as u64) as usize;
+        start..start + self.length
+    }
+
+    /// The value for a write of the object with this number.
+    pub(crate) fn of(&self, number: u64) -> Bytes {
+        match self.recorder {
+            Some(recorder) => recorder.value(self.length),
+            None => self.letters.slice(self.range(number)),
+        }
+    }
+
+    /// Fails unless a read of the object has returned its value.
+    pub(crate) fn verify(&self, name: &str, number: u64, read: Option<Bytes>) -> Result<()> {
+        match read {
+            None => {
+                bail!("a read of {name} found no value, although the benchmark has written one")
+            }
+            Some(value) if self.recorder.is_none() && value != self.letters[self.range(number)] => {
+                bail!("a read of {name} returned a value that the benchmark has not written there")
+            }
+            Some(_) => Ok(()),
+        }
+    }
+}
+
 /// Runs an operation once for each number below `keys`, on whichever client is free.
 pub(crate) async fn for_each_key<C>(
     clients: &mut [C],
@@ -195,11 +243,12 @@ pub(crate) async fn for_each_key<C>(
     operation: impl AsyncFn(&mut C, u64) -> Result<()>,
 ) -> Result<()> {
     let next = Cell::new(0);
-    let clients = clients.iter_mut().map(async |client| {
+    let work = async |client: &mut C| {
         while next.get() < keys {
             operation(client, next.replace(next.get() + 1)).await?;
         }
         Ok(())
-    });
-    try_join_all(clients).await.map(drop)
+    };
+    let clients = clients.iter_mut().map(|client| work(client).boxed_local());
+    try_join_all(Vec::from_iter(clients)).await.map(drop)
 }

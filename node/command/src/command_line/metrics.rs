@@ -1,9 +1,10 @@
 //! The metrics of a node: their descriptions, and consistent reports of their values.
 
 use std::sync::Arc;
+use std::time::UNIX_EPOCH;
 
 use anyhow::Result;
-use metrics::{describe_counter, describe_gauge, describe_histogram};
+use metrics::{describe_counter, describe_gauge, describe_histogram, gauge};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio::task::spawn_blocking;
@@ -104,6 +105,10 @@ const GAUGES: &[(&str, &str)] = &[
         "Client requests awaiting a response.",
     ),
     (
+        "quorate_start_timestamp_seconds",
+        "Unix time at which this node's counters began at zero.",
+    ),
+    (
         "quorate_transactions_in_doubt",
         "Prepared transactions whose decision this node does not know.",
     ),
@@ -146,6 +151,8 @@ impl Metrics {
         for &(name, help) in SUMMARIES {
             describe_histogram!(name, help);
         }
+        let start = UNIX_EPOCH.elapsed().unwrap_or_default();
+        gauge!("quorate_start_timestamp_seconds").set(start.as_secs_f64());
         Ok(Self(Arc::new(Mutex::new(handle))))
     }
 

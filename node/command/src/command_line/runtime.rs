@@ -1,6 +1,7 @@
 //! The asynchronous runtime of a command.
 
 use std::io;
+use std::pin::{Pin, pin};
 
 use tokio::runtime::Builder;
 
@@ -11,8 +12,15 @@ pub(crate) struct Runtime(Option<tokio::runtime::Runtime>);
 
 impl Runtime {
     pub(crate) fn block_on<F: Future>(&self, future: F) -> F::Output {
+        let mut output = None;
+        self.run(pin!(async { output = Some(future.await) }));
+        output.expect("the future has completed")
+    }
+
+    /// Tokio's loop is compiled once for each type of future, so all futures have one type.
+    fn run(&self, future: Pin<&mut dyn Future<Output = ()>>) {
         let runtime = self.0.as_ref().expect("only `drop` takes the runtime");
-        runtime.block_on(future)
+        runtime.block_on(future);
     }
 }
 

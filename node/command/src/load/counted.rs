@@ -2,12 +2,18 @@
 
 use std::io;
 use std::ops::Sub;
+use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::join_all;
 use http_body_util::{BodyExt, Empty};
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
 use quorate_node::transport::Address;
+use tokio::time::timeout;
+
+/// The time within which a node must report its metrics.
+const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The counters of all nodes of a cluster, added up: since each node was started, or, as a difference, between two moments.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -27,9 +33,9 @@ impl Counted {
     pub async fn of_all(nodes: &[Address]) -> io::Result<Self> {
         let mut all = Self::default();
         for node in nodes {
-            let told = told(node).await?;
-            all.syncs += value(&told, "quorate_syncs_total")?;
-            all.messages += value(&told, "quorate_messages_sent")?;
+            let Counted { syncs, messages } = Reading::of(node).await?.counted;
+            all.syncs += syncs;
+            all.messages += messages;
         }
         Ok(all)
     }
@@ -46,6 +52,61 @@ impl Sub for Counted {
     }
 }
 
+/// The counters of each node at one moment.
+pub(super) struct Readings<'a>(Vec<(&'a Address, io::Result<Reading>)>);
+
+struct Reading {
+    /// When the counters began. Older releases do not report it.
+    start: Option<f64>,
+    counted: Counted,
+    /// The requests that were refused under overload. Older releases do not count them.
+    shed: f64,
+}
+
+impl Reading {
+    async fn of(node: &Address) -> io::Result<Self> {
+        let told = told(node).await?;
+        Ok(Self {
+            start: value(&told, "quorate_start_timestamp_seconds").ok(),
+            counted: Counted {
+                syncs: value(&told, "quorate_syncs_total")?,
+                messages: value(&told, "quorate_messages_sent")?,
+            },
+            shed: value(&told, "quorate_requests_shed_total").unwrap_or(0.0),
+        })
+    }
+}
+
+impl<'a> Readings<'a> {
+    pub(super) async fn of(nodes: &'a [Address]) -> Self {
+        let readings = nodes
+            .iter()
+            .map(async |node| (node, Reading::of(node).await));
+        Self(join_all(readings).await)
+    }
+
+    /// The sums of the nodes' counts and refusals since `earlier`, or the reason why the counters of
+    /// a node do not cover that time.
+    pub(super) fn since(&self, earlier: &Self) -> Result<(Counted, f64), String> {
+        let (mut sum, mut shed) = (Counted::default(), 0.0);
+        for ((node, now), (_, before)) in self.0.iter().zip(&earlier.0) {
+            let unread = |error| format!("the metrics at {node} could not be read ({error})");
+            let (before, now) = (
+                before.as_ref().map_err(unread)?,
+                now.as_ref().map_err(unread)?,
+            );
+            let more = now.counted - before.counted;
+            if now.start != before.start || more.syncs < 0.0 || more.messages < 0.0 {
+                return Err(format!("the node with the metrics at {node} has restarted"));
+            }
+            sum.syncs += more.syncs;
+            sum.messages += more.messages;
+            shed += now.shed - before.shed;
+        }
+        Ok((sum, shed))
+    }
+}
+
 /// The value of one metric of the node that tells it at this address.
 ///
 /// # Errors
@@ -56,6 +117,10 @@ pub async fn metric(node: &Address, name: &str) -> io::Result<f64> {
 }
 
 async fn told(node: &Address) -> io::Result<String> {
+    timeout(PATIENCE, scrape(node)).await?
+}
+
+async fn scrape(node: &Address) -> io::Result<String> {
     let client = Client::builder(TokioExecutor::new()).build_http::<Empty<Bytes>>();
     let address = format!("http://{node}/metrics").parse();
     let answer = client.get(address.map_err(io::Error::other)?).await;

@@ -3,9 +3,11 @@
 //! By default, clients run in a *closed loop*: each has one outstanding request, and sends the next
 //! one after the response. [`Pacing`] also offers an *open loop*, which has a fixed rate.
 
+use std::io;
 use std::time::Duration;
 
 use comfy_table::{CellAlignment, Table};
+use futures_util::future::BoxFuture;
 use quorate_node::transport::Address;
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +19,10 @@ mod plot;
 pub use counted::{Counted, metric};
 pub use machine::{Disk, cpu_time, free_ports, has_proc, memory};
 pub use pacing::Pacing;
-pub use plot::{plot, plot_to_string};
+pub use plot::{Access, colour, plot, plot_to_string};
+
+use counted::Readings;
+use pacing::Schedule;
 
 /// The result of a measurement.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -48,6 +53,52 @@ pub struct Measured {
     pub messages_per_operation: Option<f64>,
 }
 
+/// A [`Measured`], with what its averages and percentiles can hide.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Sample {
+    /// The figures.
+    pub measured: Measured,
+    /// The latency of the slowest operation.
+    pub longest_milliseconds: f64,
+    /// The attempts that overloaded nodes refused, and that the clients repeated. Zero if they were
+    /// not counted.
+    pub refusals: f64,
+    /// The reason why syncs and messages are left out, although the load has [`Load::metrics`].
+    pub uncounted: Option<String>,
+}
+
+impl Sample {
+    /// A sample without refusals or gaps in its counters.
+    pub fn new(measured: Measured, longest_milliseconds: f64) -> Self {
+        Self {
+            measured,
+            longest_milliseconds,
+            refusals: 0.0,
+            uncounted: None,
+        }
+    }
+
+    /// Leaves out the counts, because they do not cover every node for the whole measurement.
+    pub fn omit_counts(&mut self, reason: String) {
+        self.measured.syncs_per_operation = None;
+        self.measured.messages_per_operation = None;
+        self.refusals = 0.0;
+        self.uncounted = Some(reason);
+    }
+}
+
+/// Whether the longest wait shows a stall: it is at least 100 ms, and ten times the median. A closed
+/// loop starts no operations during a stall, so its percentiles hardly change.
+pub fn is_stall(longest_milliseconds: f64, p50_milliseconds: f64) -> bool {
+    longest_milliseconds >= (10.0 * p50_milliseconds).max(100.0)
+}
+
+/// Whether the lowest and the highest figure of several rounds differ by more than half.
+pub fn disagree(lowest: f64, highest: f64) -> bool {
+    highest > 1.5 * lowest
+}
+
 /// A load, and how long it is measured.
 #[derive(Clone, Debug)]
 pub struct Load<'a> {
@@ -68,7 +119,8 @@ impl Load<'_> {
     ///
     /// # Errors
     ///
-    /// The first of the operation's, and if the times of the processes cannot be read.
+    /// If an operation fails, the times of the processes cannot be read, or the counters of a node do
+    /// not cover the measurement.
     pub async fn measure<C, E>(
         &self,
         clients: &mut [C],
@@ -95,33 +147,91 @@ impl Load<'_> {
     where
         E: From<std::io::Error>,
     {
-        let warm_up = self.time.min(pacing.warm_up);
-        pacing.run(clients, warm_up, &operation).await?;
-        let own_process = [std::process::id()];
-        let cpu = cpu_seconds(self.processes)?;
-        let own = cpu_seconds(&own_process)?;
-        let counted = Counted::of_all(self.metrics).await?;
-        let (latencies, elapsed) = pacing.run(clients, self.time, &operation).await?;
-        let cpu = (cpu_seconds(self.processes)? - cpu).clamp(0.0, f64::MAX);
-        let own = (cpu_seconds(&own_process)? - own).clamp(0.0, f64::MAX);
-        let counted = Counted::of_all(self.metrics).await? - counted;
-        let count = latencies.len() as f64;
-        let per_operation = |number: f64| (!self.metrics.is_empty()).then_some(number / count);
-        let milliseconds = |quantile| latencies.value_at_quantile(quantile) as f64 / 1e3;
-        Ok(Measured {
-            system: self.system.to_owned(),
-            work: self.work.to_owned(),
-            clients: clients.len(),
-            operations_per_second: count / elapsed.as_secs_f64(),
-            p50_milliseconds: milliseconds(0.5),
-            p99_milliseconds: milliseconds(0.99),
-            p999_milliseconds: milliseconds(0.999),
-            cpu_microseconds_per_operation: cpu * 1e6 / count,
-            client_cpu_microseconds_per_operation: own * 1e6 / count,
-            syncs_per_operation: per_operation(counted.syncs),
-            messages_per_operation: per_operation(counted.messages),
+        let sample = self.sample(pacing, clients, operation).await?;
+        match sample.uncounted {
+            Some(reason) => Err(io::Error::other(reason).into()),
+            None => Ok(sample.measured),
+        }
+    }
+
+    /// Like [`Load::measure_with`], and also reports the longest wait and gaps in the counters.
+    ///
+    /// # Errors
+    ///
+    /// If an operation fails, or the times of the processes cannot be read.
+    pub async fn sample<C, E>(
+        &self,
+        pacing: Pacing,
+        clients: &mut [C],
+        operation: impl AsyncFn(&mut C) -> Result<(), E>,
+    ) -> Result<Sample, E>
+    where
+        E: From<std::io::Error>,
+    {
+        let warm_up = Schedule::new(pacing, self.time.min(pacing.warm_up));
+        warm_up.run(clients, &operation).await?;
+        let before = self.usage().await?;
+        let schedule = Schedule::new(pacing, self.time);
+        schedule.run(clients, &operation).await?;
+        Ok(self.summarise(clients.len(), schedule, before).await?)
+    }
+
+    fn usage(&self) -> BoxFuture<'_, io::Result<Usage<'_>>> {
+        Box::pin(async {
+            Ok(Usage {
+                node_seconds: cpu_seconds(self.processes)?,
+                own_seconds: cpu_seconds(&[std::process::id()])?,
+                readings: Readings::of(self.metrics).await,
+            })
         })
     }
+
+    fn summarise<'a>(
+        &'a self,
+        clients: usize,
+        schedule: Schedule,
+        before: Usage<'a>,
+    ) -> BoxFuture<'a, io::Result<Sample>> {
+        let (latencies, elapsed) = schedule.finish();
+        Box::pin(async move {
+            let after = self.usage().await?;
+            let count = latencies.len() as f64;
+            let milliseconds = |quantile| latencies.value_at_quantile(quantile) as f64 / 1e3;
+            let microseconds = |seconds: f64| seconds.clamp(0.0, f64::MAX) * 1e6 / count;
+            let counts = after.readings.since(&before.readings);
+            let counted = counts.as_ref().ok().filter(|_| !self.metrics.is_empty());
+            let measured = Measured {
+                system: self.system.to_owned(),
+                work: self.work.to_owned(),
+                clients,
+                operations_per_second: count / elapsed.as_secs_f64(),
+                p50_milliseconds: milliseconds(0.5),
+                p99_milliseconds: milliseconds(0.99),
+                p999_milliseconds: milliseconds(0.999),
+                cpu_microseconds_per_operation: microseconds(
+                    after.node_seconds - before.node_seconds,
+                ),
+                client_cpu_microseconds_per_operation: microseconds(
+                    after.own_seconds - before.own_seconds,
+                ),
+                syncs_per_operation: counted.map(|(it, _)| it.syncs / count),
+                messages_per_operation: counted.map(|(it, _)| it.messages / count),
+            };
+            Ok(Sample {
+                measured,
+                longest_milliseconds: milliseconds(1.0),
+                refusals: counted.map_or(0.0, |(_, refusals)| *refusals),
+                uncounted: counts.err(),
+            })
+        })
+    }
+}
+
+/// The processor time of the nodes and the clients at one moment, and the nodes' counters.
+struct Usage<'a> {
+    node_seconds: f64,
+    own_seconds: f64,
+    readings: Readings<'a>,
 }
 
 /// The processor time of these processes. NaN if the system does not report it.
@@ -165,13 +275,9 @@ pub fn table(measured: &[Measured]) -> Table {
             format!("{:.1}", row.cpu_microseconds_per_operation),
             format!("{:.1}", row.client_cpu_microseconds_per_operation),
         ];
-        let counted = [row.syncs_per_operation, row.messages_per_operation];
-        cells.extend(
-            counted
-                .into_iter()
-                .flatten()
-                .map(|count| format!("{count:.2}")),
-        );
+        let counts = [row.syncs_per_operation, row.messages_per_operation];
+        let cell = |count: Option<f64>| count.map_or("-".to_owned(), |it| format!("{it:.2}"));
+        cells.extend(counts.map(cell).into_iter().take(counted.len()));
         table.add_row(cells);
     }
     table

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::Result;
-use quorate_command::load::{Measured, free_ports};
+use quorate_command::load::{Sample, free_ports};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -20,7 +20,7 @@ pub mod node;
 pub const NAME: &str = "floor";
 
 /// Measures the puts of one client. The nodes are processes of this program, and node 0 leads.
-pub async fn measure(workload: &Workload, directory: &Path) -> Result<Vec<Measured>> {
+pub async fn measure(workload: &Workload, directory: &Path) -> Result<Vec<Sample>> {
     // An empty request would not be sent.
     let request = vec![b'x'; workload.value_bytes.max(1)];
     let mut servers = Servers::new(NAME, &directory.join("floor"))?;

@@ -2,11 +2,10 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 use bytes::Bytes;
-use quorate_command::load::{Counted, Measured};
+use quorate_command::load::{Counted, Sample};
 use quorate_node::key_value::{Query, Reply, Session};
-use tokio::signal::unix::{SignalKind, signal};
 
 use super::Arguments;
 use super::plan::Plan;
@@ -41,33 +40,17 @@ pub(super) fn cluster(arguments: &Arguments, file: &Path) -> Result<Cluster> {
 }
 
 /// Measures the cluster. The keys are also deleted after an error or a signal.
-pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Measured>> {
-    let mut interrupts = signal(SignalKind::interrupt())?;
-    let mut terminations = signal(SignalKind::terminate())?;
-    let mut interrupted = async || {
-        tokio::select! {
-            _ = interrupts.recv() => anyhow!("interrupted"),
-            _ = terminations.recv() => anyhow!("terminated"),
-        }
-    };
+pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Sample>> {
+    let runner = plan.runner;
     let prefix = format!("quorate-bench/{:016x}/", fastrand::u64(..));
     let bench = Bench {
         prefix: &prefix,
         ..plan.bench(&target.cluster, &[])
     };
-    tokio::select! {
-        checked = check_access(&bench) => checked?,
-        error = interrupted() => return Err(error),
-    }
+    runner.until_signal(check_access(&bench)).await?;
     note(format_args!("writing keys under {prefix}"));
-    let measured = tokio::select! {
-        measured = plan.load(target.title, bench) => measured,
-        error = interrupted() => Err(error),
-    };
-    let deleted = tokio::select! {
-        deleted = delete_keys(&bench) => deleted,
-        error = interrupted() => Err(error),
-    };
+    let measured = runner.until_signal(load(plan, target, bench)).await;
+    let deleted = runner.until_signal(delete_keys(&bench)).await;
     if let (Err(error), Err(_)) = (&measured, &deleted) {
         note(format_args!("quorate: {error:#}"));
     }
@@ -76,16 +59,42 @@ pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Meas
     let mut measured = measured?;
     for row in &mut measured {
         // The nodes are not children of this process.
-        row.cpu_microseconds_per_operation = f64::NAN;
+        row.measured.cpu_microseconds_per_operation = f64::NAN;
     }
     Ok(measured)
+}
+
+/// Measures, and leaves out the counts unless they come from exactly the cluster's members.
+async fn load(plan: &Plan<'_>, target: &Target, bench: Bench<'_>) -> Result<Vec<Sample>> {
+    let was_covered = has_metrics_of_members(bench.cluster).await;
+    let mut samples = plan.load(target.title, bench).await?;
+    if !was_covered || !has_metrics_of_members(bench.cluster).await {
+        let reason = "the members differ from the nodes whose `metrics` the cluster file lists";
+        (samples.iter_mut()).for_each(|sample| sample.omit_counts(reason.to_owned()));
+    }
+    Ok(samples)
+}
+
+/// Whether the members are the nodes whose metrics are read, or no metrics are read.
+async fn has_metrics_of_members(cluster: &Cluster) -> bool {
+    if cluster.metrics.is_empty() {
+        return true;
+    }
+    let client = cluster.key_client(PATIENCE);
+    let members = client
+        .ask_members(async |node| client.status(node).await)
+        .await;
+    (members.iter().map(|(node, ..)| node.index())).eq(0..cluster.metrics.len())
 }
 
 /// Fails before any key is written if the cluster is down, or the client may not write.
 async fn check_access(bench: &Bench<'_>) -> Result<()> {
     sessions(bench).await?;
-    let counted = Counted::of_all(&bench.cluster.metrics).await;
-    counted.map(drop).context("cannot read the nodes' metrics")
+    if has_metrics_of_members(bench.cluster).await {
+        let counted = Counted::of_all(&bench.cluster.metrics).await;
+        counted.context("cannot read the nodes' metrics")?;
+    }
+    Ok(())
 }
 
 /// Deletes keys until none is left under the prefix, which ends with a slash.

@@ -14,13 +14,13 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Arguments;
+use super::runner::Runner;
 use super::target::{Target, title};
 use crate::command_line::cluster::make;
 use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::measurement::PATIENCE;
 use crate::command_line::output::{Format, note, print_json, print_table};
 use crate::command_line::running::Running;
-use crate::command_line::single_threaded;
 
 /// The number of failovers of each kind.
 const ROUNDS: usize = 15;
@@ -71,21 +71,15 @@ struct Answers {
 }
 
 /// Measures, and prints the results.
-pub(super) fn run(arguments: &Arguments, targets: &[Target]) -> Result<()> {
+pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
     if arguments.nodes < 3 {
         bail!("--failover needs at least 3 --nodes, so that a majority outlives the leader");
     }
-    let runtime = single_threaded()?;
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let directory = arguments.directory.join("cluster");
     let mut outcomes = Vec::new();
     for Target { cluster, .. } in targets {
-        outcomes.extend(runtime.block_on(measure(
-            &directory,
-            &arguments.log(),
-            cluster,
-            clients,
-        ))?);
+        outcomes.extend(runner.run(measure(&directory, &arguments.log(), cluster, clients))?);
     }
     if arguments.format == Format::Json {
         return print_json(&outcomes);

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Result, bail};
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 
 use super::delay::{self, DelayedNetwork};
 use super::plan::Plan;
@@ -14,7 +14,7 @@ use crate::command_line::config::Cluster;
 use crate::command_line::running::Running;
 
 /// Creates and starts the cluster, measures it, and removes it.
-pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Measured>> {
+pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Sample>> {
     let arguments = plan.arguments;
     let directory = arguments.directory.join("cluster");
     fs::create_dir(&directory)?;

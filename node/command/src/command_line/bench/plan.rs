@@ -1,9 +1,10 @@
 //! The load that a run puts on each cluster.
 
 use anyhow::Result;
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 
 use super::Arguments;
+use super::runner::Runner;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::{Bench, Workload};
 use crate::command_line::output::note;
@@ -14,6 +15,7 @@ pub(super) struct Plan<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) workload: Workload,
     pub(super) recorder: Option<&'a Recording>,
+    pub(super) runner: &'a Runner,
 }
 
 impl Plan<'_> {
@@ -26,18 +28,23 @@ impl Plan<'_> {
             workload: &self.workload,
             prefix: "",
             recorder: self.recorder,
+            is_preloaded: false,
         }
     }
 
     /// Measures a cluster that serves, with each number of clients.
-    pub(super) async fn load(&self, title: &str, bench: Bench<'_>) -> Result<Vec<Measured>> {
+    pub(super) async fn load(&self, title: &str, bench: Bench<'_>) -> Result<Vec<Sample>> {
         let mut measured = Vec::new();
         for &clients in self.arguments.client_counts() {
             let plural = if clients == 1 { "" } else { "s" };
             note(format_args!(
                 "measuring {title} with {clients} client{plural}"
             ));
-            let bench = Bench { clients, ..bench };
+            let bench = Bench {
+                clients,
+                is_preloaded: !measured.is_empty(),
+                ..bench
+            };
             measured.extend(bench.cluster.service().measure(&bench).await?);
         }
         Ok(measured)

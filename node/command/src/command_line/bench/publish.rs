@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use comfy_table::Table;
+use comfy_table::{Cell, Table};
 use quorate_command::load::table;
 use serde::Serialize;
 
@@ -12,7 +12,7 @@ use super::baseline::{Baseline, Change};
 use super::results::Results;
 use super::rows::Row;
 use super::summary::{self, KEYS, Section};
-use super::{Arguments, report};
+use super::{Arguments, report, warnings};
 use crate::command_line::output::{Format, note, print_json, print_line, print_table};
 use crate::command_line::table::{WIDTH, wrap};
 
@@ -77,7 +77,7 @@ pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
         Format::Text => print_text(arguments, results),
         Format::Json => print_rows(arguments, results),
     };
-    for warning in summary::warnings(arguments, results) {
+    for warning in warnings::all(arguments, results) {
         note(format_args!("quorate: warning: {warning}"));
     }
     let outcomes = [
@@ -105,12 +105,14 @@ fn print_rows(arguments: &Arguments, results: &Results) -> Result<()> {
         sync_milliseconds: Option<f64>,
         #[serde(skip_serializing_if = "Option::is_none")]
         baseline: Option<Change>,
+        warnings: Vec<String>,
     }
     let line = |row| Line {
         row,
         sync_milliseconds: results.setup.sync_milliseconds,
         baseline: (results.baseline.as_ref())
             .and_then(|it| it.change(row, arguments.rate.is_some())),
+        warnings: warnings::of_row(arguments, row),
     };
     print_json(&Vec::from_iter(results.rows.iter().map(line)))
 }
@@ -121,7 +123,7 @@ fn print_text(arguments: &Arguments, results: &Results) -> Result<()> {
         // Without ranges, there is room for the processor time and the 99.9th percentile.
         Some(disk) if arguments.rounds() == 1 && !arguments.has_list() => {
             print_line(disk)?;
-            print_table(&table(&results.titled()), KEYS.len())?;
+            print_table(&detailed_table(results), KEYS.len())?;
         }
         _ => print_section(&sections[0])?,
     }
@@ -130,6 +132,26 @@ fn print_text(arguments: &Arguments, results: &Results) -> Result<()> {
         print_section(section)?;
     }
     Ok(())
+}
+
+/// The table of one round, with the longest wait behind the percentiles.
+fn detailed_table(results: &Results) -> Table {
+    let without = table(&results.titled());
+    let with = |row: &comfy_table::Row, cell: String| {
+        let mut cells = Vec::from_iter(row.cell_iter().map(Cell::content));
+        let percentiles_end = KEYS.len() + 4;
+        cells.insert(percentiles_end, cell);
+        cells
+    };
+    let mut table = Table::new();
+    table.set_header(with(
+        without.header().expect("it has one"),
+        "max ms".to_owned(),
+    ));
+    for (cells, row) in without.row_iter().zip(&results.rows) {
+        table.add_row(with(cells, summary::short(row.longest_milliseconds)));
+    }
+    table
 }
 
 fn print_section(section: &Section) -> Result<()> {

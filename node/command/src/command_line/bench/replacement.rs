@@ -18,13 +18,13 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use super::Arguments;
+use super::runner::Runner;
 use super::snapshots::{key, write_keys};
 use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::PATIENCE;
 use crate::command_line::output::{Format, note, print_json, print_table};
 use crate::command_line::running::Running;
-use crate::command_line::single_threaded;
 
 /// The default number of clients.
 const CLIENTS: usize = 8;
@@ -52,11 +52,11 @@ struct Outcome {
 }
 
 /// Measures, and prints the results.
-pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
+pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
     if cluster.nodes.len() < 3 {
         bail!("--replacement needs at least 3 nodes, because one of them is killed");
     }
-    let outcomes = single_threaded()?.block_on(measure_all(arguments, cluster))?;
+    let outcomes = runner.run(measure_all(arguments, cluster))?;
     if arguments.format == Format::Json {
         return print_json(&outcomes);
     }

@@ -3,20 +3,19 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use quorate_command::load::{Access, colour};
 
-use super::Arguments;
 use super::results::Results;
 use super::rows::{Range, Ranges, Row};
 use super::setup::Facts;
 use super::summary::{self, Section, short};
+use super::{Arguments, warnings};
 
 const STYLE: &str = include_str!("report.css");
-/// The number of colours that the style sheet defines.
-const COLOURS: usize = 6;
 
 pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
     let setup = &results.setup;
-    let warnings = summary::warnings(arguments, results);
+    let warnings = warnings::all(arguments, results);
     let sections = summary::sections(arguments, results);
     let mut machine = setup.machine.clone();
     machine.insert("Quorate".to_owned(), setup.program.clone());
@@ -86,29 +85,12 @@ fn facts(title: &str, facts: &Facts) -> String {
     format!("{}<dl>{pairs}</dl>", element("h2", title))
 }
 
-/// The kind of a row's operations. Its `Debug` form is the caption of a chart.
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-enum Access {
-    Writes,
-    Reads,
-    Mixed,
-}
-
-impl Access {
-    fn of(row: &Row) -> Self {
-        match row.median.work.as_str() {
-            "get" | "read" | "balance" => Self::Reads,
-            work if work.contains('+') => Self::Mixed,
-            _ => Self::Writes,
-        }
-    }
-}
-
 /// A bar chart of one figure for each number of clients. Writes and reads have separate charts,
 /// because reads would dwarf the writes.
 fn charts(results: &Results, figure: fn(&Ranges) -> Range) -> String {
-    let group = |row: &Row| (Access::of(row), row.median.clients);
+    let group = |row: &Row| (Access::of(&row.median), row.median.clients);
     let groups: BTreeSet<_> = results.rows.iter().map(group).collect();
+    let titled = results.titled();
     let chart = |(kind, clients)| {
         let rows = results
             .rows
@@ -118,8 +100,8 @@ fn charts(results: &Results, figure: fn(&Ranges) -> Range) -> String {
             .clone()
             .map(|row| figure(&row.ranges).max)
             .fold(f64::MIN_POSITIVE, f64::max);
-        let bars = each(rows.enumerate(), |(index, row)| {
-            bar(row, figure(&row.ranges), scale, index % COLOURS)
+        let bars = each(rows, |row| {
+            bar(row, figure(&row.ranges), scale, colour(&titled, row.title))
         });
         let plural = if clients == 1 { "" } else { "s" };
         format!(
@@ -129,10 +111,11 @@ fn charts(results: &Results, figure: fn(&Ranges) -> Range) -> String {
     format!("<div class=\"charts\">\n{}</div>", each(groups, chart))
 }
 
-fn bar(row: &Row, range: Range, scale: f64, colour: usize) -> String {
+fn bar(row: &Row, range: Range, scale: f64, (red, green, blue): (u8, u8, u8)) -> String {
     let [min, median, max] = [range.min, range.median, range.max].map(|it| 100.0 * it / scale);
     format!(
-        "{}<div class=\"track\"><div class=\"bar colour-{colour}\" style=\"width:{median:.1}%\"></div>\
+        "{}<div class=\"track\"><div class=\"bar\" \
+         style=\"width:{median:.1}%;background:#{red:02X}{green:02X}{blue:02X}\"></div>\
          <div class=\"range\" style=\"left:{min:.1}%;width:{:.1}%\"></div></div>{}\n",
         element("span", &format!("{} {}", row.title, row.median.work)),
         max - min,

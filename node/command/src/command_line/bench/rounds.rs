@@ -7,22 +7,19 @@ use super::baseline::Baseline;
 use super::plan::Plan;
 use super::results::Results;
 use super::rows::Row;
+use super::runner::Runner;
 use super::setup::Setup;
 use super::target::Target;
 use super::{Arguments, existing, local, publish};
 use crate::command_line::config::Cluster;
 use crate::command_line::output::note;
 use crate::command_line::recording::Recording;
-use crate::command_line::single_threaded;
 
 /// Measures the targets, and publishes the results.
-pub(super) fn run(arguments: &Arguments, targets: &[Target]) -> Result<()> {
-    let baseline = arguments
-        .baseline
-        .as_deref()
-        .map(Baseline::read)
-        .transpose()?;
-    let recorder = recorder(arguments, &targets[0].cluster)?;
+pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
+    let read = |file| runner.blocking(|| Baseline::read(file));
+    let baseline = arguments.baseline.as_deref().map(read).transpose()?;
+    let recorder = runner.blocking(|| recorder(arguments, &targets[0].cluster))?;
     let disk = arguments
         .config
         .is_none()
@@ -32,8 +29,9 @@ pub(super) fn run(arguments: &Arguments, targets: &[Target]) -> Result<()> {
         arguments,
         workload: arguments.workload(),
         recorder: recorder.as_ref(),
+        runner,
     };
-    let rows = single_threaded()?.block_on(measure(&plan, targets));
+    let rows = runner.block_on(measure(&plan, targets));
     // The history is useful even if the run has failed.
     recorder.as_ref().map_or(Ok(()), Recording::finish)?;
     let results = Results {
@@ -41,7 +39,7 @@ pub(super) fn run(arguments: &Arguments, targets: &[Target]) -> Result<()> {
         rows: rows?,
         baseline,
     };
-    publish::all(arguments, &results)
+    runner.blocking(|| publish::all(arguments, &results))
 }
 
 fn recorder(arguments: &Arguments, cluster: &Cluster) -> Result<Option<Recording>> {
@@ -69,7 +67,7 @@ async fn measure(plan: &Plan<'_>, targets: &[Target]) -> Result<Vec<Row>> {
         for (target, samples) in targets.iter().zip(&mut samples) {
             let measured = match plan.arguments.config {
                 Some(_) => existing::measure(plan, target).await,
-                None => local::measure(plan, target).await,
+                None => plan.runner.until_signal(local::measure(plan, target)).await,
             };
             samples.push(match targets.len() {
                 1 => measured?,

@@ -1,6 +1,6 @@
 //! The median and range of each measurement over the rounds.
 
-use quorate_command::load::Measured;
+use quorate_command::load::{Measured, Sample};
 use serde::{Deserialize, Serialize};
 
 use super::message_delays;
@@ -20,6 +20,14 @@ pub(super) struct Row {
     pub(super) message_delays: Option<usize>,
     #[serde(flatten)]
     pub(super) ranges: Ranges,
+    /// The latency of the slowest operation in any round.
+    pub(super) longest_milliseconds: f64,
+    /// The attempts that overloaded nodes refused, in all rounds.
+    #[serde(skip)]
+    pub(super) refusals: f64,
+    /// The reason why syncs and messages are left out.
+    #[serde(skip)]
+    pub(super) uncounted: Option<String>,
 }
 
 /// The figures that are compared between runs.
@@ -54,7 +62,7 @@ impl Range {
 
 impl Row {
     /// The rows of a target. Every round has the same measurements in the same order.
-    pub(super) fn all(target: &Target, rounds: &[Vec<Measured>]) -> Vec<Self> {
+    pub(super) fn all(target: &Target, rounds: &[Vec<Sample>]) -> Vec<Self> {
         let samples = |index| Vec::from_iter(rounds.iter().map(|round| &round[index]));
         let indexes = 0..rounds[0].len();
         indexes
@@ -62,7 +70,8 @@ impl Row {
             .collect()
     }
 
-    fn new(target: &Target, samples: &[&Measured]) -> Self {
+    fn new(target: &Target, rounds: &[&Sample]) -> Self {
+        let samples = Vec::from_iter(rounds.iter().map(|round| &round.measured));
         let range =
             |figure: fn(&Measured) -> f64| Range::of(samples.iter().map(|it| figure(it)).collect());
         let count = |figure: fn(&Measured) -> Option<f64>| {
@@ -98,6 +107,10 @@ impl Row {
             median,
             protocol,
             ranges,
+            longest_milliseconds: (rounds.iter().map(|it| it.longest_milliseconds))
+                .fold(0.0, f64::max),
+            refusals: rounds.iter().map(|it| it.refusals).sum(),
+            uncounted: rounds.iter().find_map(|it| it.uncounted.clone()),
         }
     }
 

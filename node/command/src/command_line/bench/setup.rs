@@ -60,6 +60,10 @@ fn facts<const N: usize>(all: [(&str, Option<String>); N]) -> Facts {
 fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
     let (workload, objects) = (arguments.workload(), &arguments.objects);
     let yes = |is_so: bool| is_so.then(|| "yes".to_owned());
+    // Paxos and the ledger otherwise read what the measurement has written.
+    let service = cluster.service();
+    let overwrites = !service.is_write_once() && service.objects() != "accounts";
+    let preloads = overwrites || arguments.kinds || workload.reads_all();
     let rate = arguments
         .rate
         .map(|rate| format!("open, {rate} operations per second"));
@@ -77,7 +81,7 @@ fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
             Some(format!("{} bytes", workload.value_bytes)),
         ),
         ("keys", workload.keys.map(|keys| keys.to_string())),
-        ("keys written first", yes(workload.preloads())),
+        ("keys written first", yes(preloads)),
         (
             "skew",
             workload.skew.map(|it| format!("Zipf, exponent {it}")),

@@ -9,18 +9,18 @@ use bytes::Bytes;
 use comfy_table::Table;
 use futures_util::future::try_join_all;
 use quorate::protocol::ProcessId;
-use quorate_command::load::{Measured, has_proc, memory, metric};
+use quorate_command::load::{Measured, Pacing, has_proc, is_stall, memory, metric};
 use quorate_node::key_value::{Client, Session, Status};
 use serde::Serialize;
 use tokio::time::Instant;
 
 use super::Arguments;
+use super::runner::Runner;
 use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::{Bench, PATIENCE};
 use crate::command_line::output::{Format, note, print_json, print_table};
 use crate::command_line::running::Running;
-use crate::command_line::single_threaded;
 
 /// The number of snapshots of each node that are waited for.
 const SNAPSHOTS: f64 = 10.0;
@@ -41,6 +41,8 @@ struct Outcome {
     /// Whether the nodes take snapshots.
     takes_snapshots: bool,
     measured: Measured,
+    /// The latency of the slowest put.
+    longest_wait_milliseconds: f64,
     /// The fewest snapshots that a node has taken meanwhile.
     snapshots: f64,
     /// The number of terms that have begun meanwhile.
@@ -53,7 +55,7 @@ struct Outcome {
 }
 
 /// Measures, and prints the results.
-pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
+pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
     if arguments.seconds() > SAMPLE_WITHIN {
         bail!(
             "with --snapshots, --seconds must be at most {}, because the nodes' latency metrics \
@@ -61,7 +63,6 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             SAMPLE_WITHIN.as_secs()
         );
     }
-    let runtime = single_threaded()?;
     let mut outcomes = Vec::new();
     for takes_snapshots in [false, true] {
         let mut cluster = cluster.clone();
@@ -73,7 +74,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             true => "measuring Raft with snapshots",
             false => "measuring Raft without snapshots",
         });
-        outcomes.push(runtime.block_on(measure(arguments, &cluster, takes_snapshots))?);
+        outcomes.push(runner.run(measure(arguments, &cluster, takes_snapshots))?);
     }
     if arguments.format == Format::Json {
         return print_json(&outcomes);
@@ -85,6 +86,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         "puts/s",
         "p50 ms",
         "p99.9 ms",
+        "max ms",
         "new terms",
         "longest loop pass",
         "memory / data",
@@ -97,6 +99,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             format!("{:.0}", outcome.measured.operations_per_second),
             format!("{:.2}", outcome.measured.p50_milliseconds),
             format!("{:.2}", outcome.measured.p999_milliseconds),
+            format!("{:.0}", outcome.longest_wait_milliseconds),
             outcome.terms.to_string(),
             format!("{:.1} ms", outcome.longest_turn_milliseconds),
             format!("{:.1}", outcome.memory_by_data),
@@ -172,6 +175,7 @@ async fn load(
         workload: &arguments.workload(),
         prefix: "",
         recorder: None,
+        is_preloaded: true,
     };
     let keys = arguments.many_keys();
     let value = Bytes::from(vec![b'x'; arguments.value_bytes]);
@@ -185,21 +189,31 @@ async fn load(
     };
     let before = (snapshots(cluster).await?, term(&connections[0]).await?);
     let mut peaks = Peaks::default();
-    let mut measured = bench.load("put").measure(&mut sessions, put).await?;
+    let load = bench.load("put");
+    let first = load.sample(Pacing::default(), &mut sessions, put).await?;
+    let (mut measured, mut longest) = (first.measured, first.longest_milliseconds);
     peaks.sample(cluster, &processes).await?;
     let begin = Instant::now();
     while takes_snapshots && least(&snapshots(cluster).await?, &before.0) < SNAPSHOTS {
         if begin.elapsed() > SNAPSHOTS_WITHIN {
             bail!("the nodes took fewer than {SNAPSHOTS} snapshots in {SNAPSHOTS_WITHIN:?}");
         }
-        let more = bench.load("put").measure(&mut sessions, put).await?;
-        measured.p999_milliseconds = measured.p999_milliseconds.max(more.p999_milliseconds);
+        let more = load.sample(Pacing::default(), &mut sessions, put).await?;
+        measured.p999_milliseconds =
+            (measured.p999_milliseconds).max(more.measured.p999_milliseconds);
+        longest = longest.max(more.longest_milliseconds);
         peaks.sample(cluster, &processes).await?;
+    }
+    if is_stall(longest, measured.p50_milliseconds) {
+        note(format_args!(
+            "quorate: warning: the puts stalled: one waited {longest:.0} ms"
+        ));
     }
     let data = keys * (key(0).len() + value.len()) as u64;
     Ok(Outcome {
         takes_snapshots,
         measured,
+        longest_wait_milliseconds: longest,
         snapshots: least(&snapshots(cluster).await?, &before.0),
         terms: term(&connections[0]).await? - before.1,
         longest_turn_milliseconds: peaks.turn_seconds * 1e3,

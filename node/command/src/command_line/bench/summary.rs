@@ -12,8 +12,6 @@ use crate::command_line::config::Protocol;
 
 /// The headings of the columns that identify a row.
 pub(super) const KEYS: [&str; 3] = ["protocol", "operation", "clients"];
-/// An open loop has kept up if it reaches this share of its rate.
-const KEPT_UP: f64 = 0.95;
 
 /// A table, and the paragraphs that explain it.
 pub(super) struct Section {
@@ -78,15 +76,18 @@ pub(super) fn sections(arguments: &Arguments, results: &Results) -> Vec<Section>
 }
 
 fn figures(arguments: &Arguments, results: &Results) -> Section {
-    let headings = ["ops/s", "range", "p50 ms", "p99 ms", "msgs", "syncs"];
+    let headings = ["ops/s", "spread", "p50", "p99", "max", "msgs", "syncs"];
     let cells = |row: &Row| {
         let (median, range) = (&row.median, row.ranges.operations_per_second_range);
         let range = (row.ranges.rounds > 1).then_some(range);
         vec![
             format!("{:.0}", median.operations_per_second),
-            cell(range, |it| format!("{:.0}–{:.0}", it.min, it.max)),
+            cell(range, |it| {
+                format!("{:.0} %", 100.0 * (it.max - it.min) / it.median)
+            }),
             short(median.p50_milliseconds),
             short(median.p99_milliseconds),
+            short(row.longest_milliseconds),
             cell(median.messages_per_operation, short),
             cell(median.syncs_per_operation, short),
         ]
@@ -106,7 +107,10 @@ fn method(arguments: &Arguments, has_counts: bool) -> String {
     let (time, bytes) = (arguments.seconds(), arguments.value_bytes);
     let mut sentences = vec![match arguments.rounds() {
         1 => format!("One round of {time:?}, with {bytes}-byte values."),
-        rounds => format!("Medians of {rounds} rounds of {time:?}, with {bytes}-byte values."),
+        rounds => format!(
+            "Medians of {rounds} rounds of {time:?}, with {bytes}-byte values. The spread is the \
+             range of the rounds' throughput, relative to the median."
+        ),
     }];
     sentences.extend(
         arguments.rate.map(|rate| {
@@ -123,6 +127,7 @@ fn method(arguments: &Arguments, has_counts: bool) -> String {
             .skew
             .map(|it| format!("Keys follow Zipf's distribution ({it}).")),
     );
+    sentences.push("Latencies are in milliseconds, and max is the longest in any round.".into());
     if has_counts {
         sentences
             .push("Messages (msgs) and syncs are per operation, summed over all nodes.".into());
@@ -175,7 +180,7 @@ fn meaning(protocol: Protocol, work: &str, is_skewed: bool) -> &'static str {
 }
 
 /// The latency below which an operation cannot have waited for all its messages.
-fn minimum_milliseconds(row: &Row, delay: Duration) -> Option<f64> {
+pub(super) fn minimum_milliseconds(row: &Row, delay: Duration) -> Option<f64> {
     Some(row.message_delays? as f64 * delay.as_secs_f64() * 1e3)
 }
 
@@ -225,34 +230,4 @@ fn changes(results: &Results, baseline: &Baseline, is_open_loop: bool) -> Sectio
         format!("Baseline: {}", baseline.setup.command),
     ];
     section
-}
-
-/// Sentences about results that could mislead.
-pub(super) fn warnings(arguments: &Arguments, results: &Results) -> Vec<String> {
-    let differences = |baseline: &Baseline| baseline.differences(&results.setup);
-    let mut all = results
-        .baseline
-        .as_ref()
-        .map(differences)
-        .unwrap_or_default();
-    for row in &results.rows {
-        let [title, work, clients] = row.key();
-        let name = format!("{title} {work} with --clients {clients}");
-        let reached = row.median.operations_per_second;
-        if let Some(rate) = arguments.rate
-            && reached < KEPT_UP * f64::from(rate.get())
-        {
-            all.push(format!(
-                "{name} reached only {reached:.0} of {rate} ops/s, so its latency may grow with \
-                 --seconds. Lower --rate, or raise --clients."
-            ));
-        }
-        let minimum = arguments
-            .delay_ms
-            .and_then(|delay| minimum_milliseconds(row, delay));
-        if minimum.is_some_and(|minimum| row.median.p50_milliseconds < minimum) {
-            all.push(format!("{name} was faster than its message delays allow."));
-        }
-    }
-    all
 }

@@ -9,7 +9,7 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use futures_util::future::{LocalBoxFuture, try_join_all};
 use quorate::protocol::ProcessId;
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 use quorate_node::key_value::{
     Client, KeyValueSettings, MULTI_PAXOS, MemberSettings, PROTOCOL, Query, Reply, Role, Session,
     Status,
@@ -79,7 +79,7 @@ impl Service for Keys {
         single_threaded()?.block_on(status(cluster, arguments))
     }
 
-    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>> {
+    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Sample>>> {
         Box::pin(load(bench))
     }
 
@@ -374,23 +374,30 @@ pub(crate) fn ask(
 }
 
 /// Measures puts and gets.
-async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
-    let (workload, same) = (bench.workload, bench.constant_value());
+async fn load(bench: &Bench<'_>) -> Result<Vec<Sample>> {
+    let (workload, values) = (bench.workload, bench.values());
     let keys = workload.keys.unwrap_or(KEYS);
+    let readable = bench.readable(keys);
     let name = |number: u64| format!("{}key-{number:08}", bench.prefix);
     let put_at = async |client: &mut LoadClient<Session>, number| {
-        let (key, value) = (name(number), bench.value(&same));
+        let (key, value) = (name(number), values.of(number));
         let put = client.client.put(Bytes::from(key.clone()), value.clone());
         bench.write(client.process, &key, &value, put).await
     };
     let put = async |client: &mut LoadClient<Session>| put_at(client, workload.choose(keys)).await;
     let get = async |client: &mut LoadClient<Session>| {
-        let key = name(workload.choose(keys));
+        let number = workload.choose(readable);
+        let key = name(number);
         let get = client.client.client().get(Bytes::from(key.clone()));
-        bench.read(client.process, &key, get).await.map(drop)
+        values.verify(&key, number, bench.read(client.process, &key, get).await?)
     };
-    if workload.preloads() {
-        for_each_key(&mut sessions(&bench.bulk(keys)).await?, keys, &put_at).await?;
+    if !bench.is_preloaded {
+        for_each_key(
+            &mut sessions(&bench.bulk(readable)).await?,
+            readable,
+            &put_at,
+        )
+        .await?;
     }
     let mut sessions = sessions(bench).await?;
     bench

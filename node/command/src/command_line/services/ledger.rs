@@ -1,5 +1,6 @@
 //! Accounts over shards, above atomic commit: the service, and the commands of its clients.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,9 +12,11 @@ use quorate::ledger::{Change, Ledger, Obstacle};
 use quorate::protocol::ProcessId;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 use quorate_node::ledger::{self, Client, LedgerSettings, Status, Timed};
+use quorate_node::runtime::Assembly;
 use quorate_node::transport::CallError;
+use quorate_servers::Server;
 use tokio::time::{Instant, sleep};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
@@ -86,11 +89,13 @@ impl Service for Accounts {
     fn run<'a>(&self, host: Host<'a>) -> LocalBoxFuture<'a, Result<()>> {
         let shards = host.cluster.nodes.len() - 1;
         match self {
-            Self::InTwoPhases => {
-                Box::pin(async move { run(host, TwoPhaseCommit::new(shards)?).await })
-            }
+            Self::InTwoPhases => Box::pin(async move {
+                run(host, TwoPhaseCommit::new(shards)?, Server::two_phase_commit).await
+            }),
             Self::InThreePhases => {
-                Box::pin(async move { run(host, ThreePhaseCommit::new(shards)?).await })
+                Box::pin(
+                    async move { run(host, ThreePhaseCommit::new(shards)?, Server::new).await },
+                )
             }
         }
     }
@@ -106,7 +111,7 @@ impl Service for Accounts {
         single_threaded()?.block_on(status(cluster, arguments))
     }
 
-    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>> {
+    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Sample>>> {
         Box::pin(load(bench))
     }
 
@@ -152,7 +157,11 @@ impl services::Client for Arc<Client> {
     }
 }
 
-async fn run<P: Timed + 'static>(host: Host<'_>, protocol: P) -> Result<()> {
+async fn run<P: Timed>(
+    host: Host<'_>,
+    protocol: P,
+    wrap: fn(Assembly<Ledger<P>, ledger::Accounts>) -> Server,
+) -> Result<()> {
     let settings = &host.cluster.commit;
     let service = ledger::Accounts::new(LedgerSettings {
         deadline: Duration::from_millis(settings.deadline_milliseconds),
@@ -161,7 +170,7 @@ async fn run<P: Timed + 'static>(host: Host<'_>, protocol: P) -> Result<()> {
     });
     let service = service.with_disk(host.disk());
     let store = host.open()?;
-    host.run(store, Ledger::new(protocol), service).await
+    host.run(store, Ledger::new(protocol), service, wrap).await
 }
 
 /// Puts money on an account.
@@ -325,46 +334,70 @@ const RETRY_MILLISECONDS_MAX: u64 = 64;
 
 /// Measures transfers, and then overdrafts or reads of a balance. Each client has its own purse, so
 /// that transactions never conflict, unless the load is skewed.
-async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
+async fn load(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     let workload = bench.workload;
     if workload.skew.is_some() {
         return load_shared(bench).await;
     }
-    let connections = bench.shared(|| client(bench.cluster, PATIENCE));
-    let mut purses: Vec<Purse> = (0..)
+    let (connections, owner) = (bench.shared(|| client(bench.cluster, PATIENCE)), owners());
+    // Each with the number of its transfers.
+    let mut purses: Vec<(Purse, i64)> = (0..)
         .zip(connections)
-        .map(|(number, client): (u64, _)| Purse::new((number.to_string(), client)))
+        .map(|(number, client)| (Purse::new((owner(number), client)), 0))
         .collect();
-    try_join_all(purses.iter().map(|purse| purse.transfer(FUNDS, FUNDS))).await?;
-    let transfer = ("transfer", async |purse: &mut Purse| {
+    try_join_all(purses.iter().map(|(purse, _)| purse.transfer(FUNDS, FUNDS))).await?;
+    let transfer = async |(purse, transfers): &mut (Purse, i64)| {
+        *transfers += 1;
         Ok(purse.transfer(-1, 1).await?)
-    });
-    if workload.preloads() {
-        let balance = ("balance", async |purse: &mut Purse| purse.read().await);
-        return bench.measure_both(&mut purses, transfer, balance).await;
-    }
-    let overdraw = ("overdraw", async |purse: &mut Purse| purse.overdraw().await);
-    Ok(vec![
-        bench.measure(&mut purses, transfer).await?,
-        bench.measure(&mut purses, overdraw).await?,
-    ])
+    };
+    let reads = workload.reads_all();
+    let other = async |(purse, transfers): &mut (Purse, i64)| match reads {
+        true => purse.read(|count| count == *transfers).await,
+        false => purse.overdraw().await,
+    };
+    let other = (if reads { "balance" } else { "overdraw" }, other);
+    bench
+        .measure_both(&mut purses, ("transfer", transfer), other)
+        .await
+}
+
+/// Names the owners of new purses. Earlier measurements may have used the same cluster.
+fn owners() -> impl Fn(u64) -> String {
+    let measurement = fastrand::u32(..);
+    move |number| format!("{measurement:x}-{number}")
 }
 
 /// Measures transfers and reads of purses that all clients share.
-async fn load_shared(bench: &Bench<'_>) -> Result<Vec<Measured>> {
+async fn load_shared(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     let connect = |bench: &Bench<'_>| bench.shared(|| client(bench.cluster, PATIENCE));
-    let keys = bench.workload.keys.unwrap_or(SHARED_PURSES);
-    let purse =
-        |client: &Arc<Client>, number: u64| Purse::new((number.to_string(), Arc::clone(client)));
+    let (keys, owner) = (bench.workload.keys.unwrap_or(SHARED_PURSES), owners());
+    let purse = |client: &Arc<Client>, number| Purse::new((owner(number), Arc::clone(client)));
     let deposit = async |client: &mut Arc<Client>, number| {
         purse(client, number)
             .transfer_when_unlocked(FUNDS, FUNDS)
             .await
     };
     for_each_key(&mut connect(&bench.bulk(keys)), keys, deposit).await?;
-    let any = |client: &Arc<Client>| purse(client, bench.workload.choose(keys));
-    let transfer = async |client: &mut Arc<Client>| any(client).transfer_when_unlocked(-1, 1).await;
-    let balance = async |client: &mut Arc<Client>| any(client).read().await;
+    // For each purse, the transfers that have started and those that have finished.
+    let counts = vec![[Cell::new(0), Cell::new(0)]; keys as usize];
+    let any = |client: &Arc<Client>| {
+        let number = bench.workload.choose(keys);
+        (purse(client, number), &counts[number as usize])
+    };
+    let transfer = async |client: &mut Arc<Client>| {
+        let (purse, [started, finished]) = any(client);
+        started.update(|count| count + 1);
+        purse.transfer_when_unlocked(-1, 1).await?;
+        finished.update(|count| count + 1);
+        Ok(())
+    };
+    let balance = async |client: &mut Arc<Client>| {
+        let (purse, [started, finished]) = any(client);
+        let least = finished.get();
+        purse
+            .read(|count| (least..=started.get()).contains(&count))
+            .await
+    };
     bench
         .measure_both(
             &mut connect(bench),
@@ -430,10 +463,19 @@ impl Purse {
         }
     }
 
-    /// Reads the balance of one of the accounts.
-    async fn read(&self) -> Result<()> {
-        let account = &self.accounts[fastrand::usize(..self.accounts.len())];
-        self.client.balance(account).await?;
+    /// Reads the balance of one of the accounts, and verifies the number of transfers that it shows.
+    async fn read(&self, is_expected: impl Fn(i64) -> bool) -> Result<()> {
+        let index = fastrand::usize(..self.accounts.len());
+        let account = &self.accounts[index];
+        let balance = self.client.balance(account).await?;
+        let transfers = if index == 0 {
+            FUNDS - balance
+        } else {
+            balance - FUNDS
+        };
+        if !is_expected(transfers) {
+            bail!("the balance {balance} of {account} does not match the benchmark's transfers");
+        }
         Ok(())
     }
 }

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::future::LocalBoxFuture;
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 use quorate_node::tls::Principal;
 use quorate_node::transport::CallError;
 use serde_json::Value;
@@ -59,7 +59,7 @@ pub(crate) trait Service {
     fn status(&self, cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit>;
 
     /// Measures its operations under load.
-    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>>;
+    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Sample>>>;
 
     /// Whether a load on it can be recorded as a history.
     fn has_history(&self) -> bool;

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::fmt::Display;
 use std::num::NonZeroU16;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,13 +19,15 @@ use quorate::replication::quorum::{self, QuorumRegisters};
 use quorate::replication::state_based::{self, StateBased};
 use quorate::replication::t_connected::TConnected;
 use quorate::replication::{Output, Request, SetWrite};
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 use quorate_node::replication::{
     CAUSAL_REGISTERS, Client, Counters, Limit, MERGED_COUNTERS, MERGED_REGISTERS, MERGED_SETS,
     Objects as Kind, PRIMARY_BACKUP_REGISTERS, QUORUM_REGISTERS, Registers, ReplicationSettings,
     Service as NodeService, Sets, Status, T_CONNECTED_REGISTERS, set_has_room,
 };
 use quorate_node::transport::CallError;
+use quorate_servers::Server;
+use tokio::time::{Instant, sleep};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk, print_register, registers};
 use crate::command_line::config::{Cluster, ObjectSettings, Protocol, Reads, Replication};
@@ -153,12 +156,16 @@ impl Service for Objects {
         }
     }
 
-    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>> {
+    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Sample>>> {
         match self {
-            Self::MergedSets => Box::pin(load::<Sets>(bench, "add", || {
-                SetWrite::Add(fastrand::u8(..ELEMENTS).to_string().into())
-            })),
-            Self::MergedCounters => Box::pin(load::<Counters>(bench, "count", || 1)),
+            Self::MergedSets => {
+                let add = || SetWrite::Add(vec![fastrand::u8(ELEMENTS)].into());
+                Box::pin(load::<Sets>(bench, "add", add, |set| {
+                    let is_added = |it: &Bytes| matches!(it[..], [it] if ELEMENTS.contains(&it));
+                    !set.is_empty() && set.iter().all(is_added)
+                }))
+            }
+            Self::MergedCounters => Box::pin(load::<Counters>(bench, "count", || 1, |it| *it > 0)),
             _ => Box::pin(load_registers(bench)),
         }
     }
@@ -247,7 +254,7 @@ fn serve<'a, K, P>(
 ) -> LocalBoxFuture<'a, Result<()>>
 where
     K: Kind,
-    P: AnyProtocol<Request = Request<String, K::Write>, Output = Output<K::Value>> + 'a,
+    P: AnyProtocol<Request = Request<String, K::Write>, Output = Output<K::Value>> + Send + 'static,
     P::State: Send + 'static,
 {
     Box::pin(async move {
@@ -257,7 +264,7 @@ where
         };
         let service = NodeService::<K, P::State>::new(settings, store.opened());
         let service = service.with_limit(has_room).with_disk(host.disk());
-        host.run(store, protocol?, service).await
+        host.run(store, protocol?, service, Server::new).await
     })
 }
 
@@ -445,8 +452,8 @@ fn status<K: Kind>(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exi
 
 /// The default number of objects under load.
 const OBJECTS: u64 = 1000;
-/// How many elements are added to each set.
-const ELEMENTS: u8 = 16;
+/// The 16 elements that are added to each set.
+const ELEMENTS: RangeInclusive<u8> = b'a'..=b'p';
 
 /// Clients, each at a node, which take turns.
 fn clients<K: Kind>(bench: &Bench<'_>) -> Vec<LoadClient<Arc<Client<K>>>> {
@@ -458,54 +465,97 @@ fn clients<K: Kind>(bench: &Bench<'_>) -> Vec<LoadClient<Arc<Client<K>>>> {
     }))
 }
 
-/// Measures a write and a read, each of which takes the name of an object.
+fn name(number: u64) -> String {
+    format!("object-{number:04}")
+}
+
+/// Measures a write and a read, each of which takes the number of an object. `is_written` tells
+/// from an object's value whether a write has reached it.
 async fn measure<K: Kind>(
     bench: &Bench<'_>,
     work: &str,
-    write: impl AsyncFn(&LoadClient<Arc<Client<K>>>, String) -> Result<()>,
-    read: impl AsyncFn(&LoadClient<Arc<Client<K>>>, String) -> Result<()>,
-) -> Result<Vec<Measured>> {
+    write: impl AsyncFn(&LoadClient<Arc<Client<K>>>, u64) -> Result<()>,
+    read: impl AsyncFn(&LoadClient<Arc<Client<K>>>, u64) -> Result<()>,
+    is_written: fn(&K::Value) -> bool,
+) -> Result<Vec<Sample>> {
     let keys = bench.workload.keys.unwrap_or(OBJECTS);
-    let name = |number: u64| format!("object-{number:04}");
-    if bench.workload.preloads() {
-        let write_at = async |client: &mut _, number| write(client, name(number)).await;
-        for_each_key(&mut clients::<K>(&bench.bulk(keys)), keys, write_at).await?;
+    let readable = bench.readable(keys);
+    if !bench.is_preloaded {
+        let write_at = async |client: &mut _, number| write(client, number).await;
+        for_each_key(&mut clients::<K>(&bench.bulk(readable)), readable, write_at).await?;
+        await_replication::<K>(bench, readable, is_written).await?;
     }
-    let any = || name(bench.workload.choose(keys));
-    let write = (work, async |client: &mut _| write(client, any()).await);
-    let read = ("read", async |client: &mut _| read(client, any()).await);
+    let any = |keys| bench.workload.choose(keys);
+    let write = (work, async |client: &mut _| write(client, any(keys)).await);
+    let read = ("read", async |client: &mut _| {
+        read(client, any(readable)).await
+    });
     bench
         .measure_both(&mut clients::<K>(bench), write, read)
         .await
 }
 
-/// Measures sets or counters.
+/// Waits until each node shows all objects. Weakly consistent ones replicate after their response.
+async fn await_replication<K: Kind>(
+    bench: &Bench<'_>,
+    keys: u64,
+    is_written: fn(&K::Value) -> bool,
+) -> Result<()> {
+    for node in bench.cluster.numbers() {
+        let client = client::<K>(bench.cluster, ProcessId(node), PATIENCE);
+        let arrive = async |(): &mut (), number| {
+            let deadline = Instant::now() + PATIENCE;
+            while !is_written(&client.read(name(number)).await?) {
+                if Instant::now() > deadline {
+                    bail!("{} has not reached node {node}", name(number));
+                }
+                sleep(Duration::from_millis(10)).await;
+            }
+            Ok(())
+        };
+        for_each_key(&mut vec![(); bench.bulk(keys).clients], keys, arrive).await?;
+    }
+    Ok(())
+}
+
+/// Measures sets or counters. `is_written` accepts only values that `change` can produce.
 async fn load<K: Kind>(
     bench: &Bench<'_>,
     work: &str,
     change: fn() -> K::Write,
-) -> Result<Vec<Measured>> {
-    let write = async |client: &LoadClient<Arc<Client<K>>>, name| {
-        Ok(client.client.write(name, change()).await?)
+    is_written: fn(&K::Value) -> bool,
+) -> Result<Vec<Sample>> {
+    let write = async |client: &LoadClient<Arc<Client<K>>>, number| {
+        Ok(client.client.write(name(number), change()).await?)
     };
-    let read = async |client: &LoadClient<Arc<Client<K>>>, name| {
-        client.client.read(name).await?;
+    let read = async |client: &LoadClient<Arc<Client<K>>>, number| {
+        if !is_written(&client.client.read(name(number)).await?) {
+            bail!(
+                "a read of {} does not show the benchmark's writes",
+                name(number)
+            );
+        }
         Ok(())
     };
-    measure::<K>(bench, work, write, read).await
+    measure::<K>(bench, work, write, read, is_written).await
 }
 
 /// Measures registers, whose history can be recorded.
-async fn load_registers(bench: &Bench<'_>) -> Result<Vec<Measured>> {
-    let same = bench.constant_value();
-    let write = async |client: &LoadClient<Arc<Client<Registers>>>, name: String| {
-        let value = bench.value(&same);
+async fn load_registers(bench: &Bench<'_>) -> Result<Vec<Sample>> {
+    let values = bench.values();
+    let write = async |client: &LoadClient<Arc<Client<Registers>>>, number| {
+        let (name, value) = (name(number), values.of(number));
         let done = client.client.write(name.clone(), value.clone());
         bench.write(client.process, &name, &value, done).await
     };
-    let read = async |client: &LoadClient<Arc<Client<Registers>>>, name: String| {
+    let read = async |client: &LoadClient<Arc<Client<Registers>>>, number| {
+        let name = name(number);
         let done = client.client.read(name.clone());
-        bench.read(client.process, &name, done).await.map(drop)
+        values.verify(
+            &name,
+            number,
+            bench.read(client.process, &name, done).await?,
+        )
     };
-    measure::<Registers>(bench, "write", write, read).await
+    measure::<Registers>(bench, "write", write, read, Option::is_some).await
 }

@@ -1,6 +1,6 @@
 //! Registers that are written once, above Paxos: the service, and the commands of its clients.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,9 +8,10 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use futures_util::future::{LocalBoxFuture, join_all};
 use quorate::protocol::ProcessId;
-use quorate_command::load::Measured;
+use quorate_command::load::Sample;
 use quorate_node::registers::{self, Client, PROTOCOL, RegisterSettings, Status};
 use quorate_node::transport::CallError;
+use quorate_servers::Server;
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
 use crate::command_line::ClientArguments;
@@ -60,7 +61,7 @@ impl Service for Registers {
         Box::pin(async move {
             let protocol = quorate::registers::Registers::new(host.cluster.nodes.len())?;
             let store = host.open()?;
-            host.run(store, protocol, service).await
+            host.run(store, protocol, service, Server::paxos).await
         })
     }
 
@@ -75,7 +76,7 @@ impl Service for Registers {
         single_threaded()?.block_on(status(cluster, arguments))
     }
 
-    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Measured>>> {
+    fn measure<'a>(&self, bench: &'a Bench<'a>) -> LocalBoxFuture<'a, Result<Vec<Sample>>> {
         Box::pin(load(bench))
     }
 
@@ -188,27 +189,35 @@ fn ask(
 const PRELOADED: u64 = 1000;
 
 /// Measures writes of new registers, and reads of the earlier ones.
-async fn load(bench: &Bench<'_>) -> Result<Vec<Measured>> {
-    let (workload, same) = (bench.workload, bench.constant_value());
+async fn load(bench: &Bench<'_>) -> Result<Vec<Sample>> {
+    let (workload, values) = (bench.workload, bench.values());
     let connect =
         |bench: &Bench<'_>| bench.clients(bench.shared(|| client(bench.cluster, PATIENCE)));
     // Earlier measurements may have used the same cluster.
-    let (measurement, written) = (fastrand::u32(..), Cell::new(0_u64));
+    let (measurement, started) = (fastrand::u32(..), Cell::new(0_u64));
+    // A register whose write is under way may still be empty.
+    let written = RefCell::new(Vec::new());
     let name = |number: u64| format!("{measurement:x}-{number}");
     let write = async |client: &mut LoadClient<Arc<Client>>| {
-        let name = name(written.replace(written.get() + 1));
-        let value = bench.value(&same);
+        let number = started.replace(started.get() + 1);
+        let (name, value) = (name(number), values.of(number));
         let done = client.client.write(name.clone(), value.clone());
-        let held = bench.write(client.process, &name, &value, done);
-        match held.await? == value {
-            true => Ok(()),
-            false => bail!("another client has written register {name}: use an empty cluster"),
+        if bench.write(client.process, &name, &value, done).await? != value {
+            bail!("another client has written register {name}: use an empty cluster");
         }
+        written.borrow_mut().push(number);
+        Ok(())
     };
     let read = async |client: &mut LoadClient<Arc<Client>>| {
-        let name = name(workload.choose(written.get().min(workload.keys.unwrap_or(u64::MAX))));
+        let count = (written.borrow().len() as u64).min(workload.keys.unwrap_or(u64::MAX));
+        let number = written.borrow()[workload.choose(count) as usize];
+        let name = name(number);
         let done = client.client.read(name.clone());
-        bench.read(client.process, &name, done).await.map(drop)
+        values.verify(
+            &name,
+            number,
+            bench.read(client.process, &name, done).await?,
+        )
     };
     // Without a mix, the measured writes come before the reads.
     if workload.read_percent.is_some() {

@@ -22,6 +22,7 @@ use self::clients::{Agreement, Clients, Counted, History, Now, Phase, Shared, lo
 use self::network::{Network, nodes_of};
 use super::Arguments;
 use super::kinds::Kind;
+use super::runner::Runner;
 use crate::command_line::cluster::make;
 use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::output::{Format, note, print_line, print_table};
@@ -65,12 +66,11 @@ struct Outcome {
 }
 
 /// Cuts the network of each kind.
-pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
+pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
     if arguments.nodes < 3 {
         bail!("--cut needs at least 3 --nodes, to form a majority and a minority");
     }
     let way = arguments.network.unwrap_or_else(Way::best);
-    let runtime = single_threaded()?;
     let mut outcomes = Vec::new();
     for kind in Kind::all() {
         note(format_args!("measuring {} under a partition", kind.title));
@@ -82,7 +82,7 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             clients: arguments.clients.first().copied().unwrap_or(CLIENTS),
             phase: arguments.seconds(),
         };
-        let outcome = runtime.block_on(experiment.run(kind, way));
+        let outcome = runner.block_on(experiment.run(runner, kind, way));
         let outcome = outcome.with_context(|| kind.title)?;
         if arguments.format == Format::Json {
             print_line(serde_json::to_string(&outcome)?)?;
@@ -94,7 +94,8 @@ pub(super) fn run(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
         print_table(&table(&outcomes), 1)?;
     }
     if let Some(file) = &arguments.plot {
-        picture::draw(&outcomes, file)
+        runner
+            .blocking(|| picture::draw(&outcomes, file))
             .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
     }
     Ok(())
@@ -123,7 +124,7 @@ impl Experiment {
         self.directory.join(format!("side-{side}.toml"))
     }
 
-    async fn run(mut self, kind: Kind, way: Way) -> Result<Outcome> {
+    async fn run(mut self, runner: &Runner, kind: Kind, way: Way) -> Result<Outcome> {
         let nodes = self.cluster.nodes.len() as u16;
         let network = Network::new(way, nodes).await?;
         self.cluster.room_bytes = ROOM_BYTES;
@@ -155,10 +156,9 @@ impl Experiment {
         let [one, other] = threads;
         let scenario = self.cut_and_heal(&network, &shared, now, [one.serves, other.serves]);
         let counted = async |side: oneshot::Receiver<Result<Counted>>| side.await?;
-        let done = tokio::select! {
-            done = async { tokio::try_join!(counted(one.counted), counted(other.counted), scenario) } => done,
-            _ = tokio::signal::ctrl_c() => Err(anyhow!("interrupted")),
-        };
+        let all =
+            async { tokio::try_join!(counted(one.counted), counted(other.counted), scenario) };
+        let done = runner.until_signal(all).await;
         // They stop their nodes.
         for thread in [one.thread, other.thread] {
             thread
