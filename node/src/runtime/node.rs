@@ -25,7 +25,7 @@ pub struct NodeSettings {
     pub inbox_max: usize,
     /// Messages, and requests, of one turn.
     pub turn_max: usize,
-    /// Bytes of records after which a log is replaced by a [checkpoint](Blobs::checkpoint), if no record has summed it up before;
+    /// Bytes of records after which a log is replaced by a [checkpoint](crate::storage::Blobs::checkpoint), if no record has summed it up before;
     /// or, if it has then grown to less than three times the last one, later.
     pub log_bytes_max: usize,
     /// How long records for which nothing waits may wait themselves, to be written together with others: a sync less. A crash
