@@ -254,6 +254,7 @@ impl Experiment {
             phase: self.phase,
             shared,
         };
+        let mut now = shared.now.clone();
         let mut running = Running::start(&self.directory, &file, nodes, Some(&self.log))?;
         let counted = tokio::select! {
             counted = async {
@@ -264,6 +265,8 @@ impl Experiment {
                 Ok(clients.work().await)
             } => counted,
             ended = running.first_to_end() => Err(ended),
+            // The experiment was cancelled before its last phase.
+            Err(_) = now.wait_for(|now| matches!(now.phase, Phase::End)) => Err(anyhow!("cancelled")),
         };
         running.stop().await;
         counted
