@@ -22,7 +22,12 @@ pub fn is_installed() -> bool {
 /// Runs the current client with and without TLS, and the released ones from their fixtures.
 pub async fn is_served() -> Result<(), String> {
     let fixtures = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures");
-    for (release, has_tls) in [("9b648b5", false), ("20210d0", true), ("d242f2b", true)] {
+    for (release, has_tls) in [
+        ("9b648b5", false),
+        ("20210d0", true),
+        ("d242f2b", true),
+        ("eb2cc6d9", true),
+    ] {
         let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
         let archive = format!("{fixtures}/{release}.tar.gz");
         let mut tar = Command::new("tar");

@@ -22,11 +22,12 @@ use crate::programs::{CURRENT, Running, command_of, eventually, serve_with};
 use crate::upgrade::{convert, old_program};
 
 /// Each released commit, with the version of its records and its latest store format.
-const RELEASES: [(&str, u8, u8); 4] = [
+const RELEASES: [(&str, u8, u8); 5] = [
     ("a58f207", 1, 2),
     ("9b648b5", 3, 2),
     ("20210d0", 3, 3),
     ("d242f2b", 3, 4),
+    ("eb2cc6d9", 3, 4),
 ];
 
 /// The first store format that has a roster.
@@ -49,8 +50,8 @@ const REPLACED: [(&str, u16, bool); 3] = [
 struct Sample {
     /// The name of its directory.
     name: &'static str,
-    /// The first version of records that has it.
-    since: u8,
+    /// The first release that has it.
+    since: &'static str,
     /// The flags of `quorate cluster`.
     flags: &'static str,
     /// Commands that write it.
@@ -62,7 +63,7 @@ struct Sample {
 const fn ledger(name: &'static str, flags: &'static str) -> Sample {
     Sample {
         name,
-        since: 1,
+        since: "a58f207",
         flags,
         writes: &["deposit alice 100", "transfer alice bob 5"],
         // A further transfer of 30 is committed, and in doubt at the shards.
@@ -73,7 +74,7 @@ const fn ledger(name: &'static str, flags: &'static str) -> Sample {
 const fn registers(name: &'static str, flags: &'static str) -> Sample {
     Sample {
         name,
-        since: 3,
+        since: "9b648b5",
         flags,
         writes: &[
             "write a old --node 0",
@@ -84,24 +85,32 @@ const fn registers(name: &'static str, flags: &'static str) -> Sample {
     }
 }
 
+const KEYS: Sample = Sample {
+    name: "raft",
+    since: "a58f207",
+    flags: "--protocol raft",
+    // The long value causes a snapshot. The later commands stay in the log behind it.
+    writes: &[
+        "put a old",
+        "put b 2",
+        "put gone 0",
+        "put long LONG",
+        "put c old",
+        "delete long",
+        "put a 1",
+        "cas c --expected old --new 3",
+        "delete gone",
+    ],
+    reads: &[("range", "a\t1\nb\t2\nc\t3\n")],
+};
+
 const SAMPLES: &[Sample] = &[
+    KEYS,
     Sample {
-        name: "raft",
-        since: 1,
-        flags: "--protocol raft",
-        // The long value causes a snapshot. The later commands stay in the log behind it.
-        writes: &[
-            "put a old",
-            "put b 2",
-            "put gone 0",
-            "put long LONG",
-            "put c old",
-            "delete long",
-            "put a 1",
-            "cas c --expected old --new 3",
-            "delete gone",
-        ],
-        reads: &[("range", "a\t1\nb\t2\nc\t3\n")],
+        name: "multi-paxos",
+        since: "eb2cc6d9",
+        flags: "--protocol multi-paxos",
+        ..KEYS
     },
     ledger("two-phase-commit", "--protocol two-phase-commit"),
     ledger(
@@ -110,7 +119,7 @@ const SAMPLES: &[Sample] = &[
     ),
     Sample {
         name: "paxos",
-        since: 1,
+        since: "a58f207",
         flags: "--protocol paxos",
         writes: &["write a 1", "write b 2"],
         reads: &[("read a", "1\n"), ("read b", "2\n")],
@@ -123,7 +132,7 @@ const SAMPLES: &[Sample] = &[
     registers("crdt-registers", "--protocol crdt"),
     Sample {
         name: "crdt-sets",
-        since: 3,
+        since: "9b648b5",
         flags: "--protocol crdt --objects sets",
         writes: &[
             "add s a --node 0",
@@ -134,22 +143,23 @@ const SAMPLES: &[Sample] = &[
     },
     Sample {
         name: "crdt-counters",
-        since: 3,
+        since: "9b648b5",
         flags: "--protocol crdt --objects counters",
         writes: &["count c 5 --node 0", "count c -2 --node 1"],
         reads: &[("read c --node 2", "3\n")],
     },
     Sample {
         name: "checkpoint",
-        since: 3,
+        since: "9b648b5",
         flags: "--protocol abd --nodes 1",
         writes: &["write a 1", "CHECKPOINT", "write b 2"],
         reads: &[("read a", "1\n"), ("read b", "2\n")],
     },
 ];
 
-fn samples(version: u8) -> impl Iterator<Item = &'static Sample> {
-    SAMPLES.iter().filter(move |sample| sample.since <= version)
+fn samples(commit: &str) -> impl Iterator<Item = &'static Sample> {
+    let number = |commit| RELEASES.iter().position(|it| it.0 == commit).unwrap();
+    (SAMPLES.iter()).filter(move |sample| number(sample.since) <= number(commit))
 }
 
 fn archive(commit: &str) -> PathBuf {
@@ -306,12 +316,14 @@ async fn write_sample(site: &Site<'_>, sample: &Sample) {
 }
 
 /// Runs the current program on the samples of a release, twice, and restores their backup.
-fn open_samples(directory: &Path, version: u8, format: u8) {
+fn open_samples(directory: &Path, commit: &str, version: u8, format: u8) {
     let program = Path::new(CURRENT);
     // Before any node has run, and so before any migration.
-    let survivor = Survivor::read(&directory.join("raft/node-0")).unwrap();
-    assert_eq!(survivor.backup.summary.keys, 3);
-    for sample in samples(version) {
+    for sample in samples(commit).filter(|sample| sample.writes == KEYS.writes) {
+        let survivor = Survivor::read(&directory.join(sample.name).join("node-0")).unwrap();
+        assert_eq!(survivor.backup.summary.keys, 3);
+    }
+    for sample in samples(commit) {
         println!("{}", sample.name);
         let directory = directory.join(sample.name);
         let site = Site { program, directory };
@@ -329,7 +341,7 @@ fn open_samples(directory: &Path, version: u8, format: u8) {
             }
             let mut running = site.run("");
             site.reads(sample);
-            if sample.name == "raft" {
+            if sample.writes == KEYS.writes {
                 site.succeeds("put a 1");
                 site.succeeds("check");
             }
@@ -353,7 +365,7 @@ fn open_samples(directory: &Path, version: u8, format: u8) {
                 .success()
         );
         let _running = site.run("");
-        site.reads(&SAMPLES[0]);
+        site.reads(&KEYS);
     }
 }
 
@@ -363,7 +375,7 @@ fn the_stores_files_and_backups_of_every_release_open_whole() {
     for (commit, version, format) in RELEASES {
         let directory = tempfile::tempdir().unwrap();
         tar("-xzf", &archive(commit), directory.path(), &[]);
-        open_samples(directory.path(), version, format);
+        open_samples(directory.path(), commit, version, format);
     }
 }
 
@@ -435,7 +447,7 @@ fn a_downgraded_store_with_a_roster_has_format_3_and_opens_whole() {
 async fn the_stores_of_multi_paxos_open_whole() {
     let sample = Sample {
         flags: "--protocol multi-paxos",
-        ..SAMPLES[0]
+        ..KEYS
     };
     let (archive, root) = (archive("multi-paxos-1"), tempfile::tempdir().unwrap());
     let (program, directory) = (Path::new(CURRENT), root.path().to_owned());
@@ -713,13 +725,13 @@ async fn data_that_the_released_programs_write_now_opens_whole() {
             program: &program,
             directory: root.path().join(name),
         };
-        for sample in samples(version) {
+        for sample in samples(commit) {
             println!("{commit} writes {}", sample.name);
             write_sample(&site(sample.name), sample).await;
         }
         if version >= 3 {
             let source = site("source");
-            write_sample(&source, &SAMPLES[0]).await;
+            write_sample(&source, &KEYS).await;
             let mut running = source.run("");
             source.succeeds(&format!(
                 "backup --to {}",
@@ -747,7 +759,7 @@ async fn data_that_the_released_programs_write_now_opens_whole() {
                 &["."],
             );
         }
-        open_samples(root.path(), version, format);
+        open_samples(root.path(), commit, version, format);
         if format >= ROSTER_FORMAT {
             open_replaced(root.path());
         }
