@@ -64,6 +64,7 @@
 //! | --- | --- |
 //! | [`protocol`] | The `Protocol` trait, inputs, effects, the hold-back queue and the driver |
 //! | [`cluster`] | An in-memory cluster for examples and tests |
+//! | [`timing`] | The durations of all timers |
 //! | [`paxos`] | Single-decree Paxos |
 //! | [`raft`] | Raft, which replicates a state machine |
 //! | [`multi_paxos`] | Multi-Paxos, which replicates the same state machines |
@@ -96,4 +97,5 @@ pub mod replicated_log;
 pub mod replication;
 pub mod roster;
 pub mod three_phase_commit;
+pub mod timing;
 pub mod two_phase_commit;

@@ -42,6 +42,7 @@ pub mod catalogue;
 mod declaration;
 pub mod entry;
 mod instances;
+mod keep_alives;
 pub mod ledger;
 pub mod membership;
 mod multi_paxos;

@@ -1,6 +1,6 @@
 //! The acceptor: it promises and accepts. Either is durable before it responds (§2.2).
 
-use super::{Ballot, Message, Phase, Record, Role, Rules, ServerStep, Slot};
+use super::{Ballot, Message, Phase, Record, Role, Rules, ServerStep, Slot, State};
 use crate::protocol::{ProcessId, RAISE_MAX};
 use crate::replicated_log::{Entries, Refusal, Request, StateMachine, Timer, size};
 
@@ -74,10 +74,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// The slot up to which the log has the values of this ballot's leader: each slot is known to be
     /// chosen, or was accepted in this ballot.
     pub(super) fn acknowledged(&self, ballot: Ballot) -> Slot {
-        let (log, commit) = (&self.state.log, self.state.commit);
-        let mut runs = log.runs().range(commit + 1, log.last());
-        let other = runs.find(|(_, of, _)| !self.protocol.rules.acknowledges(*of, ballot));
-        other.map_or(log.last(), |(first, ..)| first - 1)
+        let acknowledges = |accepted| self.protocol.rules.acknowledges(accepted, ballot);
+        self.state.log.end_of_run(self.state.commit, acknowledges)
     }
 
     /// Follows the leader of a ballot, or rejects it. Returns whether the server follows.
@@ -91,6 +89,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             return false;
         }
         self.become_follower(Some(leader));
+        self.state.on_leader_known();
         self.set_timer(Timer::Election);
         if self.protocol.has_pre_vote {
             self.set_timer(Timer::Heartbeat);
@@ -114,6 +113,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     pub(super) fn persist_promise(&mut self, ballot: Ballot) {
         let commit = self.state.commit;
         self.state.promised = ballot;
+        if self.protocol.has_back_off {
+            self.state.leaderless = (self.state.leaderless + 1).min(State::<M>::LEADERLESS_MAX);
+        }
         self.state.installing = None;
         self.state.log.mark_committed(commit);
         self.persist(Record::Promised { ballot, commit });

@@ -4,9 +4,13 @@
 //! The acceptor's votes cannot change meanwhile, unless it promises a higher ballot.
 
 use super::messages::NO_VOTES;
-use super::{Ballot, Candidate, Message, Phase, Role, Rules, ServerStep, Slot};
+use super::{Ballot, Candidate, Message, Phase, Role, Rules, ServerStep, Slot, Span};
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
-use crate::replicated_log::{Entries, StateMachine};
+use crate::replicated_log::{Entries, StateMachine, size};
+
+/// A download is long if it exceeds the largest message divided by this. With the default limits,
+/// that takes about an election timeout on the slowest supported link.
+const LONG_DOWNLOAD: usize = 16;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// The election timeout has elapsed: the server begins phase 1, after a pre-vote if that is on.
@@ -14,23 +18,43 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if !self.protocol.has_pre_vote {
             return self.prepare();
         }
-        let ballot = self.state.promised;
-        self.state.role = Role::PreCandidate(ProcessSet::default());
-        self.send_all(self.peers(), &Message::RequestPreVote { ballot });
+        let (ballot, held) = (self.state.promised, self.held());
+        let state = &mut *self.state;
+        state.has_failed |= matches!(state.role, Role::PreCandidate(_) | Role::Candidate(_));
+        state.role = Role::PreCandidate(ProcessSet::default());
+        self.send_all(
+            self.peers(),
+            &Message::RequestPreVoteHolding { ballot, held },
+        );
         self.on_pre_vote(self.me, ballot);
     }
 
-    /// A pre-vote changes no state, and does not depend on the logs.
-    pub(super) fn on_request_pre_vote(&mut self, from: ProcessId, ballot: Ballot) {
+    /// A pre-vote changes no state. A pre-candidate may say which votes it holds.
+    pub(super) fn on_request_pre_vote(
+        &mut self,
+        from: ProcessId,
+        ballot: Ballot,
+        held: Option<Span>,
+    ) {
         let is_idle = matches!(
             self.state.role,
             Role::Follower(None) | Role::PreCandidate(_)
         );
+        let (rules, has_failed) = (&self.protocol.rules, self.state.has_failed);
         if ballot < self.state.promised {
             self.reject(from);
-        } else if self.protocol.rules.grants_pre_vote(!is_idle) {
+        } else if rules.grants_pre_vote(!is_idle)
+            && rules.supports(held.is_some_and(|it| self.is_long_download(it)), has_failed)
+        {
             self.send(from, Message::PreVote { ballot });
         }
+    }
+
+    /// Whether this server's promise would take long to reach a candidate that holds these votes.
+    fn is_long_download(&self, held: Span) -> bool {
+        let (log, after) = (&self.state.log, self.shared(held, held.after));
+        let bytes_max = self.protocol.limits.message_bytes_max / LONG_DOWNLOAD;
+        after < log.before() || log.bytes(after, log.last(), size::<M>) > bytes_max
     }
 
     pub(super) fn on_pre_vote(&mut self, from: ProcessId, ballot: Ballot) {
@@ -49,13 +73,14 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     /// Phase 1a. The candidate promises first, so that it never uses the ballot again.
-    fn prepare(&mut self) {
+    pub(super) fn prepare(&mut self) {
         let servers = self.protocol.servers.len();
         let ballot = (self.protocol.rules).ballot(self.state.promised, self.me, servers as u64);
         self.persist_promise(ballot);
         self.state.role = Role::Candidate(Candidate {
             promises: ProcessSet::default(),
             received: PerProcess::new(servers, 0),
+            shared: PerProcess::new(servers, 0),
             adopted: self.state.log.behind(self.state.commit),
         });
         self.peers().for_each(|peer| self.request_votes(peer, 0));
@@ -66,7 +91,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     pub(super) fn request_votes(&mut self, from: ProcessId, chunk: u64) {
         if let Role::Candidate(candidate) = &self.state.role {
             let after = candidate.received[from].max(self.state.commit);
-            self.send_prepare(from, after, chunk);
+            let (ballot, held) = (self.state.promised, self.held());
+            match (after, chunk) == (held.after, 0) && held.through > after {
+                true => self.send(from, Message::PrepareHolding { ballot, held }),
+                false => self.send_prepare(from, after, chunk),
+            }
         }
     }
 
@@ -77,6 +106,16 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.request_votes(from, chunk);
         for peer in self.peers().filter(|peer| *peer != from) {
             self.send_prepare(peer, NO_VOTES, 0);
+        }
+    }
+
+    /// A long promise is arriving. Its sender is alive, and no server need campaign meanwhile.
+    pub(super) fn on_promising(&mut self, from: ProcessId, ballot: Ballot) {
+        if self.awaits_promise(from, ballot) {
+            self.postpone_campaign();
+            (self.peers()).for_each(|peer| self.send_prepare(peer, NO_VOTES, 0));
+        } else if ballot == self.state.promised {
+            self.on_heard(from);
         }
     }
 
@@ -109,19 +148,24 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         last: Slot,
     ) {
         let (is_awaited, rules) = (self.awaits_promise(from, ballot), &self.protocol.rules);
+        let held = self.held();
         let Role::Candidate(candidate) = &mut self.state.role else {
             return;
         };
-        let known = candidate.received[from].max(self.state.commit);
-        if !is_awaited || after > known {
+        let before = candidate.received[from].max(self.state.commit);
+        if !is_awaited || after > before.max(held.through) {
             return;
         }
+        if after > before {
+            candidate.shared[from] = after;
+        }
+        let known = before.max(after);
         let votes = votes.skip((known - after) as usize);
         let received = known + votes.len() as Slot;
         (candidate.adopted).merge(known, votes, |held, offered| rules.adopts(held, offered));
         if rules.is_complete(received, last) {
             self.count_promise(from);
-        } else if received > known {
+        } else if received > before {
             candidate.received[from] = received;
             self.continue_with(from, 0);
         }
@@ -131,10 +175,14 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     fn count_promise(&mut self, from: ProcessId) {
         if let Role::Candidate(candidate) = &mut self.state.role {
             candidate.promises.insert(from);
-            if self.protocol.is_quorum(Phase::One, candidate.promises) {
-                let adopted = core::mem::take(&mut candidate.adopted);
-                self.become_leader(&adopted);
-            }
+        }
+        if let Role::Candidate(candidate) = &self.state.role
+            && self.protocol.is_quorum(Phase::One, candidate.promises)
+        {
+            let chosen = self.chosen_earlier(candidate);
+            let adopted = candidate.adopted.votes_after(chosen);
+            self.commit_through(chosen);
+            self.become_leader(adopted);
         }
     }
 }

@@ -3,7 +3,8 @@
 use core::fmt::{self, Debug};
 
 use super::messages::NO_VOTES;
-use super::{Durable, Log, Message, Output, Record, Role, State};
+use super::{Durable, Log, Message, Output, Record, Role, Span, State};
+use crate::replicated_log::probe::{Purpose, is_probe};
 use crate::replicated_log::{Servers, StateMachine, number, write_entries, write_round};
 
 impl<M: StateMachine> Debug for Message<M> {
@@ -34,6 +35,12 @@ impl<M: StateMachine> Debug for Message<M> {
                 "Promise(ballot {ballot}, after slot {after}: {votes:?}, log ends at {last}"
             ),
             Self::Compacted { part, .. } => write!(f, "Compacted(ballot {ballot}, {part:?}"),
+            Self::Accept { after, .. } if is_probe(*after) => {
+                write!(f, "Accept(ballot {ballot}, {}", Purpose(*after))
+            }
+            Self::Missing { after, .. } if is_probe(*after) => {
+                write!(f, "Missing(ballot {ballot}, {}", Purpose(*after))
+            }
             Self::Accept {
                 after,
                 entries,
@@ -58,6 +65,15 @@ impl<M: StateMachine> Debug for Message<M> {
             ),
             Self::RequestPreVote { .. } => write!(f, "RequestPreVote(after ballot {ballot}"),
             Self::PreVote { .. } => write!(f, "PreVote(after ballot {ballot}"),
+            Self::RequestPreVoteHolding { held, .. } => {
+                write!(f, "RequestPreVote(after ballot {ballot}, holds {held:?}")
+            }
+            Self::PrepareHolding { held, .. } => {
+                write!(f, "Prepare(ballot {ballot}, holds {held:?}")
+            }
+            Self::Promising { .. } => write!(f, "Promising(ballot {ballot}"),
+            Self::Learn { chosen, .. } => write!(f, "Learn(ballot {ballot}, {chosen:?}"),
+            Self::TimeoutNow { .. } => write!(f, "TimeoutNow(ballot {ballot}"),
         }?;
         match self {
             Self::Accept { round, .. }
@@ -66,6 +82,17 @@ impl<M: StateMachine> Debug for Message<M> {
             | Self::Install { round, .. }
             | Self::Received { round, .. } => write_round(f, *round),
             _ => write_round(f, 0),
+        }
+    }
+}
+
+impl Debug for Span {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (ballot, first, last) = (self.ballot, self.after.saturating_add(1), self.through);
+        match last.checked_sub(first) {
+            None => write!(f, "no vote after slot {}", self.after),
+            Some(0) => write!(f, "slot {first} of ballot {ballot}"),
+            Some(_) => write!(f, "slots {first} to {last} of ballot {ballot}"),
         }
     }
 }
@@ -116,6 +143,12 @@ impl<M: StateMachine> Debug for State<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}, promised {}", self.role, self.promised)?;
         write!(f, ", log {:?}, committed {}", self.log, self.commit)?;
+        if self.leaderless > 0 {
+            write!(f, ", {} ballots without a leader", self.leaderless)?;
+        }
+        if self.has_failed {
+            write!(f, ", a campaign has failed")?;
+        }
         if let Some(taken) = &self.taken {
             write!(f, ", has taken a snapshot {taken:?}")?;
         }
@@ -156,6 +189,11 @@ impl<M: StateMachine> Debug for super::Leader<M> {
         }
         if self.unanswered > 0 {
             write!(f, ", {} heartbeats unanswered", self.unanswered)?;
+        }
+        match self.transfer.map(|it| it.to) {
+            Some(Some(to)) => write!(f, ", transfers to {}", number(to))?,
+            Some(None) => write!(f, ", transfers")?,
+            None => {}
         }
         Ok(())
     }

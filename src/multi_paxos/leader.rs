@@ -5,35 +5,38 @@
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use super::{Ballot, Leader, Log, Message, Phase, Record, Role, Rules, ServerStep, Slot, State};
+use super::{Ballot, Leader, Message, Phase, Record, Role, Rules, ServerStep, Slot, State};
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 use crate::replicated_log::{
-    Batch, Entries, Output, Progress, Proposal, Request, Sending, StateMachine, size,
+    Batch, Entries, Output, Progress, Proposal, Refusal, Request, Sending, StateMachine, size,
 };
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Phase 1 is complete: the leader proposes each adopted value again, in its own ballot.
-    pub(super) fn become_leader(&mut self, adopted: &Log<M::Command>) {
+    pub(super) fn become_leader(&mut self, adopted: Entries<M::Command>) {
         let (ballot, commit) = (self.state.promised, self.state.commit);
         let mut progress = Progress::unknown(commit + 1);
         progress.sending = Sending::Pipeline {
             in_flight: VecDeque::new(),
         };
         self.state.installing = None;
+        self.state.on_leader_known();
         self.state.role = Role::Leader(Leader {
-            recovered: adopted.last(),
+            recovered: commit + adopted.len() as Slot,
+            inherited: self.last_chosen(),
             durable: commit,
             progress: PerProcess::new(self.protocol.servers.len(), progress),
             reads: VecDeque::new(),
             round: 0,
             heard: ProcessSet::default(),
             unanswered: 0,
+            transfer: None,
         });
         self.output(Output::Leads { term: ballot });
-        if adopted.last() == commit {
+        if adopted.is_empty() {
             return self.send_heartbeats();
         }
-        let votes = adopted.votes_after(commit).into_batches().map(|batch| {
+        let votes = adopted.into_batches().map(|batch| {
             let ballot = self.protocol.rules.ballot_of_vote(ballot, batch.term());
             Batch::new(ballot, batch.to_vec())
         });
@@ -42,8 +45,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 
     /// Clients propose commands, which get the next free slots.
     pub(super) fn on_propose(&mut self, proposals: Vec<Proposal<M::Command>>) {
-        if !matches!(self.state.role, Role::Leader(_)) {
+        let Role::Leader(leader) = &self.state.role else {
             return self.redirect(Request::Propose(proposals));
+        };
+        if leader.transfer.is_some() {
+            return self.refuse(Request::Propose(proposals), Refusal::Transferring);
         }
         let (limits, commit, last) = (
             &self.protocol.limits,
@@ -117,6 +123,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             commit: *commit,
             round: leader.round,
         };
+        self.send_inherited(to);
         self.send(to, accept);
     }
 
@@ -133,6 +140,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                     commit: self.state.commit,
                     round: leader.round,
                 };
+                self.send_inherited(peer);
                 self.send(peer, heartbeat);
             }
         }
@@ -150,9 +158,6 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         let (true, Role::Leader(leader)) = (counts, &mut self.state.role) else {
             return;
         };
-        if self.protocol.check_quorum.is_some() {
-            leader.heard.insert(from);
-        }
         let (progress, log) = (&mut leader.progress[from], &self.state.log);
         let (is_piped, is_sent_snapshot) = (
             matches!(progress.sending, Sending::Pipeline { .. }),
@@ -167,16 +172,28 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                     true => self.send_ahead(from),
                     false => self.send_commit(from),
                 }
+                self.hand_over(from);
             }
             Message::Missing { after, through, .. } if !progress.is_stale(after) => {
                 progress.next = through.clamp(progress.matched, after - 1) + 1;
                 progress.sending = Sending::Probe;
                 self.send_entries(from);
             }
+            Message::Missing { after, .. } => self.on_probed(from, after),
             Message::Received { last, next, .. } => self.on_received(from, last, next),
             _ => {}
         }
+        self.on_heard(from);
         self.on_round(from, round);
+    }
+
+    /// Notes for CheckQuorum that a server has responded in this leader's ballot.
+    #[inline(always)]
+    pub(super) fn on_heard(&mut self, from: ProcessId) {
+        if let (Some(_), Role::Leader(leader)) = (self.protocol.check_quorum, &mut self.state.role)
+        {
+            leader.heard.insert(from);
+        }
     }
 
     /// A leader sends heartbeats, or steps down without a quorum (thesis §6.2). Another server forgets a
@@ -196,7 +213,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 return self.become_follower(None);
             }
         }
+        self.check_transfer();
         self.send_heartbeats();
-        self.resend_chunks();
+        self.probe_stalled_snapshots();
     }
 }

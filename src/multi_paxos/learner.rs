@@ -5,8 +5,12 @@
 use super::{Ballot, Durable, Message, Output, Phase, Record, Role, Rules, ServerStep, Slot};
 use crate::protocol::ProcessId;
 use crate::replicated_log::{
-    Applied, ClientId, Sending, SessionRules, StateMachine, reached_by_quorum,
+    Applied, ClientId, Sending, SessionRules, StateMachine, reached_by_quorum, size,
 };
+
+/// The size of newly chosen entries, in bytes, from which on a server marks them at once. After a
+/// restart, an unmarked slot that the leader has compacted costs the server a whole snapshot.
+const MARKED_BYTES: usize = 1 << 12;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// The server starts as a follower, and applies the slots that its disk marks as chosen.
@@ -70,11 +74,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if through <= state.commit {
             return;
         }
+        let mut bytes = 0;
         let responds = matches!(state.role, Role::Leader(_));
         for (first, batch) in state.log.runs().parts(state.commit + 1, through) {
             let entries = batch.clone().into();
             self.effects.emit(Output::Chosen { first, entries });
             for (slot, entry) in (first..).zip(batch.iter()) {
+                bytes += size::<M>(entry);
                 let response = state.applied.apply(ForSessions(rules), slot, entry);
                 if let Some(response) = response.filter(|_| responds) {
                     self.effects.emit(Output::Common(response));
@@ -82,7 +88,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             }
         }
         state.commit = through;
-        if through.saturating_sub(state.log.committed()) >= self.protocol.limits.unmarked_max {
+        let unmarked = through.saturating_sub(state.log.committed());
+        if unmarked >= self.protocol.limits.unmarked_max || unmarked > 0 && bytes >= MARKED_BYTES {
             state.log.mark_committed(through);
             self.append(Record::Committed(through));
         }

@@ -3,8 +3,9 @@
 use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
-use super::{Ballot, Slot};
+use super::{Ballot, Slot, Span};
 use crate::protocol::NUMBER_MAX;
+use crate::replicated_log::probe::KEEP_ALIVE;
 use crate::replicated_log::{self, Batch, Entries, Part, Position, StateMachine};
 
 /// A Prepare with this `after` requests no votes. It only keeps the acceptor from campaigning.
@@ -25,7 +26,8 @@ pub enum Message<M: StateMachine> {
         chunk: u64,
     },
     /// Phase 1b: a promise, with as many of the votes behind `after` as fit into a message. The
-    /// acceptor's log ends at `last`.
+    /// acceptor's log ends at `last`. If `after` exceeds the request's, the acceptor shares the
+    /// candidate's votes up to there.
     Promise {
         ballot: Ballot,
         after: Slot,
@@ -35,7 +37,7 @@ pub enum Message<M: StateMachine> {
     /// Phase 1b: a promise of an acceptor whose snapshot has replaced some requested votes.
     Compacted { ballot: Ballot, part: Part<M> },
     /// Phase 2a: a leader proposes entries for the slots behind `after`. The slots up to `commit` are
-    /// chosen. Without entries, this is a heartbeat.
+    /// chosen. Without entries, this is a heartbeat or a [probe](replicated_log::is_probe).
     Accept {
         ballot: Ballot,
         after: Slot,
@@ -79,6 +81,16 @@ pub enum Message<M: StateMachine> {
     RequestPreVote { ballot: Ballot },
     /// The sender has no leader. It echoes the ballot of the request, and promises nothing.
     PreVote { ballot: Ballot },
+    /// `RequestPreVote` of a server that has committed the slots before `held`, and holds these votes.
+    RequestPreVoteHolding { ballot: Ballot, held: Span },
+    /// `Prepare` for the slots behind `held.after`, of a candidate that holds these votes.
+    PrepareHolding { ballot: Ballot, held: Span },
+    /// A part of a promise has arrived. This is the [keep-alive](Message::keep_alive) of a promise.
+    Promising { ballot: Ballot },
+    /// A leader says that these votes of an earlier ballot are chosen. It has no response.
+    Learn { ballot: Ballot, chosen: Span },
+    /// A leader transfers leadership: the receiver begins phase 1 at once (thesis §3.10).
+    TimeoutNow { ballot: Ballot },
 }
 
 impl<M: StateMachine> Message<M> {
@@ -95,8 +107,52 @@ impl<M: StateMachine> Message<M> {
         | Self::Install { ballot, .. }
         | Self::Received { ballot, .. }
         | Self::RequestPreVote { ballot }
-        | Self::PreVote { ballot }) = self;
+        | Self::PreVote { ballot }
+        | Self::RequestPreVoteHolding { ballot, .. }
+        | Self::PrepareHolding { ballot, .. }
+        | Self::Promising { ballot }
+        | Self::Learn { ballot, .. }
+        | Self::TimeoutNow { ballot }) = self;
         *ballot
+    }
+
+    /// The input that stands for this message while it is arriving, or if its receiver cannot store
+    /// it. The ballot then goes on, but no log changes. `None` if this kind of message is never long.
+    pub fn keep_alive(&self) -> Option<Self> {
+        match *self {
+            Self::Accept { ballot, round, .. } | Self::Install { ballot, round, .. } => {
+                Some(Self::probe(ballot, KEEP_ALIVE, round))
+            }
+            Self::Promise { ballot, .. } | Self::Compacted { ballot, .. } => {
+                Some(Self::Promising { ballot })
+            }
+            _ => None,
+        }
+    }
+
+    /// The message for a server of version 0.1.1, which cannot decode the later variants. Such a
+    /// server is sent values that it may have, and cannot be the target of a transfer.
+    pub fn without_additions(self) -> Option<Self> {
+        match self {
+            Self::RequestPreVoteHolding { ballot, .. } => Some(Self::RequestPreVote { ballot }),
+            Self::PrepareHolding { ballot, held } => Some(Self::Prepare {
+                ballot,
+                after: held.after,
+                chunk: 0,
+            }),
+            Self::Promising { .. } | Self::Learn { .. } | Self::TimeoutNow { .. } => None,
+            message => Some(message),
+        }
+    }
+
+    pub(super) fn probe(ballot: Ballot, after: Slot, round: u64) -> Self {
+        Self::Accept {
+            ballot,
+            after,
+            entries: Entries::default(),
+            commit: 0,
+            round,
+        }
     }
 
     /// Whether no number that a server computes with, or stores, exceeds [`NUMBER_MAX`].
@@ -109,6 +165,9 @@ impl<M: StateMachine> Message<M> {
             | Self::Accept { after, .. }
             | Self::Missing { after, .. } => *after,
             Self::Compacted { part, .. } | Self::Install { part, .. } => part.last.highest(),
+            Self::RequestPreVoteHolding { held: span, .. }
+            | Self::PrepareHolding { held: span, .. }
+            | Self::Learn { chosen: span, .. } => span.after.max(span.through),
             _ => 0,
         };
         highest.max(self.ballot()) <= NUMBER_MAX

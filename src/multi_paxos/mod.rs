@@ -19,8 +19,8 @@
 //! ```
 //!
 //! Any server that reaches a quorum can lead, because it catches up in phase 1. The members are fixed.
-//! Requests, timers and the driver's duties are those of [Raft](crate::raft), with one addition: a promise
-//! can be as large as any message, so the driver should double the timeouts after each failed ballot.
+//! Requests, timers and the driver's duties are those of [Raft](crate::raft). A driver whose peers may
+//! run version 0.1.1 sends them each message [without additions](Message::without_additions).
 //!
 //! ```
 //! use quorate::cluster::Cluster;
@@ -40,7 +40,7 @@
 //! ```
 //!
 //! Read [`Rules`], [`Message`] and [`State`] first. The handlers are in `acceptor`, `candidate`
-//! (phase 1), `leader` (phase 2), `learner`, `reads` and `snapshot`.
+//! (phase 1), `leader` (phase 2), `learner`, `reads`, `snapshot`, `span` and `transfer`.
 
 use alloc::format;
 use alloc::string::String;
@@ -68,13 +68,16 @@ mod reads;
 mod records;
 mod rules;
 mod snapshot;
+mod span;
 mod state;
+mod transfer;
 
 pub use crate::paxos::Phase;
 pub use log::Log;
 pub use messages::{Message, Output};
 pub use records::{Durable, Record};
 pub use rules::{Published, Rules};
+pub use span::Span;
 pub use state::{Candidate, Leader, Role, State};
 
 /// A ballot, from 1. With `n` servers, server `i` owns `i`, `i + n`, `i + 2n` and so on.
@@ -88,7 +91,9 @@ pub struct MultiPaxos<M, R: Rules = Published> {
     servers: ProcessSet,
     limits: Limits,
     has_pre_vote: bool,
+    has_back_off: bool,
     check_quorum: Option<NonZeroU16>,
+    transfer: Option<NonZeroU16>,
     rules: R,
     machine: PhantomData<fn() -> M>,
 }
@@ -104,7 +109,9 @@ impl<M: StateMachine> MultiPaxos<M> {
             servers: server_ids(servers, &limits)?,
             limits,
             has_pre_vote: false,
+            has_back_off: false,
             check_quorum: None,
+            transfer: None,
             rules: Published,
             machine: PhantomData,
         })
@@ -113,7 +120,8 @@ impl<M: StateMachine> MultiPaxos<M> {
 
 impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
     /// Makes a server begin phase 1 only once a quorum has no leader (thesis §9.6). A server that
-    /// returns then does not depose a working leader.
+    /// returns then does not depose a working leader, and one that would have to download a log leads only
+    /// if the others fail to.
     ///
     /// A server that has heard a leader or a candidate sets [`Timer::Heartbeat`], which must run for
     /// the minimum election timeout.
@@ -131,13 +139,32 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
         self
     }
 
+    /// Counts [ballots without a leader](State::leaderless), with each of which the
+    /// [timeouts](crate::timing::LogTimeouts) double. Phase 1 then ends even if its two syncs and its
+    /// round trip take longer than an election timeout.
+    #[must_use]
+    pub fn with_back_off(mut self) -> Self {
+        self.has_back_off = true;
+        self
+    }
+
+    /// Lets a leader transfer leadership (thesis §3.10). It aborts a transfer that has not succeeded
+    /// after this many heartbeats.
+    #[must_use]
+    pub fn with_transfer(mut self, heartbeats: NonZeroU16) -> Self {
+        self.transfer = Some(heartbeats);
+        self
+    }
+
     /// This protocol with the same settings, by other rules.
     pub fn by_rules<Other: Rules>(self, rules: Other) -> MultiPaxos<M, Other> {
         MultiPaxos {
             servers: self.servers,
             limits: self.limits,
             has_pre_vote: self.has_pre_vote,
+            has_back_off: self.has_back_off,
             check_quorum: self.check_quorum,
+            transfer: self.transfer,
             rules,
             machine: PhantomData,
         }
@@ -159,7 +186,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             Request::Read(reads) => self.on_read(reads),
             Request::TakeSnapshot => self.on_take_snapshot(),
             Request::Compact => self.on_compact(),
-            Request::Transfer(_) => self.refuse(request, Refusal::NotTransferred),
+            Request::Transfer(to) => self.on_transfer(to),
         }
     }
 
@@ -168,13 +195,20 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             return;
         }
         match message {
-            Message::RequestPreVote { ballot } => self.on_request_pre_vote(from, ballot),
+            Message::RequestPreVote { ballot } => self.on_request_pre_vote(from, ballot, None),
+            Message::RequestPreVoteHolding { ballot, held } => {
+                self.on_request_pre_vote(from, ballot, Some(held));
+            }
             Message::PreVote { ballot } => self.on_pre_vote(from, ballot),
             Message::Prepare {
                 ballot,
                 after,
                 chunk,
             } => self.on_prepare(from, ballot, after, chunk),
+            Message::PrepareHolding { ballot, held } => {
+                self.on_prepare(from, ballot, self.shared(held, held.after), 0);
+            }
+            Message::Promising { ballot } => self.on_promising(from, ballot),
             Message::Promise {
                 ballot,
                 after,
@@ -190,6 +224,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 round,
             } => self.on_accept(from, ballot, (after, entries), commit, round),
             Message::Commit { ballot, commit } => self.on_commit(from, ballot, commit),
+            Message::Learn { ballot, chosen } => self.on_learn(from, ballot, chosen),
+            Message::TimeoutNow { ballot } => self.on_timeout_now(ballot),
             Message::Install {
                 ballot,
                 part,

@@ -31,7 +31,7 @@ pub enum Record<M: StateMachine> {
         /// The values, with the ballot of the votes.
         entries: Entries<M::Command>,
     },
-    /// Lazy: the slots up to here are chosen, so a restart can apply them at once.
+    /// The slots up to here are chosen, so a restart can apply them at once.
     Committed(Slot),
     /// A snapshot replaces the slots that it covers. The promise and all later slots stay.
     Snapshot(Arc<Snapshot<M>>),

@@ -56,6 +56,12 @@ pub trait Rules: Send + Sync {
         held < offered
     }
 
+    /// Whether two servers' votes in one slot, of these ballots, are known to have the same value
+    /// (§2.2, phase 2a): only if the ballots are equal, because a ballot has one value for each slot.
+    fn is_same_vote(&self, own: Ballot, other: Ballot) -> bool {
+        own == other
+    }
+
     /// The ballot with which a new leader records a value that it has adopted from a vote of ballot
     /// `adopted` (§2.2, phase 2b): its own, because it counts itself among this ballot's acceptors.
     fn ballot_of_vote(&self, own: Ballot, adopted: Ballot) -> Ballot {
@@ -102,6 +108,29 @@ pub trait Rules: Send + Sync {
     /// a candidate. Candidates count because phase 1 may take long, and must not be preempted forever.
     fn grants_pre_vote(&self, is_engaged: bool) -> bool {
         !is_engaged
+    }
+
+    /// Whether a server without a leader supports a pre-candidate that would need a long download from
+    /// it: only once its own campaign has failed. It is the better candidate, but may reach no quorum.
+    fn supports(&self, is_long_download: bool, has_failed: bool) -> bool {
+        !is_long_download || has_failed
+    }
+
+    /// Whether the target of a transfer, which has acknowledged the slots up to `acknowledged`, is
+    /// told to take over (thesis §3.10): once it has the leader's whole log, which ends at `last`.
+    fn may_take_over(&self, acknowledged: Slot, last: Slot) -> bool {
+        acknowledged >= last
+    }
+
+    /// Whether a server obeys the `TimeoutNow` of a ballot (thesis §3.10): only if that is the one
+    /// that it has promised. A late one would depose a later leader.
+    fn takes_over(&self, promised: Ballot, ballot: Ballot) -> bool {
+        ballot == promised
+    }
+
+    /// Whether a leader aborts a transfer that has lasted for `heartbeats` (thesis §3.10): at `max`.
+    fn gives_up_transfer(&self, heartbeats: u16, max: u16) -> bool {
+        heartbeats >= max
     }
 
     /// Whether a leader stays after `unanswered` heartbeats in a row without responses from a quorum

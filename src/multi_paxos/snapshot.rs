@@ -6,11 +6,11 @@
 
 use alloc::sync::Arc;
 
-use super::{Ballot, Message, Record, Role, Rules, ServerStep};
+use super::{Ballot, Message, Record, Role, Rules, ServerStep, Slot};
 use crate::protocol::ProcessId;
 use crate::replicated_log::{
-    Applied, Installing, Output, Part, Position, Sending, SentSnapshot, Snapshot, StateMachine,
-    keep_tail, may_have_missed, size,
+    Applied, Installing, Output, Part, Position, Resend, Sending, SentSnapshot, Snapshot,
+    StateMachine, keep_tail, may_have_missed, size,
 };
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
@@ -177,10 +177,31 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Resends a chunk to each follower that has acknowledged none since the last heartbeat.
-    pub(super) fn resend_chunks(&mut self) {
+    /// Probes each follower that has acknowledged no chunk since the last heartbeat.
+    pub(super) fn probe_stalled_snapshots(&mut self) {
         for peer in self.peers() {
-            self.send_chunk(peer, SentSnapshot::has_stalled);
+            self.resend(peer, |sent| sent.on_heartbeat().map(Resend::Probe));
+        }
+    }
+
+    /// A follower has rejected a slot, which may be that of a probe.
+    pub(super) fn on_probed(&mut self, from: ProcessId, after: Slot) {
+        self.resend(from, |sent| sent.on_rejected(after));
+    }
+
+    /// Sends what `next` returns, if the follower is being sent a snapshot.
+    fn resend(&mut self, to: ProcessId, next: impl FnOnce(&mut SentSnapshot<M>) -> Option<Resend>) {
+        if let Role::Leader(leader) = &mut self.state.role
+            && let Sending::Snapshot(sent) = &mut leader.progress[to].sending
+        {
+            match next(sent) {
+                Some(Resend::Probe(after)) => {
+                    let probe = Message::probe(self.state.promised, after, leader.round);
+                    self.send(to, probe);
+                }
+                Some(Resend::Chunk) => _ = self.send_chunk(to, |_| true),
+                None => {}
+            }
         }
     }
 

@@ -5,10 +5,10 @@ use alloc::sync::Arc;
 
 use derive_where::derive_where;
 
-use super::{Ballot, Durable, Log, Slot};
+use super::{Ballot, Durable, Log, Slot, Span};
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 use crate::replicated_log::{
-    Applied, Installing, PendingReads, Progress, Snapshot, StateMachine, Timer,
+    Applied, Installing, PendingReads, Progress, Snapshot, StateMachine, Timer, Transfer,
 };
 
 /// A server's state.
@@ -32,6 +32,11 @@ pub struct State<M: StateMachine> {
     pub installing: Option<(ProcessId, Installing<M>)>,
     /// The server's part as a proposer.
     pub role: Role<M>,
+    /// With Pre-Vote: whether a campaign of this server has timed out since it last knew a leader.
+    pub has_failed: bool,
+    /// With back-off: the number of ballots that the server has promised since it last knew a leader.
+    /// It saturates at [`State::LEADERLESS_MAX`].
+    pub leaderless: u8,
 }
 
 /// A server's part as a proposer. It is an acceptor and a learner in every role.
@@ -59,6 +64,8 @@ pub struct Candidate<M: StateMachine> {
     pub promises: ProcessSet,
     /// The slot up to which each incomplete promise has arrived.
     pub received: PerProcess<Slot>,
+    /// The slot up to which each server has reported the same votes as the candidate's own.
+    pub shared: PerProcess<Slot>,
     /// The highest reported vote in each slot that the candidate has not committed.
     pub adopted: Log<M::Command>,
 }
@@ -69,6 +76,8 @@ pub struct Candidate<M: StateMachine> {
 pub struct Leader<M: StateMachine> {
     /// The last slot that phase 1 has recovered.
     pub recovered: Slot,
+    /// The last votes that the leader knew to be chosen when phase 1 ended.
+    pub inherited: Option<Span>,
     /// The slot up to which the leader's own votes are durable.
     pub durable: Slot,
     /// The progress of each server. The leader's own is unused.
@@ -81,9 +90,18 @@ pub struct Leader<M: StateMachine> {
     pub heard: ProcessSet,
     /// With CheckQuorum: the number of heartbeats in a row without responses from a quorum.
     pub unanswered: u16,
+    /// The transfer of leadership that is under way.
+    pub transfer: Option<Transfer>,
 }
 
 impl<M: StateMachine> State<M> {
+    /// The highest value of [`State::leaderless`].
+    pub const LEADERLESS_MAX: u8 = 5;
+
+    pub(super) fn on_leader_known(&mut self) {
+        (self.has_failed, self.leaderless) = (false, 0);
+    }
+
     /// The leader, if the server `me` knows one. A leader returns itself.
     pub fn leader(&self, me: ProcessId) -> Option<ProcessId> {
         match self.role {

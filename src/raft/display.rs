@@ -4,9 +4,10 @@ use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 
 use super::{
-    Durable, Follower, Leader, Message, Progress, Record, Role, Sending, State, StateMachine,
-    Transfer, number,
+    Durable, Follower, Leader, Message, Position, Progress, Record, Role, Sending, State,
+    StateMachine, Transfer, number,
 };
+use crate::replicated_log::probe::{Purpose, is_probe};
 use crate::replicated_log::{Servers, write_round};
 
 impl<M: StateMachine> Debug for Message<M> {
@@ -33,6 +34,24 @@ impl<M: StateMachine> Debug for Message<M> {
                     f,
                     "RequestVoteInTransfer(term {term}, log ends at {last:?})"
                 )
+            }
+            Message::AppendEntries {
+                term,
+                previous: Position { index, .. },
+                round,
+                ..
+            } if is_probe(*index) => {
+                write!(f, "AppendEntries(term {term}, {}", Purpose(*index))?;
+                write_round(f, *round)
+            }
+            Message::NotAppended {
+                term,
+                rejected,
+                round,
+                ..
+            } if is_probe(*rejected) => {
+                write!(f, "NotAppended(term {term}, {}", Purpose(*rejected))?;
+                write_round(f, *round)
             }
             Message::AppendEntries {
                 term,

@@ -253,7 +253,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             true => {
                 leader.check_transfer();
                 leader.send_heartbeats();
-                leader.resend_chunks();
+                leader.probe_stalled_snapshots();
             }
             false => self.become_follower(None),
         }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Batch, Chunk, Entries, Index, Position, StateMachine, Term};
 use crate::protocol::{NUMBER_MAX, Permute};
+use crate::replicated_log::probe::KEEP_ALIVE;
 
 /// A message between servers. Each carries the term of its sender (§5.1).
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
@@ -26,7 +27,8 @@ pub enum Message<M: StateMachine> {
         /// Whether the candidate receives the server's vote.
         granted: bool,
     },
-    /// A leader replicates entries (§5.3). Without entries this is a heartbeat.
+    /// A leader replicates entries (§5.3). Without entries this is a heartbeat, or a
+    /// [probe](crate::replicated_log::is_probe).
     AppendEntries {
         /// The leader's term.
         term: Term,
@@ -149,6 +151,28 @@ impl<M: StateMachine> Message<M> {
             | Message::TimeoutNow { term }
             | Message::StaleTerm { term }
             | Message::RequestVoteInTransfer { term, .. } => *term,
+        }
+    }
+
+    /// The input that stands for this message while it is arriving, or if its receiver cannot store
+    /// it. The follower then keeps its leader, and the leader its quorum, but no log changes. `None`
+    /// if this kind of message is never long.
+    pub fn keep_alive(&self) -> Option<Self> {
+        match *self {
+            Self::AppendEntries { term, round, .. } | Self::InstallSnapshot { term, round, .. } => {
+                Some(Self::probe(term, KEEP_ALIVE, round))
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn probe(term: Term, index: Index, round: u64) -> Self {
+        Self::AppendEntries {
+            term,
+            previous: Position { term, index },
+            entries: Entries::default(),
+            commit: 0,
+            round,
         }
     }
 

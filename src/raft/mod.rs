@@ -23,10 +23,10 @@
 //!    record. A leader's messages do not wait for the leader's record: the leader overlaps its disk with the network (thesis
 //!    §10.2.1), and requests an [`Input::Durable`] when its record is durable.
 //! 4. *One sync for many records*; then the effects that waited for them.
-//! 5. *Timers.* [`Timer::Heartbeat`] fires after a fixed time, well above that of a message and its response: 50 ms, say.
-//!    [`Timer::Election`] fires after a random time that is drawn anew whenever the timer is set, at least 6 times as long: 300 to
-//!    450 ms (§5.6, §9.3). [`Extensions`] that count heartbeats need twice the shortest election timeout: 12.
+//! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) has their durations, and the number of heartbeats for [`Extensions`].
+//!    The heartbeat must be well above the time of a message and its response, and the election timeout is random (§5.6, §9.3).
 //! 6. *Messages* may be lost, duplicated and delayed. They should rarely overtake each other: a leader takes that for loss.
+//!    While a long message is arriving, step its receiver with its [keep-alive](Message::keep_alive).
 //! 7. *Outputs.* [`Output::Replied`] answers a session's command, [`Output::Answered`] a query. [`Output::Refused`] returns a
 //!    rejected request with the reason. A client without an answer retries, at any server; its command is applied once if it has
 //!    a session.
@@ -81,7 +81,7 @@ pub use crate::replicated_log::{
     Applied, Batch, ChangeError, Chunk, ClientId, ConfigurationError, ENTRY_BYTES, Entries, Entry,
     Index, Installing, Limits, Membership, Origin, Outcome, Output, PendingReads, Position,
     Progress, Proposal, Refusal, Register, Request, SESSIONS_MAX, Sending, SentSnapshot, Session,
-    Sessions, Snapshot, Stage, StateMachine, Term, Ticket, Timer,
+    Sessions, Snapshot, Stage, StateMachine, Term, Ticket, Timer, Transfer,
 };
 pub use configuration::Configuration;
 pub use extensions::Extensions;
@@ -93,7 +93,6 @@ pub(crate) use reconfiguration::concern_members;
 pub use records::{Durable, Record};
 pub use rules::{Published, Purpose, Rules};
 pub use state::{Follower, Leader, Role, State};
-pub use transfer::Transfer;
 pub use with_members::{Encoding, MemberState, WithMembers};
 
 /// The protocol: servers, rules, limits.

@@ -81,7 +81,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     }
 
     /// Sends each follower a message that it responds to, so that it does not campaign, and lost messages are noticed. A follower that is
-    /// being sent a snapshot responds to its chunks.
+    /// being sent a snapshot responds to its chunks, or to probes.
     pub(super) fn send_heartbeats(&mut self) {
         for follower in self.peers() {
             match self.state.role.progress[follower].sending {
@@ -190,7 +190,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let InRole { log, role, .. } = &mut self.state;
         let progress = &mut role.progress[from];
         if progress.is_stale(rejected) {
-            return;
+            return self.on_probed(from, rejected);
         }
         let last_of_term = conflict.and_then(|term| log.last_of_term(term));
         let last_of_term = last_of_term.filter(|last| *last < rejected);

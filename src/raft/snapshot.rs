@@ -40,7 +40,7 @@ use super::{
     SentSnapshot, Snapshot, StateMachine,
 };
 use crate::protocol::ProcessId;
-use crate::replicated_log::{keep_tail, may_have_missed, size};
+use crate::replicated_log::{Resend, keep_tail, may_have_missed, size};
 
 impl<C> Log<C> {
     /// Drops the entries that a snapshot covers, whose last entry is at `last`. The entries behind it stay, or go as well.
@@ -126,14 +126,29 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send(to, message);
     }
 
-    /// Resends a chunk to each follower that has not acknowledged any since the last heartbeat: chunks were lost, or the follower is down.
-    pub(super) fn resend_chunks(&mut self) {
+    /// Probes each follower that has acknowledged no chunk since the last heartbeat.
+    pub(super) fn probe_stalled_snapshots(&mut self) {
         for follower in self.peers() {
-            let sending = &mut self.state.role.progress[follower].sending;
-            if let Sending::Snapshot(sent) = sending
-                && sent.has_stalled()
+            if let Sending::Snapshot(sent) = &mut self.state.role.progress[follower].sending
+                && let Some(probe) = sent.on_heartbeat()
             {
-                self.send_chunk(follower);
+                self.send_probe(follower, probe);
+            }
+        }
+    }
+
+    fn send_probe(&mut self, to: ProcessId, index: Index) {
+        let probe = Message::probe(self.state.term, index, self.state.role.round);
+        self.send(to, probe);
+    }
+
+    /// A follower has rejected an index, which may be that of a probe.
+    pub(super) fn on_probed(&mut self, from: ProcessId, rejected: Index) {
+        if let Sending::Snapshot(sent) = &mut self.state.role.progress[from].sending {
+            match sent.on_rejected(rejected) {
+                Some(Resend::Probe(probe)) => self.send_probe(from, probe),
+                Some(Resend::Chunk) => self.send_chunk(from),
+                None => {}
             }
         }
     }

@@ -11,17 +11,8 @@
 //! election timeout it aborts the transfer, and accepts proposals again.
 
 use super::roles::{LeaderStep, ServerStep};
-use super::{Message, Refusal, Request, Role, Rules, StateMachine, Term, Timer};
-use crate::protocol::{Permute, ProcessId, ProcessSet};
-
-/// A transfer that is under way at a leader.
-#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Permute)]
-pub struct Transfer {
-    /// The target. `None` if any server may take over, until the first has the whole log.
-    pub to: Option<ProcessId>,
-    /// The number of heartbeats since the transfer began.
-    pub heartbeats: u16,
-}
+use super::{Message, Refusal, Request, Role, Rules, StateMachine, Term, Timer, Transfer};
+use crate::protocol::{ProcessId, ProcessSet};
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// The application requests a transfer: to the server `to`, or to the first that has the whole log.
@@ -30,12 +21,12 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         if self.state.role.transfer.is_some() {
             return self.reject(request, Refusal::Transferring);
         }
-        let may_take_over = |server: ProcessId| to.is_none_or(|to| to == server);
-        let has_target = self.other_voters().iter().any(may_take_over);
+        let transfer = Transfer::new(to);
+        let has_target = self.other_voters().iter().any(|it| transfer.allows(it));
         if self.protocol.extensions.transfer.is_none() || !has_target {
             return self.reject(request, Refusal::NotTransferred);
         }
-        self.state.role.transfer = Some(Transfer { to, heartbeats: 0 });
+        self.state.role.transfer = Some(transfer);
         self.send_heartbeats();
     }
 
@@ -46,8 +37,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         };
         let matched = self.state.role.progress[server].matched;
         let last = self.state.log.last().index;
-        let is_target =
-            transfer.to.is_none_or(|to| to == server) && self.other_voters().contains(server);
+        let is_target = transfer.allows(server) && self.other_voters().contains(server);
         if is_target && self.protocol.rules.may_take_over(matched, last) {
             let to = Some(server);
             self.state.role.transfer = Some(Transfer { to, ..transfer });
@@ -62,8 +52,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let (Some(max), Some(transfer)) = (max, &mut self.state.role.transfer) else {
             return;
         };
-        transfer.heartbeats = (transfer.heartbeats + 1).min(max.get());
-        let Transfer { to, heartbeats } = *transfer;
+        let (to, heartbeats) = (transfer.to, transfer.count_heartbeat(max));
         if (self.protocol.rules).gives_up_transfer(heartbeats, max.get()) {
             self.state.role.transfer = None;
             self.reject(Request::Transfer(to), Refusal::NotTransferred);

@@ -18,6 +18,7 @@ mod entries;
 mod limits;
 mod machine;
 mod membership;
+pub(crate) mod probe;
 mod progress;
 mod reads;
 mod register;
@@ -25,6 +26,7 @@ mod requests;
 mod runs;
 mod sessions;
 mod snapshot;
+mod transfer;
 
 pub use applied::Applied;
 pub use configuration::ConfigurationError;
@@ -35,6 +37,7 @@ pub use limits::Limits;
 pub use machine::StateMachine;
 pub(crate) use machine::size;
 pub use membership::{ChangeError, Membership, Stage};
+pub use probe::is_probe;
 pub use progress::{Progress, Sending};
 pub(crate) use progress::{keep_tail, reached_by_quorum};
 pub use reads::PendingReads;
@@ -43,8 +46,9 @@ pub use requests::{Output, Refusal, Request};
 pub(crate) use runs::Runs;
 pub(crate) use sessions::SessionRules;
 pub use sessions::{ClientId, Origin, Outcome, Proposal, SESSIONS_MAX, Session, Sessions};
-pub(crate) use snapshot::may_have_missed;
 pub use snapshot::{Chunk, Installing, Part, SentSnapshot, Snapshot};
+pub(crate) use snapshot::{Resend, may_have_missed};
+pub use transfer::Transfer;
 
 /// A term of Raft, or a ballot of Multi-Paxos: numbered from 1; 0 before the first.
 pub type Term = u64;

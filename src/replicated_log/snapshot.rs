@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
-use super::{Limits, Position, Session, Sessions, StateMachine, Term};
+use super::{Index, Limits, Position, Session, Sessions, StateMachine, Term, probe};
 use crate::protocol::{MISSED_MAX, Permute};
 
 /// A snapshot: [`Applied`](super::Applied) at some position, in place of the entries up to there.
@@ -51,7 +51,7 @@ pub struct Part<M: StateMachine> {
 
 impl<M: StateMachine> Snapshot<M> {
     /// The chunk with this number.
-    pub(crate) fn part(&self, number: u64) -> Option<Part<M>> {
+    pub fn part(&self, number: u64) -> Option<Part<M>> {
         Some(Part {
             last: self.last,
             number,
@@ -112,6 +112,12 @@ pub struct SentSnapshot<M: StateMachine> {
     pub is_acknowledged: bool,
 }
 
+/// What a leader sends after the response to a probe.
+pub(crate) enum Resend {
+    Probe(Index),
+    Chunk,
+}
+
 impl<M: StateMachine> SentSnapshot<M> {
     pub(crate) fn new(snapshot: &Arc<Snapshot<M>>) -> Self {
         Self {
@@ -140,14 +146,24 @@ impl<M: StateMachine> SentSnapshot<M> {
             && limits.have_room(self.in_flight.iter().copied())
     }
 
-    /// Counts a heartbeat. Returns whether the follower has acknowledged nothing since the last one.
-    /// The chunks in flight then count as lost.
-    pub(crate) fn has_stalled(&mut self) -> bool {
-        let has_stalled = !core::mem::take(&mut self.is_acknowledged);
-        if has_stalled {
-            self.in_flight.clear();
+    /// Counts a heartbeat. Returns a [probe] if the follower has acknowledged nothing since the last
+    /// one. The chunks in flight may be lost, or only slow, and the probe follows them.
+    pub(crate) fn on_heartbeat(&mut self) -> Option<Index> {
+        (!core::mem::take(&mut self.is_acknowledged)).then(|| probe::behind_chunks(self.next()))
+    }
+
+    /// The follower has rejected an index. If that is a probe which followed all chunks that were sent,
+    /// those in flight are lost. A second probe then outwaits the responses to the copies of the first,
+    /// each of which would otherwise cost a chunk.
+    pub(crate) fn on_rejected(&mut self, index: Index) -> Option<Resend> {
+        if index != probe::behind_chunks(self.next()) {
+            return None;
         }
-        has_stalled
+        if self.in_flight.is_empty() {
+            return Some(Resend::Chunk);
+        }
+        self.in_flight.clear();
+        Some(Resend::Probe(probe::behind_chunks(self.next())))
     }
 
     /// The follower needs the chunk `next` of the snapshot that ends at `last`. Returns whether that

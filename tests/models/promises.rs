@@ -87,6 +87,7 @@ fn each_promise_of_raft_is_broken_by_some_bug() {
         ),
         ("a commit index", "figure-8"),
         ("a read is answered", "reads-without-quorum"),
+        ("a timeout makes", "resends-without-asking"),
     ] {
         assert_broken_by("raft", mutant, take(open, promise));
     }

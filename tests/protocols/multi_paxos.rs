@@ -178,6 +178,9 @@ fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre
     cluster.in_flight.clear();
     cluster.crash(A);
     cluster.restart(A);
+    // A is the better candidate, but its requests are lost.
+    (0..2).for_each(|_| cluster.expire(A, Timer::Election));
+    cluster.in_flight.clear();
 
     // C learns of ballot 1, and then fetches the votes of A. B receives nothing.
     cluster.expire(C, Timer::Election);
@@ -205,5 +208,113 @@ fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre
             message,
         });
         assert!(cluster.in_flight.is_empty(), "{to:?}");
+    }
+}
+
+/// Delivers all messages, after `convert`. Returns the number of values that they have carried.
+fn values_sent(
+    cluster: &mut Servers,
+    convert: fn(Message<Register>) -> Option<Message<Register>>,
+) -> usize {
+    let mut values = 0;
+    while let Some(Envelope { from, to, message }) = cluster.in_flight.pop_front() {
+        let Some(message) = convert(message) else {
+            continue;
+        };
+        if let Message::Promise { votes: sent, .. } | Message::Accept { entries: sent, .. } =
+            &message
+        {
+            values += sent.len();
+        }
+        cluster.deliver(Envelope { from, to, message });
+    }
+    values
+}
+
+#[test]
+fn after_a_restart_of_all_servers_only_those_of_the_first_release_are_sent_values() {
+    for (convert, expected) in [(Some as fn(_) -> _, 0), (Message::without_additions, 15)] {
+        let mut cluster = servers(Limits::default());
+        elect(&mut cluster, [A, B]);
+        (1..=5).for_each(|command| propose(&mut cluster, A, None, command));
+        cluster.expire(A, Timer::Heartbeat);
+        cluster.settle();
+        [A, B, C].into_iter().for_each(|it| cluster.crash(it));
+        [A, B].into_iter().for_each(|it| cluster.restart(it));
+        cluster.expire(B, Timer::Election);
+        cluster.in_flight.retain(|it| it.to == A);
+        let mut values = values_sent(&mut cluster, convert);
+        // The third server returns after the election.
+        cluster.restart(C);
+        cluster.expire(B, Timer::Heartbeat);
+        values += values_sent(&mut cluster, convert);
+        assert!(
+            values == 0 && expected == 0 || values >= expected && expected > 0,
+            "{values}"
+        );
+        for server in [A, B, C] {
+            assert_eq!(cluster.state(server).unwrap().commit, 5);
+        }
+    }
+}
+
+#[test]
+fn a_server_that_lacks_a_snapshot_leads_only_after_a_better_one_has_failed() {
+    let mut cluster = Cluster::new(
+        MultiPaxos::new(3, Limits::default())
+            .unwrap()
+            .with_pre_vote(),
+        0,
+    );
+    elect(&mut cluster, [A, C]);
+    propose(&mut cluster, A, None, 1);
+    cluster.in_flight.retain(|it| it.to != C);
+    settle_between(&mut cluster, [A, B]);
+    cluster.expire(A, Timer::Heartbeat);
+    settle_between(&mut cluster, [A, B]);
+    cluster.submit(B, Request::Compact);
+    cluster.crash(A);
+    cluster.expire(B, Timer::Heartbeat);
+    // The requests of B are lost, so its second timeout ends a failed campaign.
+    for _ in 0..2 {
+        cluster.expire(C, Timer::Election);
+        cluster.settle();
+        assert!(matches!(
+            cluster.state(C).unwrap().role,
+            Role::PreCandidate(_)
+        ));
+        cluster.expire(B, Timer::Election);
+        cluster.in_flight.clear();
+    }
+    elect(&mut cluster, [C, B]);
+    assert_eq!(cluster.state(C).unwrap().applied.machine, Register(vec![1]));
+}
+
+#[test]
+fn a_leader_refuses_proposals_until_the_target_of_a_transfer_has_caught_up_and_leads() {
+    let paxos = MultiPaxos::new(3, Limits::default())
+        .unwrap()
+        .with_pre_vote();
+    let mut cluster = Cluster::new(paxos.with_transfer(2.try_into().unwrap()), 0);
+    elect(&mut cluster, [A, B]);
+    propose(&mut cluster, A, None, 1);
+    settle_between(&mut cluster, [A, B]);
+    let refusal = |cluster: &mut Servers| match cluster.outputs.pop() {
+        Some((A, Output::Common(Refused { why, .. }))) => Some(why),
+        _ => None,
+    };
+    // The first attempt reaches nobody.
+    cluster.submit(A, Request::Transfer(Some(C)));
+    propose(&mut cluster, A, None, 2);
+    assert_eq!(refusal(&mut cluster), Some(Refusal::Transferring));
+    (0..2).for_each(|_| cluster.expire(A, Timer::Heartbeat));
+    assert_eq!(refusal(&mut cluster), Some(Refusal::NotTransferred));
+    cluster.in_flight.clear();
+
+    cluster.submit(A, Request::Transfer(Some(C)));
+    assert_eq!(values_sent(&mut cluster, Some), 1);
+    for server in [A, B, C] {
+        let state = cluster.state(server).unwrap();
+        assert_eq!((state.leader(server), state.commit), (Some(C), 1));
     }
 }

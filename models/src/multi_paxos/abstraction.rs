@@ -65,6 +65,7 @@ impl Mapping {
             }
             Event::Sent(envelope, _) => match &envelope.message {
                 Message::Prepare { ballot, .. }
+                | Message::PrepareHolding { ballot, .. }
                 | Message::Promise { ballot, .. }
                 | Message::Compacted { ballot, .. } => Meaning::Promises(envelope.from, *ballot),
                 Message::Accept {

@@ -88,6 +88,23 @@ impl Application<Paxos> for Clients {
 
     fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request<Register>)>) {
         self.shared().requests(&view.clients, requests);
+        let Parameters {
+            servers, ballots, ..
+        } = self.parameters;
+        // The target of a transfer campaigns in its next ballot.
+        requests.retain(|(leader, request)| {
+            let (Request::Transfer(to), Some(led)) = (request, view.clients.last_led(*leader))
+            else {
+                return true;
+            };
+            let others = (0..servers).map(ProcessId).filter(|it| it != leader);
+            (others.filter(|it| to.is_none_or(|to| to == *it)))
+                .all(|target| Published.ballot(led, target, servers.into()) <= ballots)
+        });
+    }
+
+    fn is_disruptive(&self, view: &View, to: ProcessId, request: &Request<Register>) -> bool {
+        self.shared().is_disruptive(&view.clients, to, request)
     }
 
     fn submitted(&self, view: &View, to: ProcessId, request: &Request<Register>) -> Option<View> {
@@ -177,6 +194,9 @@ impl Application<Paxos> for Clients {
         let role = in_ballot.map(|it| &it.role);
         match message {
             Message::Prepare { .. }
+            | Message::PrepareHolding { .. }
+            | Message::RequestPreVoteHolding { .. }
+            | Message::Learn { .. }
             | Message::Accept { .. }
             | Message::Commit { .. }
             | Message::Install { .. }
@@ -186,7 +206,7 @@ impl Application<Paxos> for Clients {
                 !matches!(role, Some(Role::Candidate(it)) if !it.promises.contains(*from))
             }
             Message::Rejected { .. } => true,
-            Message::PreVote { .. } => ballot < promised,
+            Message::PreVote { .. } | Message::TimeoutNow { .. } => ballot < promised,
             _ => !matches!(role, Some(Role::Candidate(_) | Role::Leader(_))),
         }
     }

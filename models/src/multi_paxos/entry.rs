@@ -1,6 +1,7 @@
 //! The declaration of Multi-Paxos: how it is built, checked and presented.
 
-use quorate::multi_paxos::Published;
+use quorate::multi_paxos::{Message, Published};
+use quorate::replicated_log::Register;
 use quorate_checker::Claimed;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::About;
@@ -12,17 +13,30 @@ use super::application::Clients;
 use super::mutants::MUTANTS;
 use super::parameters::Parameters;
 use super::properties::{self, AGREEMENT, SETTLES};
-use super::protocol;
+use super::{promises, protocol};
 use crate::actors;
 use crate::declaration::{All, Built, Declaration};
 use crate::entry::{in_system, right_or_wrong, summaries};
 use crate::instances::{Instances, NothingAdded};
+use crate::keep_alives::announce;
 use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
 use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
 
 static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+
+/// The keep-alive of a message that may be long.
+fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
+    match message {
+        Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }
+            if none.is_empty() =>
+        {
+            None
+        }
+        _ => message.keep_alive(),
+    }
+}
 
 pub(crate) struct MultiPaxosEntry;
 
@@ -45,11 +59,17 @@ impl Declaration for MultiPaxosEntry {
         });
         Ok(in_system(move || {
             let environment = parameters.environment.clone();
+            let mut paxos = paxos();
+            // A mutant's own rewriting of the effects takes precedence.
+            if parameters.keep_alives && paxos.effects.is_none() {
+                paxos.effects = Some(|_, _, effects| announce(effects, keep_alive));
+            }
             let mut checked = Claimed {
-                model: System::new(paxos(), Clients::new(&parameters), environment),
+                model: System::new(paxos, Clients::new(&parameters), environment),
                 properties: properties::safety(&parameters),
                 fairness: Vec::new(),
             };
+            promises::add(&mut checked, &parameters);
             parameters.restarts.apply(&mut checked.model);
             if parameters.refinement.refinement {
                 refine(&mut checked, Box::new(Mapping::new(&parameters)));
@@ -68,7 +88,7 @@ impl Declaration for MultiPaxosEntry {
     }
 
     fn presentation() -> Presentation {
-        static TITLES: Titles = Titles::of(&[properties::TITLES]);
+        static TITLES: Titles = Titles::of(&[properties::TITLES, promises::TITLES]);
         let flags = [
             (Group::Main, "servers ballots commands crashes network"),
             (Group::Processes, "star first-unheard"),
@@ -78,8 +98,8 @@ impl Declaration for MultiPaxosEntry {
             ),
             (
                 Group::Protocol,
-                "heartbeats pre-vote check-quorum snapshots takes-first keeps-tail unmarked-max \
-                 entries-max in-flight-max",
+                "heartbeats pre-vote check-quorum transfers snapshots takes-first keeps-tail \
+                 unmarked-max entries-max in-flight-max keep-alives",
             ),
             (Group::Checking, "slot"),
         ];
@@ -102,6 +122,7 @@ impl Declaration for MultiPaxosEntry {
             .main("commands", "command")
             .other("reads", "read")
             .other("snapshots", "snapshot")
+            .other("transfers", "transfer")
             .when("star", true, "star topology")
             .when("first_unheard", true, "no acknowledgement reaches server 1")
             .note(

@@ -13,6 +13,7 @@ mod application;
 pub(crate) mod entry;
 mod mutants;
 mod parameters;
+mod promises;
 mod properties;
 mod shown;
 
@@ -29,6 +30,10 @@ fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPax
     }
     if let Some(heartbeats) = NonZeroU16::new(parameters.check_quorum.into()) {
         paxos = paxos.with_check_quorum(heartbeats);
+    }
+    if parameters.transfers > 0 {
+        let heartbeats = NonZeroU16::new(parameters.check_quorum.into());
+        paxos = paxos.with_transfer(heartbeats.unwrap_or(NonZeroU16::MIN));
     }
     paxos.by_rules(rules)
 }

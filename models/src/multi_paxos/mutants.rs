@@ -1,13 +1,16 @@
 //! Bugs of Multi-Paxos, each with the property that it must violate and the instance that shows it.
 
 use quorate::multi_paxos::{
-    Ballot, Durable, Message, MultiPaxos, Phase, Published, Record, Rules, Slot, State,
+    Ballot, Durable, Message, MultiPaxos, Phase, Published, Record, Role, Rules, Slot, State,
 };
 use quorate::protocol::{DiskState, Effect, ProcessId};
-use quorate::replicated_log::{Batch, ClientId, Entries, Entry, Position, Register};
+use quorate::replicated_log::{
+    Batch, ClientId, Entries, Entry, Position, Register, Sending, is_probe,
+};
 
+use super::promises::{ASKS, DEFERS, NO_LATE_TRANSFER, WHOLE_LOG};
 use super::properties::{
-    AGREEMENT, APPLIED_ONCE, FETCHES, GROWS, LATER_LEADERS, LINEARIZABLE, NOT_FORGED,
+    AGREEMENT, APPLIED_ONCE, ENDS, FETCHES, GROWS, LATER_LEADERS, LINEARIZABLE, NOT_FORGED,
     REPLICAS_AGREE, SETTLES, STAYS, VALIDITY,
 };
 use crate::mutant::{self, instead, unforced};
@@ -95,6 +98,33 @@ fn sends_no_ops(_: &State<Register>, _: &State<Register>, mut all: Effects) -> E
             && !entries.is_empty()
         {
             *entries = Batch::new(*ballot, vec![Entry::NoOp; entries.len()]).into();
+        }
+    }
+    all
+}
+
+fn is_a_probe(message: &Message<Register>) -> bool {
+    matches!(message, Message::Accept { after, .. } if is_probe(*after))
+}
+
+fn never_probes(_: &State<Register>, _: &State<Register>, mut all: Effects) -> Effects {
+    all.retain(|it| !matches!(it, Effect::Send { message, .. } if is_a_probe(message)));
+    all
+}
+
+fn resends_without_asking(_: &State<Register>, now: &State<Register>, mut all: Effects) -> Effects {
+    for effect in &mut all {
+        if let (Effect::Send { to, message }, Role::Leader(leader)) = (effect, &now.role)
+            && let (true, Sending::Snapshot(sent)) =
+                (is_a_probe(message), &leader.progress[*to].sending)
+            && let Some(part) = sent.snapshot.part(sent.received)
+        {
+            let (ballot, round) = (now.promised, leader.round);
+            *message = Message::Install {
+                ballot,
+                part,
+                round,
+            };
         }
     }
     all
@@ -453,5 +483,101 @@ pub(super) const MUTANTS: &[Mutant] = &[
         ),
         (LATER_LEADERS, "three-ballots-chunks"),
         Bug::Recovered(truncates),
+    ),
+    mutant(
+        (
+            "shares-any-vote",
+            "votes of different ballots count as the same vote",
+        ),
+        (AGREEMENT, "three-ballots"),
+        rule!(
+            fn is_same_vote(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "learning-not-forced",
+            "a follower acknowledges inherited slots before it has marked them on disk",
+        ),
+        (SETTLES, "buffered"),
+        Bug::Effects(|_, _, all| unforced(all, |it| matches!(it, Record::Committed(_)))),
+    ),
+    mutant(
+        (
+            "supports-any-candidate",
+            "a server supports a candidate that must download its snapshot",
+        ),
+        (DEFERS, "lagging-candidate"),
+        rule!(
+            fn supports(&self, _: bool, _: bool) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "supports-no-lagging-candidate",
+            "a candidate that must download never gets a pre-vote",
+        ),
+        (SETTLES, "star-defers"),
+        rule!(
+            fn supports(&self, is_long_download: bool, _: bool) -> bool {
+                !is_long_download
+            }
+        ),
+    ),
+    mutant(
+        (
+            "hands-over-early",
+            "a leader hands over to a server that lacks entries",
+        ),
+        (WHOLE_LOG, "transfer"),
+        rule!(
+            fn may_take_over(&self, _: Slot, _: Slot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "obeys-late-transfers",
+            "a server obeys the TimeoutNow of an earlier ballot",
+        ),
+        (NO_LATE_TRANSFER, "transfer-late"),
+        rule!(
+            fn takes_over(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "never-aborts-transfers",
+            "a leader waits forever for the target of a transfer",
+        ),
+        (ENDS, "transfer"),
+        rule!(
+            fn gives_up_transfer(&self, _: u16, _: u16) -> bool {
+                false
+            }
+        ),
+    ),
+    mutant(
+        (
+            "resends-without-asking",
+            "a leader resends a chunk at each heartbeat, in place of a probe",
+        ),
+        (ASKS, "two-snapshots"),
+        Bug::Effects(resends_without_asking),
+    ),
+    mutant(
+        (
+            "never-probes",
+            "a leader never asks whether a chunk was lost",
+        ),
+        (SETTLES, "snapshot"),
+        Bug::Effects(never_probes),
     ),
 ];

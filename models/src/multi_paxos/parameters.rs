@@ -64,6 +64,14 @@ pub(crate) struct Parameters {
     /// Step down after COUNT heartbeats without a quorum; 0 for never
     #[arg(long, value_name = "COUNT")]
     pub check_quorum: u8,
+    /// Maximum number of leadership transfers (Raft thesis, section 3.10)
+    ///
+    /// A leader aborts a transfer after --check-quorum heartbeats, or after one if that is 0.
+    #[arg(long, value_name = "COUNT")]
+    pub transfers: u8,
+    /// Let a server notice votes and chunks while they arrive, as on a slow link
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub keep_alives: bool,
     /// Maximum entries per Accept or Promise; 0 for no limit
     #[arg(long, value_name = "COUNT")]
     pub entries_max: u8,
@@ -110,6 +118,8 @@ impl Default for Parameters {
             heartbeats: false,
             pre_vote: false,
             check_quorum: 0,
+            transfers: 0,
+            keep_alives: false,
             entries_max: 0,
             in_flight_max: 2,
             forgets_spent: true,
@@ -139,6 +149,9 @@ impl Parameters {
             unmarked_max: self.unmarked_max,
             heartbeats: self.heartbeats || self.settles.settles,
             check_quorum: self.check_quorum,
+            transfers: self.transfers,
+            // The application applies the bound on ballots to transfers.
+            terms: u64::MAX,
             entries_max: self.entries_max,
             in_flight_max: self.in_flight_max,
             environment: self.environment.clone(),

@@ -36,9 +36,12 @@ properties! {
     SHORTER_LOG = "a leader is elected with a shorter log than its voter's";
     OVERWRITES = "a vote is overwritten with another value";
     pub(super) FETCHES = "a candidate installs an acceptor's snapshot";
+    pub(super) SHARES = "a new leader commits the votes that a quorum shares";
+    HANDS_OVER = "a leader tells the target of a transfer to take over";
     READS = "a read completes";
 
     pub(super) SETTLES = "one leader stays, and all running servers commit its log";
+    pub(super) ENDS = "every transfer of leadership ends";
     ANSWERS_READS = "no read waits at a leader forever";
     RESPONDS = "a client that retries eventually gets its response";
 }
@@ -84,7 +87,11 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             of_applied(|it| !it.contains(&FORGED)),
         ),
         (
-            parameters.pre_vote && parameters.heartbeats && is_steady && servers <= 3,
+            parameters.pre_vote
+                && parameters.heartbeats
+                && is_steady
+                && servers <= 3
+                && parameters.transfers == 0,
             STAYS,
             Condition::every_step(the_leader_stays),
         ),
@@ -110,6 +117,12 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, fetches),
         ),
         (
+            has_rivals && servers > 1,
+            SHARES,
+            steps(Any, commits_shared_votes),
+        ),
+        (parameters.transfers > 0, HANDS_OVER, steps(Any, hands_over)),
+        (
             parameters.reads > 0,
             READS,
             scoped::views(Any, a_read_completes),
@@ -128,6 +141,11 @@ pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<
     if parameters.reads > 0 {
         goals.push(goal(ANSWERS_READS, |running| {
             (running.iter().filter_map(|it| leading(it))).all(|(_, it)| it.reads.is_empty())
+        }));
+    }
+    if parameters.transfers > 0 {
+        goals.push(goal(ENDS, |running| {
+            (running.iter().filter_map(|it| leading(it))).all(|(_, it)| it.transfer.is_none())
         }));
     }
     // A star cannot spare its centre.
@@ -221,7 +239,9 @@ fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
     let is_threatened = state.live().any(|(_, it)| it.promised > own.promised)
         || state.network.in_flight().any(|it| match it.message {
             Message::PreVote { .. } => it.to != leader,
-            Message::RequestPreVote { .. } => it.from != leader && !follows(it.to),
+            Message::RequestPreVote { .. } | Message::RequestPreVoteHolding { .. } => {
+                it.from != leader && !follows(it.to)
+            }
             _ => false,
         });
     let followers = state.live().filter(|(id, _)| follows(*id)).count();
@@ -256,6 +276,18 @@ fn elected<'a>(before: &'a Server, now: &'a Server) -> Option<[&'a State<Registe
 
 fn adopts(before: &Server, now: &Server) -> bool {
     elected(before, now).is_some_and(|[_, now]| now.log.last() > now.commit)
+}
+
+fn commits_shared_votes(before: &Server, now: &Server) -> bool {
+    elected(before, now).is_some_and(|[before, now]| now.commit > before.commit)
+}
+
+/// The target is chosen, and has the whole log.
+fn hands_over(_: &Server, now: &Server) -> bool {
+    leading(now).is_some_and(|(state, leader)| {
+        let target = leader.transfer.and_then(|it| it.to);
+        target.is_some_and(|it| leader.progress[it].matched == state.log.last())
+    })
 }
 
 fn had_a_shorter_log(before: &Server, now: &Server) -> bool {

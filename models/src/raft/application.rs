@@ -162,7 +162,7 @@ impl View {
     }
 
     /// The last term that this server led.
-    fn last_led(&self, server: ProcessId) -> Option<Term> {
+    pub(crate) fn last_led(&self, server: ProcessId) -> Option<Term> {
         let mut led = self.leaders.iter().rev();
         led.find_map(|(term, servers)| servers.contains(server).then_some(*term))
     }

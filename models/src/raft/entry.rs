@@ -1,5 +1,6 @@
 //! The declaration of Raft: how it is built, checked and presented.
 
+use quorate::raft::{Message, Register};
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::About;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
@@ -25,9 +26,18 @@ use crate::entry::{
 };
 use crate::framework::Framework;
 use crate::instances::Instances;
+use crate::keep_alives::announce;
 use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles};
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
+
+/// The keep-alive of a message that may be long.
+fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
+    match message {
+        Message::AppendEntries { entries, .. } if entries.is_empty() => None,
+        _ => message.keep_alive(),
+    }
+}
 
 /// The models of Raft.
 #[derive(Clone, Copy, Debug)]
@@ -46,6 +56,7 @@ impl Declaration for RaftEntry {
         include_str!("swarm.txt"),
         "sometimes: --refinement true | --refinement true --servers 7\n",
         "sometimes: --batches true\n",
+        "sometimes: --keep-alives true\n",
         "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n",
         "# Walks check no liveness.\nnever: --settles\n"
     );
@@ -161,9 +172,15 @@ impl Declaration for RaftEntry {
 
     fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
         let mutant = mutant.map(|name| find(name, MUTANTS));
-        let protocol = move |parameters: &Parameters| match mutant {
-            Some(mutant) => mutant.protocol(parameters),
-            None => unmutated(parameters),
+        let keep_alives = parameters.added.keep_alives;
+        let protocol = move |parameters: &Parameters| {
+            let mut raft =
+                mutant.map_or_else(|| unmutated(parameters), |it| it.protocol(parameters));
+            // A mutant's own rewriting of the effects takes precedence.
+            if keep_alives && raft.effects.is_none() {
+                raft.effects = Some(|_, _, effects| announce(effects, keep_alive));
+            }
+            raft
         };
         if parameters.is_unbounded() {
             return Ok(in_quotient(move || {
@@ -228,7 +245,7 @@ impl Declaration for RaftEntry {
             (
                 Group::Protocol,
                 "heartbeats replicates pre-vote ignores-candidates check-quorum transfers \
-                 snapshots takes-first keeps-tail unmarked-max entries-max in-flight-max",
+                 snapshots takes-first keeps-tail unmarked-max entries-max in-flight-max keep-alives",
             ),
             (Group::Timing, "terms-left ahead-max"),
         ];

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use quorate::protocol::{Effect, ProcessId, ProcessSet};
 use quorate::raft::{
     Chunk, ClientId, Configuration, Durable, Index, Log, Message, Output, Position, Published,
-    Purpose, Raft, Record, Register, Role, Rules, Sessions, State, Term, Timer,
+    Purpose, Raft, Record, Register, Role, Rules, Sending, Sessions, State, Term, Timer,
 };
+use quorate::replicated_log::is_probe;
 use quorate_checker::quotient::SAME_STEPS;
 
 use super::parameters::Parameters;
@@ -439,6 +440,30 @@ fn campaigns_lazily(before: &State<Register>, now: &State<Register>, effects: Ef
         }
         _ => effects,
     }
+}
+
+fn resends_without_asking(
+    _: &State<Register>,
+    now: &State<Register>,
+    mut effects: Effects,
+) -> Effects {
+    for effect in &mut effects {
+        if let (Effect::Send { to, message }, Role::Leader(leader)) = (effect, &now.role)
+            && let Sending::Snapshot(sent) = &leader.progress[*to].sending
+            && matches!(message, Message::AppendEntries { .. })
+            && let Some(part) = sent.snapshot.part(sent.received)
+        {
+            *message = Message::InstallSnapshot {
+                term: now.term,
+                last: part.last,
+                number: part.number,
+                chunks: part.chunks,
+                chunk: part.chunk,
+                round: leader.round,
+            };
+        }
+    }
+    effects
 }
 
 /// A leader sends `TimeoutNow` only if the target's match index equals the number of entries in the
@@ -930,6 +955,25 @@ pub const MUTANTS: &[Mutant] = &[
             unsent(effects, |message| {
                 matches!(message, Message::InstallSnapshot { .. })
             })
+        }),
+    },
+    Mutant {
+        name: "resends-without-asking",
+        summary: "a leader resends a chunk at each heartbeat, in place of a probe",
+        breaks: super::promises::ASKS,
+        instance: "snapshot",
+        bug: Bug::Effects(resends_without_asking),
+    },
+    Mutant {
+        name: "never-probes",
+        summary: "a leader never asks whether a chunk was lost",
+        breaks: settling::SETTLES,
+        instance: "snapshot-restart",
+        bug: Bug::Effects(|_, _, effects| {
+            unsent(
+                effects,
+                |message| matches!(message, Message::AppendEntries { previous, .. } if is_probe(previous.index)),
+            )
         }),
     },
     Mutant {

@@ -133,6 +133,9 @@ pub(crate) struct Added {
     /// Let clients also propose all remaining commands, or request all remaining reads, at once
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub batches: bool,
+    /// Let a follower notice entries and chunks while they arrive, as on a slow link
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub keep_alives: bool,
 }
 
 impl Default for Parameters {

@@ -8,6 +8,7 @@ use quorate::raft::{
     Entries, Entry, Index, Leader, Log, Message, Output, Position, Record, Role, Sending, Stage,
     State, StateMachine,
 };
+use quorate::replicated_log::is_probe;
 use quorate_checker::Claimed;
 
 use super::predicates::{RaftOf, entries, indexed};
@@ -26,6 +27,8 @@ properties! {
         title "A server leads only with a quorum of votes from its term";
     REPLICATES = "a leader sends only what it has",
         title "A leader sends only its own entries, snapshot and commit index";
+    pub(super) ASKS = "a timeout makes a leader resend no chunk",
+        title "A leader resends a chunk only after a response, and never at a timeout";
     ACKNOWLEDGES = "a response states how far the logs agree",
         title "An acknowledgement implies that the logs agree up to its index";
     FORCES = "a changed term, vote or log is forced before the response",
@@ -60,6 +63,7 @@ pub(crate) fn add<M: StateMachine, P: Server<M>, A: Application<P> + 'static>(
     promise(checked, VOTES, votes_correctly);
     promise(checked, ELECTED, move |step| is_elected(step, voters));
     promise(checked, REPLICATES, sends_what_it_has);
+    promise(checked, ASKS, asks_before_it_resends);
     promise(checked, ACKNOWLEDGES, responds_truthfully);
     promise(checked, FORCES, forces_first);
     promise(checked, TRACKS, tracks_reports);
@@ -214,7 +218,12 @@ fn sends_what_it_has<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>) 
             commit,
             round,
             ..
-        } => is_round(round) && *commit <= after.commit && has(&after.log, *previous, entries),
+        } => {
+            let is_probe = is_probe(previous.index) && entries.is_empty();
+            is_round(round)
+                && *commit <= after.commit
+                && (is_probe || has(&after.log, *previous, entries))
+        }
         Message::Commit { last, commit, .. } => {
             leader.is_some()
                 && *commit <= after.commit
@@ -244,6 +253,14 @@ fn sends_what_it_has<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>) 
         }
         _ => true,
     })
+}
+
+fn asks_before_it_resends<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>) -> bool {
+    let progress = |to| leader(step.before)?.progress.get(to);
+    let is_sending = |to| progress(to).is_some_and(|it| matches!(it.sending, Sending::Snapshot(_)));
+    !matches!(step.input, Input::Timeout(_))
+        || (step.sent())
+            .all(|(to, it)| !matches!(it, Message::InstallSnapshot { .. }) || !is_sending(to))
 }
 
 fn responds_truthfully<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>) -> bool {

@@ -316,8 +316,11 @@ fn a_crash_forgets_the_chunks_and_the_leader_begins_anew() {
     cluster.lose_all();
     cluster.beat(ONE);
     cluster.beat(ONE);
-    cluster.deliver(ONE, THREE);
-    cluster.deliver(THREE, ONE);
+    // Two probes, and the chunk that the follower cannot continue with.
+    for _ in 0..3 {
+        cluster.deliver(ONE, THREE);
+        cluster.deliver(THREE, ONE);
+    }
     assert_eq!(received_chunks(&cluster), Some(0));
     cluster.settle();
     assert_eq!(cluster.applied(THREE), [1, 2, 3]);

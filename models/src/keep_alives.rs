@@ -1,0 +1,21 @@
+//! Models of slow links, on which a receiver is stepped with a message's keep-alive while it arrives.
+//!
+//! The keep-alive travels as a message of its own. It may therefore also arrive late, repeatedly, or
+//! instead of its message, as it does at a follower whose disk is nearly full.
+
+use quorate::protocol::{Effect, Protocol};
+
+/// Sends its keep-alive ahead of each message that has one.
+pub(crate) fn announce<P: Protocol>(
+    effects: Vec<Effect<P>>,
+    keep_alive: fn(&P::Message) -> Option<P::Message>,
+) -> Vec<Effect<P>> {
+    let mut all = Vec::new();
+    for effect in effects {
+        if let Effect::Send { to, message } = &effect {
+            all.extend(keep_alive(message).map(|message| Effect::Send { to: *to, message }));
+        }
+        all.push(effect);
+    }
+    all
+}

@@ -1,0 +1,107 @@
+//! Names for votes, so that a value is not sent to a server that has it.
+//!
+//! A ballot proposes one value for each slot, so two votes of the same slot and ballot have the same
+//! value. After a failover or a restart, most servers hold the same votes behind their commit index.
+//!
+//! * A candidate names the votes that it holds, and a promise omits those that the acceptor shares.
+//! * Votes that a quorum shares are chosen (§2.3), so the new leader does not propose them again.
+//! * The leader names its latest chosen votes, and a follower that shares them commits them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Ballot, Candidate, Log, Message, Phase, Record, Role, Rules, ServerStep, Slot};
+use crate::protocol::ProcessId;
+use crate::replicated_log::{StateMachine, reached_by_quorum};
+
+/// The votes of one ballot in consecutive slots, without their values.
+#[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Span {
+    /// The ballot of the votes.
+    pub ballot: Ballot,
+    /// The slot before the first vote.
+    pub after: Slot,
+    /// The slot of the last vote. It equals `after` if there is none.
+    pub through: Slot,
+}
+
+impl<C> Log<C> {
+    /// The last slot up to which `is_same` holds for the ballot of each vote behind `after`.
+    pub(super) fn end_of_run(&self, after: Slot, is_same: impl Fn(Ballot) -> bool) -> Slot {
+        let mut runs = self.runs().range(after + 1, self.last());
+        let other = runs.find(|(_, ballot, _)| !is_same(*ballot));
+        other.map_or(self.last(), |(first, ..)| first - 1)
+    }
+}
+
+impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
+    /// The first votes behind the commit index.
+    pub(super) fn held(&self) -> Span {
+        let (log, after) = (&self.state.log, self.state.commit);
+        let ballot = log.ballot(after + 1).unwrap_or(0);
+        Span {
+            ballot,
+            after,
+            through: log.end_of_run(after, |own| own == ballot),
+        }
+    }
+
+    /// The slot up to which this server's votes behind `after` are those of the span.
+    pub(super) fn shared(&self, span: Span, after: Slot) -> Slot {
+        let (log, rules) = (&self.state.log, &self.protocol.rules);
+        if after < span.after.max(log.before()) {
+            return after;
+        }
+        let end = log.end_of_run(after, |own| rules.is_same_vote(own, span.ballot));
+        end.min(span.through).max(after)
+    }
+
+    /// The slot up to which a quorum shares the votes of this candidate.
+    pub(super) fn chosen_earlier(&self, candidate: &Candidate<M>) -> Slot {
+        let (protocol, held) = (self.protocol, self.held());
+        let shared = |server| match server == self.me {
+            true => held.through,
+            false => candidate.shared[server],
+        };
+        let is_quorum = |servers| protocol.is_quorum(Phase::Two, servers);
+        reached_by_quorum(protocol.servers, held.after, shared, is_quorum).unwrap_or(held.after)
+    }
+
+    /// The last votes up to the commit index.
+    pub(super) fn last_chosen(&self) -> Option<Span> {
+        let (log, through) = (&self.state.log, self.state.commit);
+        Some(Span {
+            ballot: log.ballot(through)?,
+            after: log.runs().first_of_run(through)? - 1,
+            through,
+        })
+    }
+
+    /// Names the inherited votes to a follower that has not acknowledged them. This precedes each
+    /// Accept, because the follower may have been down until now.
+    #[inline(always)]
+    pub(super) fn send_inherited(&mut self, to: ProcessId) {
+        if let Role::Leader(leader) = &self.state.role
+            && let Some(chosen) = leader.inherited
+            && leader.progress[to].matched < chosen.through
+        {
+            let ballot = self.state.promised;
+            self.send(to, Message::Learn { ballot, chosen });
+        }
+    }
+
+    /// The leader says that these votes are chosen. The record is forced, because acknowledgements in
+    /// this ballot cover the slots from now on, and a restart must not take those back.
+    pub(super) fn on_learn(&mut self, from: ProcessId, ballot: Ballot, chosen: Span) {
+        if !self.follow(from, ballot) {
+            return;
+        }
+        let acknowledged = self.acknowledged(ballot);
+        let through = self.shared(chosen, acknowledged);
+        if through > acknowledged {
+            self.state.log.mark_committed(through);
+            self.persist(Record::Committed(through));
+            self.commit_through(through);
+        }
+    }
+}

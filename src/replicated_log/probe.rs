@@ -1,0 +1,33 @@
+//! Probes: messages without entries, for an index beyond every log.
+//!
+//! A follower treats a probe like a heartbeat whose predecessor it lacks: it follows the leader, and
+//! rejects the probe with that index. Its log and the leader's idea of it stay as they are. Followers
+//! therefore need no rule for probes, and the index can carry a number that the rejection echoes.
+
+use super::Index;
+use crate::protocol::NUMBER_MAX;
+
+/// The index of a probe that only shows that its sender and its receiver are alive.
+pub(crate) const KEEP_ALIVE: Index = NUMBER_MAX;
+
+/// The index of a probe that follows this many chunks of a snapshot.
+pub(super) fn behind_chunks(chunks: u64) -> Index {
+    KEEP_ALIVE - 1 - chunks
+}
+
+/// Whether an index is that of a probe, and not of an entry.
+pub fn is_probe(index: Index) -> bool {
+    index > NUMBER_MAX / 2
+}
+
+/// A probe's purpose in words.
+pub(crate) struct Purpose(pub Index);
+
+impl core::fmt::Display for Purpose {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        match (KEEP_ALIVE - 1).checked_sub(self.0) {
+            Some(chunks) => write!(f, "probe after {chunks} chunks"),
+            None => write!(f, "keep-alive"),
+        }
+    }
+}

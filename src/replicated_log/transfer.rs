@@ -1,0 +1,30 @@
+//! Leadership transfer (thesis §3.10), as far as both protocols share it.
+
+use core::num::NonZeroU16;
+
+use crate::protocol::{Permute, ProcessId};
+
+/// A transfer that is under way at a leader.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Permute)]
+pub struct Transfer {
+    /// The target. `None` if any server may take over, until the first has the whole log.
+    pub to: Option<ProcessId>,
+    /// The number of heartbeats since the transfer began.
+    pub heartbeats: u16,
+}
+
+impl Transfer {
+    pub(crate) fn new(to: Option<ProcessId>) -> Self {
+        Self { to, heartbeats: 0 }
+    }
+
+    pub(crate) fn allows(self, server: ProcessId) -> bool {
+        self.to.is_none_or(|to| to == server)
+    }
+
+    /// Counts a heartbeat, up to `max`. Returns the count.
+    pub(crate) fn count_heartbeat(&mut self, max: NonZeroU16) -> u16 {
+        self.heartbeats = self.heartbeats.saturating_add(1).min(max.get());
+        self.heartbeats
+    }
+}

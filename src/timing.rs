@@ -1,0 +1,270 @@
+//! How long each protocol's timers run.
+//!
+//! A duration is a pure function of the settings, the state after the step that sets the timer, and
+//! the timer. A node draws uniformly from the range, so a model can check the same ranges.
+//!
+//! ```
+//! use core::time::Duration;
+//! use quorate::protocol::{ProcessId, Protocol};
+//! use quorate::raft::{Limits, Raft, Register, Timer};
+//! use quorate::timing::{LogTimeouts, Timeouts};
+//!
+//! let follower = Raft::<Register>::new(3, Limits::default())?.initial(ProcessId(0));
+//! let range = LogTimeouts::default().range(&follower, &Timer::Election);
+//! assert_eq!(range, Duration::from_millis(300)..=Duration::from_millis(450));
+//! # Ok::<(), quorate::raft::ConfigurationError>(())
+//! ```
+
+use core::any::Any;
+use core::num::NonZeroU16;
+use core::ops::RangeInclusive;
+use core::time::Duration;
+
+use crate::protocol::Data;
+use crate::replicated_log::{self, StateMachine};
+use crate::{ledger, multi_paxos, paxos, raft, registers, three_phase_commit, two_phase_commit};
+
+/// The rate of the slowest supported link, in bytes per second: 2 Mbit/s, less a fifth for headers and
+/// other traffic.
+pub const RATE_MIN: u32 = 200_000;
+
+/// The largest factor by which a node may stretch a resend timeout under load. It stretches no other.
+pub const STRETCH_MAX: u32 = 10;
+
+/// The shortest and the longest duration of a timer.
+pub type Durations = RangeInclusive<Duration>;
+
+/// Settings that give a duration to each timer `T` of a process with the state `S`.
+pub trait Timeouts<S, T> {
+    /// The durations of a timer that a step has set. `state` is the state after that step.
+    fn range(&self, state: &S, timer: &T) -> Durations;
+}
+
+/// The time that the slowest supported link needs for this many bytes.
+pub fn transmission(bytes: usize) -> Duration {
+    Duration::from_secs(bytes as u64) / RATE_MIN
+}
+
+fn exactly(duration: Duration) -> Durations {
+    duration..=duration
+}
+
+/// The timeouts of Raft and Multi-Paxos. With [back-off](multi_paxos::MultiPaxos::with_back_off), those of
+/// Multi-Paxos double after each ballot that has elected nobody, to at most 16 times.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct LogTimeouts {
+    /// The time between a leader's heartbeats.
+    pub heartbeat: Duration,
+    /// The minimum election timeout. The longest is half as long again.
+    pub election: Duration,
+    /// The time for which a server must not campaign yet, in addition to its election timeout. A new
+    /// node waits until the members of an existing cluster could have contradicted it.
+    pub probation: Duration,
+}
+
+impl Default for LogTimeouts {
+    fn default() -> Self {
+        Self {
+            heartbeat: Duration::from_millis(50),
+            election: Duration::from_millis(300),
+            probation: Duration::ZERO,
+        }
+    }
+}
+
+impl LogTimeouts {
+    /// The number of heartbeats after which a leader gives up a quorum or a transfer. They last longer
+    /// than any election timeout, so that a leader whose responses are late stays in office.
+    pub fn heartbeats(&self) -> NonZeroU16 {
+        let heartbeats = (2 * self.election.as_nanos()).div_ceil(self.heartbeat.as_nanos().max(1));
+        let heartbeats = u16::try_from(heartbeats).ok().and_then(NonZeroU16::new);
+        heartbeats.unwrap_or(NonZeroU16::MAX)
+    }
+
+    /// The durations at a server that leads or not. A follower's heartbeat timer is the minimum
+    /// election timeout (Raft thesis §4.2.3).
+    pub fn of_server(&self, leads: bool, timer: &replicated_log::Timer) -> Durations {
+        match timer {
+            replicated_log::Timer::Heartbeat if leads => exactly(self.heartbeat),
+            replicated_log::Timer::Heartbeat => exactly(self.election),
+            replicated_log::Timer::Election => {
+                let least = self.probation.saturating_add(self.election);
+                least..=least.saturating_add(self.election / 2)
+            }
+        }
+    }
+}
+
+impl<M: StateMachine> Timeouts<raft::State<M>, replicated_log::Timer> for LogTimeouts {
+    fn range(&self, state: &raft::State<M>, timer: &replicated_log::Timer) -> Durations {
+        self.of_server(matches!(state.role, raft::Role::Leader(_)), timer)
+    }
+}
+
+impl<M: StateMachine> Timeouts<multi_paxos::State<M>, replicated_log::Timer> for LogTimeouts {
+    fn range(&self, state: &multi_paxos::State<M>, timer: &replicated_log::Timer) -> Durations {
+        let range = self.of_server(matches!(state.role, multi_paxos::Role::Leader(_)), timer);
+        let factor = 2_u32.saturating_pow(state.leaderless.saturating_sub(1).into());
+        range.start().saturating_mul(factor)..=range.end().saturating_mul(factor)
+    }
+}
+
+/// The timeouts of Paxos and of its registers.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct PaxosTimeouts {
+    /// The least time for which a rejected proposer waits. The longest is twice that. Both double
+    /// with each round after the first, up to [`PaxosTimeouts::DOUBLINGS_MAX`] times, so that a duel
+    /// ends even if a ballot takes longer than this.
+    pub campaign: Duration,
+    /// The time after which a process repeats a message that may have been lost.
+    pub resend: Duration,
+}
+
+impl Default for PaxosTimeouts {
+    fn default() -> Self {
+        Self {
+            campaign: Duration::from_millis(50),
+            resend: Duration::from_millis(200),
+        }
+    }
+}
+
+impl PaxosTimeouts {
+    /// With the default settings, the longest back-off outlasts a ballot for 1 MiB at [`RATE_MIN`].
+    pub const DOUBLINGS_MAX: u32 = 7;
+
+    fn of_round(&self, round: u64, timer: paxos::Timer) -> Durations {
+        match timer {
+            paxos::Timer::Campaign => {
+                let doublings = round.saturating_sub(1).min(Self::DOUBLINGS_MAX.into());
+                let least = self.campaign.saturating_mul(1 << doublings);
+                least..=least.saturating_mul(2)
+            }
+            paxos::Timer::Resend | paxos::Timer::Inquire => exactly(self.resend),
+        }
+    }
+}
+
+/// The round of a proposer's latest ballot, or 0.
+fn round<V>(state: &paxos::State<V>) -> u64 {
+    match state {
+        paxos::State::Proposer(proposer) => proposer.ballot().map_or(0, |it| it.round),
+        paxos::State::Acceptor(_) | paxos::State::Learner(_) => 0,
+    }
+}
+
+impl<V> Timeouts<paxos::State<V>, paxos::Timer> for PaxosTimeouts {
+    fn range(&self, state: &paxos::State<V>, timer: &paxos::Timer) -> Durations {
+        self.of_round(round(state), *timer)
+    }
+}
+
+impl<K: Data, V: Data> Timeouts<registers::State<K, V>, registers::Timer<K>> for PaxosTimeouts {
+    fn range(&self, state: &registers::State<K, V>, timer: &registers::Timer<K>) -> Durations {
+        let registers::Timer::Decree { key, role, timer } = timer else {
+            return exactly(self.resend);
+        };
+        match (*timer == paxos::Timer::Campaign).then(|| state.get(key)) {
+            Some(Some(registers::Register::Open(decree))) => self.range(decree.role(*role), timer),
+            _ => self.of_round(0, *timer),
+        }
+    }
+}
+
+/// The timeouts of two-phase commit, three-phase commit and the ledger.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct CommitTimeouts {
+    /// The time for a transaction's work, and again for its votes.
+    pub deadline: Duration,
+    /// The time after which a process repeats a message that may have been lost.
+    pub resend: Duration,
+    /// The time after which three-phase commit takes a silent process for failed.
+    pub suspect: Duration,
+}
+
+impl Default for CommitTimeouts {
+    fn default() -> Self {
+        Self {
+            deadline: Duration::from_secs(2),
+            resend: Duration::from_millis(200),
+            suspect: Duration::from_secs(5),
+        }
+    }
+}
+
+impl CommitTimeouts {
+    /// The durations in a ledger. `commitment` has those of its protocol of atomic commit. A coordinator's
+    /// deadline for work grows by the transmission of the largest shard's changes.
+    pub fn of_ledger<T: Any>(
+        &self,
+        role: Option<&ledger::Role>,
+        timer: &ledger::Timer<T>,
+        commitment: impl FnOnce(&T) -> Durations,
+    ) -> Durations {
+        let (range, at_work) = match timer {
+            ledger::Timer::Resend(_) => (exactly(self.resend), None),
+            ledger::Timer::Work(transaction) => (exactly(self.deadline), Some(transaction)),
+            ledger::Timer::Commitment(timer) => match (timer as &dyn Any).downcast_ref() {
+                Some(two_phase_commit::Timer::Deadline(it)) => (commitment(timer), Some(it)),
+                _ => (commitment(timer), None),
+            },
+        };
+        let (Some(ledger::Role::Coordinator(coordinator)), Some(transaction)) = (role, at_work)
+        else {
+            return range;
+        };
+        let parts =
+            (coordinator.transfers.get(transaction).into_iter()).flat_map(|it| it.parts.values());
+        let bytes = parts.map(|part| part.iter().map(|it| it.account.len()).sum());
+        let more = transmission(bytes.max().unwrap_or(0));
+        range.start().saturating_add(more)..=range.end().saturating_add(more)
+    }
+}
+
+impl<S> Timeouts<S, two_phase_commit::Timer> for CommitTimeouts {
+    fn range(&self, _: &S, timer: &two_phase_commit::Timer) -> Durations {
+        use two_phase_commit::Timer::{Deadline, Inquire, Resend};
+        exactly(match timer {
+            // It covers the work and the votes.
+            Deadline(_) => self.deadline.saturating_mul(2),
+            Resend(_) | Inquire(_) => self.resend,
+        })
+    }
+}
+
+impl<S> Timeouts<S, three_phase_commit::Timer> for CommitTimeouts {
+    fn range(&self, _: &S, timer: &three_phase_commit::Timer) -> Durations {
+        use three_phase_commit::Timer::{Deadline, Inquire, Resend, Suspect};
+        exactly(match timer {
+            Deadline { .. } => self.deadline,
+            Suspect { .. } => self.suspect,
+            Resend { .. } | Inquire { .. } => self.resend,
+        })
+    }
+}
+
+/// The timeout of the protocols in [`replication`](crate::replication).
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct ReplicationTimeouts {
+    /// The time after which a process repeats a message that may have been lost. A process of
+    /// t-connected registers then also responds without the centre.
+    pub resend: Duration,
+}
+
+impl Default for ReplicationTimeouts {
+    fn default() -> Self {
+        Self {
+            resend: Duration::from_millis(100),
+        }
+    }
+}
+
+impl<S, T> Timeouts<S, T> for ReplicationTimeouts {
+    fn range(&self, _: &S, _: &T) -> Durations {
+        exactly(self.resend)
+    }
+}
