@@ -67,6 +67,22 @@ impl Failures {
     }
 }
 
+/// How long a client waits for one response.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wait {
+    /// The end of the wait, unless the request is long, or a long response is arriving.
+    pub(crate) until: Instant,
+    /// The end in any case.
+    pub(crate) deadline: Instant,
+}
+
+impl From<Instant> for Wait {
+    fn from(deadline: Instant) -> Self {
+        let until = deadline;
+        Self { until, deadline }
+    }
+}
+
 /// The attempts of one request.
 #[derive(Debug)]
 pub(crate) struct Backoff {
@@ -91,13 +107,13 @@ impl Backoff {
         &mut self,
         node: ProcessId,
         turn: Duration,
-        ask: impl FnOnce(Instant) -> F,
+        ask: impl FnOnce(Wait) -> F,
     ) -> Result<T, E> {
         let silent = self.silent.iter().filter(|silent| **silent == node);
         let turn = silent.fold(turn, |turn, _| 2 * turn);
-        let deadline = self.deadline.min(deadline_in(turn));
-        let answer = ask(deadline).await;
-        if answer.is_err() && deadline <= now().into() {
+        let (deadline, until) = (self.deadline, self.deadline.min(deadline_in(turn)));
+        let answer = ask(Wait { until, deadline }).await;
+        if answer.is_err() && until <= now().into() {
             self.silent.push(node);
         }
         answer

@@ -40,3 +40,7 @@ pub(crate) const DENIED: &str = "access denied: ";
 
 /// The beginning of the text of a `CallError` whose node runs on another cluster's store.
 pub(crate) const WRONG_STORE: &str = "wrong store: ";
+
+/// The length that announces a control frame between nodes. It exceeds the limit of every released
+/// program, which therefore closes the connection, and is dialled again without such frames.
+pub(crate) const CONTROL: u32 = u32::MAX;

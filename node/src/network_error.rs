@@ -202,6 +202,12 @@ pub enum Error {
         /// The cause.
         why: String,
     },
+    /// The node's disk has stopped finishing writes.
+    #[error("its disk is hung: no write has finished for {seconds} s")]
+    HungDisk {
+        /// The time for which the oldest write has waited.
+        seconds: u64,
+    },
     /// The other side does not want to speak.
     #[error("the node refused the connection: {}", .why.replace(char::is_control, " "))]
     Refused {

@@ -20,8 +20,10 @@ const PENDING_MAX: Tunable = Tunable::new("pending requests", 1 << 8, 1 << 16);
 /// The size of pending requests, in bytes, at which a node refuses further writes. Their messages must fit the outbox for a peer several times:
 /// otherwise those that are resent displace the answers.
 const PENDING_BYTES_MAX: Tunable = Tunable::new("bytes of pending requests", 1 << 20, 16 << 20);
-/// The time after which a request that has not started is refused, and an idle lane is forgotten.
+/// The time after which a request that has not started is refused, unless its window is still opening.
 const WAIT_MAX: Duration = Duration::from_secs(1);
+/// The number of lanes above which those that were idle for [`WAIT_MAX`] forget their windows.
+const LANES_MAX: usize = 64;
 
 /// The error message for a request that is refused because of these limits.
 pub(crate) const FULL: &str = "the node is overloaded with pending requests: try again later";
@@ -52,6 +54,9 @@ struct Lane<R> {
     started: usize,
     accepted_window: Window,
     started_window: Window,
+    /// The largest limit of the started window since the queue was last empty, and when it was reached.
+    /// A window that is still opening is no sign of overload, however long each round takes.
+    peak: (usize, Instant),
     last_used: Instant,
 }
 
@@ -69,6 +74,8 @@ struct Started {
     accepted: Accepted,
     lane: u64,
     arrival: Arrival,
+    /// The arrival at the node, without the time in which the window was still opening.
+    loaded: Arrival,
 }
 
 impl<R> Lane<R> {
@@ -78,6 +85,7 @@ impl<R> Lane<R> {
             started: 0,
             accepted_window: Window::new(&ACCEPTED),
             started_window: Window::new(&STARTED),
+            peak: (0, now()),
             last_used: now(),
         }
     }
@@ -132,6 +140,9 @@ impl<R> PendingRequests<R> {
             arrival,
             bytes,
         };
+        if lane.queue.is_empty() {
+            lane.peak.0 = lane.started_window.limit();
+        }
         lane.queue.push_back((accepted, request));
         lane.last_used = arrival.since;
         self.queued += 1;
@@ -147,8 +158,11 @@ impl<R> PendingRequests<R> {
         full: &impl Serialize,
     ) -> Vec<(u64, R)> {
         let (mut requests, now) = (Vec::new(), now());
-        let is_stale = |(accepted, _): &mut (Accepted, R)| now - accepted.arrival.since > WAIT_MAX;
+        let keeps_idle = self.lanes.len() <= LANES_MAX;
         self.lanes.retain(|&number, lane| {
+            let is_stale = |(accepted, _): &mut (Accepted, R)| {
+                now - accepted.arrival.since.max(lane.peak.1) > WAIT_MAX
+            };
             self.queued -= lane.queue.len();
             while let Some((accepted, _)) = lane.queue.pop_front_if(is_stale) {
                 self.bytes -= accepted.bytes;
@@ -159,6 +173,7 @@ impl<R> PendingRequests<R> {
                 && let Some((accepted, request)) = lane.queue.pop_front()
             {
                 let started = Started {
+                    loaded: accepted.arrival.not_before(lane.peak.1),
                     accepted,
                     lane: number,
                     arrival: Arrival::beside(lane.started),
@@ -167,7 +182,7 @@ impl<R> PendingRequests<R> {
                 requests.push((started, request));
             }
             self.queued += lane.queue.len();
-            lane.len() > 0 || now - lane.last_used <= WAIT_MAX
+            keeps_idle || lane.len() > 0 || now - lane.last_used <= WAIT_MAX
         });
         requests.sort_by_key(|(started, _)| started.accepted.number);
         let with_ticket = |(started, request): (Started, R)| {
@@ -187,8 +202,12 @@ impl<R> PendingRequests<R> {
         let lane = self.lanes.get_mut(&started.lane);
         let lane = lane.expect("a lane stays while it has requests");
         lane.started -= 1;
-        lane.started_window.on_response(started.arrival);
-        lane.accepted_window.on_response(accepted.arrival);
+        let has_queue = !lane.queue.is_empty();
+        lane.started_window.on_response(started.arrival, has_queue);
+        if has_queue && lane.started_window.limit() > lane.peak.0 {
+            lane.peak = (lane.started_window.limit(), now());
+        }
+        lane.accepted_window.on_response(started.loaded, false);
         self.bytes -= accepted.bytes;
         self.latency.record(elapsed(accepted.arrival.since));
         accepted.caller.answer(answer);

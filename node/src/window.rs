@@ -2,17 +2,21 @@
 //!
 //! A window grows by half with each round of timely responses, and shrinks by half with each round
 //! of late ones. A response is late if other requests have delayed it. The latency without them
-//! depends on the network and the disk, and is measured.
+//! depends on the network and the disk, and is measured. It is an average, because a few requests need
+//! no round trip, and would make all others seem late.
 
 use std::time::{Duration, Instant};
 
 use metrics::counter;
 
-use crate::environment::{Milestone, Tunable, elapsed, now, reach};
+use crate::environment::{Milestone, Tunable, now, reach};
 
-/// Raises the unloaded latency for each late response in the smallest window. One request that was
-/// answered without a round trip would otherwise keep the window there.
-const CORRECTION: Duration = Duration::from_micros(100);
+/// The fewest responses in one measurement of the latency.
+const SAMPLE_MIN: u32 = 16;
+/// The longest time for which a measurement waits for the slower responses of a round.
+const SAMPLE_WAIT_MAX: Duration = Duration::from_secs(1);
+/// Group commit alone can double the latency, and some requests take more rounds than others.
+const TOLERANCE: u32 = 3;
 
 /// The bounds of a [`Window`].
 #[derive(Debug)]
@@ -48,8 +52,17 @@ pub(crate) struct Window {
     bounds: &'static Bounds,
     /// Twice the limit.
     halves: usize,
-    /// About the lowest latency since a request last had the window to itself.
+    /// The lowest average latency since the network or the disk last proved slower than that.
     unloaded: Duration,
+    sample: Option<Sample>,
+}
+
+/// The latencies of the responses since some time.
+#[derive(Debug)]
+struct Sample {
+    since: Instant,
+    sum: Duration,
+    count: u32,
 }
 
 /// When a request entered a window, and how many others were there.
@@ -64,6 +77,12 @@ impl Arrival {
         let since = now();
         Self { since, others }
     }
+
+    /// The same arrival, without the time before `since`.
+    pub(crate) fn not_before(self, since: Instant) -> Self {
+        let since = self.since.max(since);
+        Self { since, ..self }
+    }
 }
 
 impl Window {
@@ -76,30 +95,62 @@ impl Window {
             bounds,
             halves: 2 * first,
             unloaded: Duration::MAX,
+            sample: None,
         }
+    }
+
+    /// The most concurrent requests.
+    pub(crate) fn limit(&self) -> usize {
+        self.halves / 2
     }
 
     /// Whether another request fits beside this many.
     pub(crate) fn has_room(&self, requests: usize) -> bool {
-        requests < self.halves / 2
+        requests < self.limit()
     }
 
-    pub(crate) fn on_response(&mut self, Arrival { since, others }: Arrival) {
-        let (latency, bounds) = (elapsed(since), self.bounds);
-        self.unloaded = match others {
-            0 => latency,
-            _ => latency.min(self.unloaded),
-        };
-        // Group commit alone can double the latency, and some requests take more rounds than others.
-        if latency > 3 * self.unloaded + bounds.delay_max {
+    /// `has_queue` says that further requests wait for the window.
+    pub(crate) fn on_response(&mut self, Arrival { since, others }: Arrival, has_queue: bool) {
+        let (now, bounds) = (now(), self.bounds);
+        let latency = now.saturating_duration_since(since);
+        self.measure(now, latency, others == 0);
+        if latency > self.timely() {
             self.halves -= 1;
             if self.halves < 2 * bounds.least.get() {
-                self.unloaded += CORRECTION;
+                // The smallest window causes no overload, so the latency has another cause.
+                self.unloaded = latency / TOLERANCE;
             }
-        } else if bounds.absorbs_bursts || !self.has_room(2 * (others + 1)) {
+        } else if bounds.absorbs_bursts || has_queue || !self.has_room(2 * (others + 1)) {
             self.halves += 1;
         }
         self.halves = (self.halves.max(2 * bounds.least.get())).min(2 * bounds.most.get());
+    }
+
+    /// The longest latency that is not late.
+    fn timely(&self) -> Duration {
+        (self.unloaded.saturating_mul(TOLERANCE)).saturating_add(self.bounds.delay_max)
+    }
+
+    fn measure(&mut self, now: Instant, latency: Duration, was_alone: bool) {
+        // The first measurement cannot know how long a round takes.
+        let wait = match self.unloaded {
+            Duration::MAX => Duration::ZERO,
+            _ => self.timely().min(SAMPLE_WAIT_MAX),
+        };
+        let sample = self.sample.get_or_insert(Sample {
+            since: now,
+            sum: Duration::ZERO,
+            count: 0,
+        });
+        sample.sum += latency;
+        sample.count += 1;
+        if sample.count >= SAMPLE_MIN && now - sample.since >= wait {
+            self.unloaded = self.unloaded.min(sample.sum / sample.count);
+            self.sample = None;
+        }
+        if was_alone {
+            self.unloaded = self.unloaded.max(latency);
+        }
     }
 }
 

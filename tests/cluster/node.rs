@@ -124,6 +124,14 @@ impl Service<Mutated<Server>> for MutatedService {
 
     fn starts(&mut self, _: &Mutated<Server>) {}
 
+    fn wire(&self) -> transport::Wire<raft::Message<Map>> {
+        self.service.wire()
+    }
+
+    fn screen(&mut self, message: raft::Message<Map>) -> Option<raft::Message<Map>> {
+        self.service.screen(message)
+    }
+
     fn prepared(&mut self) {
         self.service.prepared();
     }

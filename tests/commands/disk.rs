@@ -74,6 +74,34 @@ fn nodes_of_other_protocols_refuse_writes_too_while_their_disks_are_nearly_full(
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn a_follower_with_a_nearly_full_disk_helps_to_commit_while_the_other_is_frozen() {
+    for protocol in ["raft", "multi-paxos"] {
+        let cluster = Cluster::made(&["--protocol", protocol]);
+        let nodes = [0, 1].map(|node| cluster.start(node));
+        fill_disks(&cluster);
+        let mut low = cluster.start(2);
+        eventually(|| {
+            cluster
+                .ask(["transfer-leadership", "--to", "0"])
+                .status
+                .success()
+        });
+        cluster.prints(0, ["put", "a", "1"]);
+        low.says("falls behind its leader");
+        assert!(
+            cluster
+                .prints(0, ["status"])
+                .contains("node 2 lacks disk space")
+        );
+        nodes[1].signal(rustix::process::Signal::STOP);
+        cluster.prints(0, ["delete", "a", "--timeout", "60"]);
+        cluster.prints(4, ["put", "b", "1"]);
+        cluster.prints(4, ["status"]);
+    }
+}
+
+#[test]
 fn more_than_the_machine_has_is_refused_at_once() {
     let directory = tempfile::tempdir().unwrap();
     let data = directory.path().join("data");

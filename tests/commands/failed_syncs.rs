@@ -1,4 +1,4 @@
-//! The small files that commands write, on a disk whose syncs fail.
+//! Commands and nodes on a disk whose syncs fail or hang.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -7,7 +7,18 @@ use std::process::Command;
 
 use crate::cluster::Cluster;
 use crate::members::free_address;
-use crate::programs::{fails, quorate};
+use crate::programs::{Running, eventually, fails, quorate};
+
+/// Compiles a library of this directory for `LD_PRELOAD`.
+fn compile(cluster: &Cluster, name: &str) -> PathBuf {
+    let library = cluster.data().with_file_name(format!("{name}.so"));
+    let source = format!("../../tests/commands/{name}.c");
+    let mut compile = Command::new("cc");
+    compile.args(["-shared", "-fPIC", "-o"]).arg(&library);
+    compile.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(source));
+    assert!(compile.status().unwrap().success());
+    library
+}
 
 /// A stopped cluster of one node with TLS, whose syncs can be made to fail.
 struct Disk {
@@ -18,12 +29,7 @@ struct Disk {
 impl Disk {
     fn new() -> Self {
         let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
-        let library = cluster.data().with_file_name("failing_sync.so");
-        let source = "../../tests/commands/failing_sync.c";
-        let mut compile = Command::new("cc");
-        compile.args(["-shared", "-fPIC", "-o"]).arg(&library);
-        compile.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(source));
-        assert!(compile.status().unwrap().success());
+        let library = compile(&cluster, "failing_sync");
         Self { cluster, library }
     }
 
@@ -98,4 +104,35 @@ fn a_backup_whose_name_was_not_synced_fails_but_is_kept() {
     let _node = disk.cluster.start(0);
     disk.fails("backup --to backup --timeout 100", "*/data");
     assert!(disk.cluster.data().join("backup").exists());
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn status_names_a_hung_disk_at_a_leader_that_has_one_follower() {
+    for protocol in ["raft", "multi-paxos"] {
+        let cluster = Cluster::made(&["--protocol", protocol]);
+        let (mut leader, hangs) = (cluster.serve(0), cluster.data().join("hangs"));
+        leader.env("LD_PRELOAD", compile(&cluster, "hanging_sync"));
+        leader.env("HANGING_SYNC", &hangs);
+        let _nodes = [Running::start(leader), cluster.start(1)];
+        eventually(|| {
+            cluster
+                .ask(["transfer-leadership", "--to", "0"])
+                .status
+                .success()
+        });
+        cluster.prints(0, ["put", "key", "value"]);
+        fs::write(&hangs, "").unwrap();
+        assert!(
+            !cluster
+                .ask(["put", "key", "other", "--timeout", "3"])
+                .status
+                .success()
+        );
+        let status = cluster.prints(4, ["status"]);
+        assert!(status.contains("its disk is hung"), "{status}");
+        fs::remove_file(hangs).unwrap();
+        cluster.prints(0, ["put", "key", "other"]);
+        eventually(|| cluster.ask(["status"]).status.success());
+    }
 }

@@ -9,7 +9,10 @@ use quorate_node::key_value::Client;
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, objects_violated};
+use crate::load::Writers;
 use crate::programs::{PATIENCE, Running, eventually, fails, quorate, serve, succeeds};
+use crate::recover::recover;
+use crate::transfer::NEVER;
 
 const FLAGS: [&str; 2] = ["--protocol", "multi-paxos"];
 
@@ -41,7 +44,7 @@ fn a_cluster_with_tls_serves_the_commands_of_keys_and_has_metrics() {
         "{metrics}"
     );
     assert!(!metrics.contains("quorate_raft_"), "{metrics}");
-    for line in ["member list", "member remove 1", "transfer-leadership"] {
+    for line in ["member list", "member remove 1"] {
         let mut command = quorate(line.split(' '));
         command.arg("--config").arg(cluster.file());
         fails(command, "needs Raft");
@@ -68,6 +71,64 @@ fn a_backup_moves_the_keys_from_each_protocol_to_the_other() {
         running = cluster.run_with(&["--protocol", protocol]);
         assert_eq!(cluster.prints(0, ["range"]), expected);
     }
+}
+
+#[test]
+fn leadership_moves_on_request_and_before_a_leader_stops() {
+    let cluster = Cluster::made(&FLAGS);
+    let first = cluster.start(0);
+    // Without a transfer, the other nodes would never campaign.
+    let never = format!("election-milliseconds = {NEVER}");
+    cluster.edit("election-milliseconds = 300", &never);
+    let (mut first, _others) = (first, [1, 2].map(|node| cluster.start(node)));
+    let writers = Writers::of(Client::of_multi_paxos(
+        &cluster.name(),
+        cluster.addresses(),
+        PATIENCE,
+    ));
+    for to in ["2", "1", "0"] {
+        eventually(|| {
+            cluster
+                .ask(["transfer-leadership", "--to", to])
+                .status
+                .success()
+        });
+    }
+    first.stop();
+    cluster.prints(0, ["put", "key", "value"]);
+    let written = writers.finish().len();
+    assert_eq!(cluster.prints(0, ["range"]).lines().count(), written + 1);
+}
+
+#[test]
+fn the_only_surviving_store_is_backed_up_and_recovered_as_multi_paxos() {
+    let old = Cluster::made(&FLAGS);
+    // Without node 2, every acknowledged write has reached both other nodes.
+    let nodes = [0, 1].map(|node| old.start(node));
+    old.prints(0, ["put", "a", "1"]);
+    old.prints(0, ["put", "b", "2"]);
+    drop(nodes);
+    // Only the store says which protocol it has.
+    fs::remove_file(old.file()).unwrap();
+    fs::remove_file(old.node(1).join("last-cluster.toml")).unwrap();
+    let mut backup = quorate(["backup", "--to", "-", "--from"]);
+    let backup = backup.arg(old.node(1)).output().unwrap();
+    let said = String::from_utf8(backup.stderr).unwrap();
+    for words in [
+        "of ballot",
+        "Later writes are missing",
+        "never acknowledged",
+        "keys: 2",
+    ] {
+        assert!(backup.status.success() && said.contains(words), "{said}");
+    }
+    let new = Cluster::new();
+    succeeds(&mut recover(&old.node(1), &new.data()));
+    let mut run = quorate(["cluster", FLAGS[0], FLAGS[1], "--directory"]);
+    run.arg(new.data());
+    let mut running = Running::start(run);
+    running.says("3 nodes serve");
+    assert_eq!(new.prints(0, ["range"]), "a\t1\nb\t2\n");
 }
 
 #[test]

@@ -65,6 +65,65 @@ fn distant_peers_do_not_limit_the_writes_that_start_even_after_one_fast_response
     overload(usize::MAX, 20, |started| started == 1000);
 }
 
+/// Makes these bursts of writes, 5 s apart, in a protocol that has no load. Its latency, in ticks, depends
+/// on the tick and on the write's number. Returns the ticks that each burst has taken, if no write was refused.
+fn bursts(sizes: &'static [usize], latency: fn(u32, usize) -> u32) -> Vec<u32> {
+    type Paxos = Registers<String, Bytes>;
+    let result = std::rc::Rc::new(std::cell::RefCell::new(Vec::new()));
+    let took = std::rc::Rc::clone(&result);
+    let outcome = harness::simulate(0, Defects::default(), async move {
+        let state = Paxos::new(3).unwrap().initial(ProcessId(0));
+        let mut service: Box<dyn Service<Paxos, Request = _>> =
+            Box::new(registers::Service::new(Default::default()));
+        let connection = Arc::new(Outbox::new(&TransportSettings::default()));
+        let (mut tick, mut started) = (0, Vec::new());
+        for &size in sizes {
+            for _ in 0..size {
+                let (name, value) = Default::default();
+                let query = Operation::Write { name, value };
+                service.ask(&state, &connection, Request { number: 0, query });
+            }
+            let (begin, mut number) = (tick, 0);
+            while Arc::strong_count(&connection) > 1 {
+                for request in service.submit(&state) {
+                    started.push((request.ticket, tick + latency(tick, number)));
+                    number += 1;
+                }
+                sleep(TICK).await;
+                tick += 1;
+                for (ticket, _) in started.extract_if(.., |(_, due)| *due <= tick) {
+                    let response = Response::Value(None);
+                    service.tell(Output { ticket, response });
+                }
+            }
+            assert_eq!(number, size, "writes were refused");
+            took.borrow_mut().push(tick - begin);
+            sleep(500 * TICK).await;
+            service.submit(&state);
+        }
+    });
+    assert_eq!(outcome.violations, [].into());
+    result.take()
+}
+
+#[test]
+fn a_burst_to_distant_peers_waits_for_the_window_which_then_stays_open() {
+    assert!(bursts(&[300, 300], |_, _| 20)[1] <= 2 * 20);
+    assert!(bursts(&[5000, 2000], |_, _| 40)[1] <= 2 * 40);
+}
+
+#[test]
+fn a_few_responses_without_a_round_trip_do_not_close_the_window() {
+    let latency = |_, number| if number % 10 == 0 { 1 } else { 20 };
+    assert!(bursts(&[1000, 1000, 500], latency)[2] <= 2 * 21);
+}
+
+#[test]
+fn the_window_opens_again_after_the_peers_have_become_distant() {
+    let latency = |tick, _| if tick < 5 { 1 } else { 40 };
+    assert!(bursts(&[32, 32, 32, 32, 32, 2000, 1000], latency)[6] <= 2 * 40);
+}
+
 #[test]
 fn paxos_resends_later_while_its_decrees_are_slow() {
     type Paxos = Registers<String, Bytes>;

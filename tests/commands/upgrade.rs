@@ -5,12 +5,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use quorate_node::key_value::Client;
 use quorate_node::storage::LOG_FILE_NAME;
 
 use crate::cluster::Cluster;
 use crate::load::Writers;
 use crate::members::free_address;
-use crate::programs::{CURRENT, Running, command_of, fails, quorate, serve_with};
+use crate::programs::{CURRENT, PATIENCE, Running, command_of, fails, quorate, serve_with};
 
 /// Builds the program of a commit, unless it is built already.
 pub fn old_program(commit: &str) -> PathBuf {
@@ -50,28 +51,61 @@ fn a_running_node_and_a_directory_without_a_store_are_not_converted() {
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_rolling_upgrade_and_downgrade_under_load_lose_no_write() {
-    upgrade_and_downgrade("9b648b5", false);
+    upgrade_and_downgrade("9b648b5", "raft", false);
 }
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_rolling_upgrade_and_downgrade_of_20210d0_lose_no_write_in_either_store_format() {
-    upgrade_and_downgrade("20210d0", false);
-    upgrade_and_downgrade("20210d0", true);
+    upgrade_and_downgrade("20210d0", "raft", false);
+    upgrade_and_downgrade("20210d0", "raft", true);
 }
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_rolling_upgrade_and_downgrade_of_d242f2b_lose_no_write_in_any_store_format() {
-    upgrade_and_downgrade("d242f2b", false);
-    upgrade_and_downgrade("d242f2b", true);
+    upgrade_and_downgrade("d242f2b", "raft", false);
+    upgrade_and_downgrade("d242f2b", "raft", true);
 }
 
-fn upgrade_and_downgrade(release: &str, replaces_a_node: bool) {
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_rolling_upgrade_and_downgrade_of_eb2cc6d9_lose_no_write_with_either_protocol() {
+    upgrade_and_downgrade("eb2cc6d9", "raft", false);
+    upgrade_and_downgrade("eb2cc6d9", "raft", true);
+    upgrade_and_downgrade("eb2cc6d9", "multi-paxos", false);
+}
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_leader_of_multi_paxos_hands_over_only_to_an_upgraded_node() {
+    let cluster = Cluster::made(&["--protocol", "multi-paxos"]);
+    let old = serve_with(
+        &old_program("eb2cc6d9"),
+        &cluster.file(),
+        2,
+        &cluster.node(2),
+    );
+    let mut nodes = [0, 1].map(|node| cluster.start(node));
+    cluster.prints(0, ["put", "key", "value"]);
+    let _old = Running::start(old);
+    for node in &mut nodes {
+        node.says("connected to peer peer=2");
+    }
+    for _ in 0..10 {
+        assert_ne!(
+            cluster.prints(0, ["transfer-leadership"]),
+            "node 2 is the leader\n"
+        );
+    }
+}
+
+fn upgrade_and_downgrade(release: &str, protocol: &str, replaces_a_node: bool) {
     let (old, new) = (old_program(release), Path::new(CURRENT));
     let cluster = Cluster::new();
     let mut make = command_of(&old, ["cluster", "--room-bytes", "0", "--directory"]);
     make.arg(cluster.data())
+        .args(["--protocol", protocol])
         .args(["--port", &cluster.addresses()[0].port().to_string()]);
     let mut made = Running::start(make);
     made.says("3 nodes serve");
@@ -97,7 +131,11 @@ fn upgrade_and_downgrade(release: &str, replaces_a_node: bool) {
         running
     };
     let mut nodes = members.map(|node| start(&old, node));
-    let writers = Writers::start(&cluster);
+    let client = match protocol {
+        "raft" => Client::new,
+        _ => Client::of_multi_paxos,
+    };
+    let writers = Writers::of(client(&cluster.name(), cluster.addresses(), PATIENCE));
     // Upgrade, downgrade, and upgrade again with the stale high-water marks. Then convert
     // the stores, and convert them back for a second downgrade.
     let has_log_file = cluster.node(0).join(LOG_FILE_NAME).exists();

@@ -138,7 +138,7 @@ fn a_client_is_not_forgotten_while_its_reply_is_held_back() {
 #[test]
 fn multi_paxos_doubles_its_timeouts_with_each_failed_ballot_until_there_is_a_leader() {
     type Paxos = quorate_node::key_value::MultiPaxosProtocol;
-    let mut cluster = Cluster::new(Paxos::new(3, Limits::default()).unwrap(), 0);
+    let mut cluster = Cluster::new(Paxos::new(3, Limits::default()).unwrap().with_back_off(), 0);
     let settings = KeyValueSettings::default();
     let mut service = KeyValue::new(LEADER, settings.clone());
     let mut factor = |cluster: &Cluster<Paxos>| {

@@ -2,6 +2,9 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroU64;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -11,6 +14,11 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::AbortHandle;
 
 use crate::precise_sleep;
+
+/// The most bytes that are forwarded at once.
+const PART_MAX: usize = 1 << 16;
+/// The longest delay of a timer for which a link with a limited rate makes up.
+const OVERSLEPT_MAX: Duration = Duration::from_millis(10);
 
 /// The condition of a link.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -29,7 +37,41 @@ pub struct Link {
     /// The address to dial in place of the other.
     pub address: SocketAddr,
     condition: watch::Sender<Condition>,
+    /// Towards the target, and back.
+    directions: [Arc<Direction>; 2],
     task: AbortHandle,
+}
+
+/// One direction of a link. All connections share its rate.
+#[derive(Debug, Default)]
+struct Direction {
+    /// In bytes per second. 0 means no limit.
+    rate: AtomicU64,
+    /// The bytes that have been forwarded.
+    bytes: AtomicU64,
+    busy_until: Mutex<Option<Instant>>,
+}
+
+impl Direction {
+    /// The most bytes to read at once: what the link sends in 5 ms.
+    fn part_max(&self) -> usize {
+        match self.rate.load(Ordering::Relaxed) {
+            0 => PART_MAX,
+            rate => (rate / 200).clamp(1, PART_MAX as u64) as usize,
+        }
+    }
+
+    /// Occupies the link with these bytes. Returns the time at which it has sent them.
+    fn transmit(&self, bytes: usize) -> Instant {
+        let (now, rate) = (Instant::now(), self.rate.load(Ordering::Relaxed));
+        if rate == 0 {
+            return now;
+        }
+        let mut busy_until = (self.busy_until.lock()).unwrap_or_else(PoisonError::into_inner);
+        let begin = busy_until.filter(|it| now < *it + OVERSLEPT_MAX);
+        *busy_until
+            .insert(begin.unwrap_or(now) + Duration::from_secs_f64(bytes as f64 / rate as f64))
+    }
 }
 
 impl Drop for Link {
@@ -57,10 +99,13 @@ impl Link {
         let listener = TcpListener::bind((host, 0)).await?;
         let address = listener.local_addr()?;
         let (condition, watched) = watch::channel(Condition::Good);
-        let task = tokio::spawn(forward_all(listener, target, watched)).abort_handle();
+        let directions = <[Arc<Direction>; 2]>::default();
+        let forwarding = forward_all(listener, target, watched, directions.clone());
+        let task = tokio::spawn(forwarding).abort_handle();
         Ok(Self {
             address,
             condition,
+            directions,
             task,
         })
     }
@@ -69,22 +114,40 @@ impl Link {
     pub fn set(&self, condition: Condition) {
         self.condition.send_replace(condition);
     }
+
+    /// Limits each direction to this many bytes per second, or lifts the limit.
+    pub fn limit(&self, rate: Option<NonZeroU64>) {
+        for direction in &self.directions {
+            (direction.rate).store(rate.map_or(0, NonZeroU64::get), Ordering::Relaxed);
+        }
+    }
+
+    /// The number of bytes that the link has forwarded to its target.
+    pub fn bytes(&self) -> u64 {
+        self.directions[0].bytes.load(Ordering::Relaxed)
+    }
 }
 
 async fn forward_all(
     listener: TcpListener,
     target: SocketAddr,
     condition: watch::Receiver<Condition>,
+    directions: [Arc<Direction>; 2],
 ) {
     while let Ok((from, _)) = listener.accept().await {
         if *condition.borrow() != Condition::Cut {
-            tokio::spawn(forward(from, target, condition.clone()));
+            tokio::spawn(forward(from, target, condition.clone(), directions.clone()));
         }
     }
 }
 
 /// Forwards a connection until it ends, or the link is cut.
-async fn forward(from: TcpStream, target: SocketAddr, mut condition: watch::Receiver<Condition>) {
+async fn forward(
+    from: TcpStream,
+    target: SocketAddr,
+    mut condition: watch::Receiver<Condition>,
+    [forth, back]: [Arc<Direction>; 2],
+) {
     let Ok(to) = TcpStream::connect(target).await else {
         return;
     };
@@ -96,8 +159,8 @@ async fn forward(from: TcpStream, target: SocketAddr, mut condition: watch::Rece
     let (to_read, to_write) = to.into_split();
     let slowness = condition.clone();
     tokio::select! {
-        () = copy(from_read, to_write, slowness.clone()) => {}
-        () = copy(to_read, from_write, slowness) => {}
+        () = copy(from_read, to_write, slowness.clone(), &forth) => {}
+        () = copy(to_read, from_write, slowness, &back) => {}
         _ = condition.wait_for(|condition| *condition == Condition::Cut) => {}
     }
 }
@@ -107,12 +170,17 @@ async fn copy(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
     condition: watch::Receiver<Condition>,
+    direction: &Direction,
 ) {
     let (sender, mut on_its_way) = mpsc::channel::<(Instant, Vec<u8>)>(1 << 10);
     let slowness = condition.clone();
     let read = async move {
-        let mut bytes = vec![0; 1 << 16];
-        while let Ok(count @ 1..) = from.read(&mut bytes).await {
+        let mut bytes = vec![0; PART_MAX];
+        while let Ok(count @ 1..) = from.read(&mut bytes[..direction.part_max()]).await {
+            let sent = direction.transmit(count);
+            if sent > Instant::now() {
+                tokio::time::sleep_until(sent.into()).await;
+            }
             let delay = match *slowness.borrow() {
                 Condition::Slow(time) => time,
                 Condition::Good | Condition::Cut => Duration::ZERO,
@@ -130,6 +198,7 @@ async fn copy(
             if *condition.borrow() == Condition::Cut || to.write_all(&bytes).await.is_err() {
                 return;
             }
+            (direction.bytes).fetch_add(bytes.len() as u64, Ordering::Relaxed);
         }
     };
     tokio::join!(read, write);

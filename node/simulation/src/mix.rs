@@ -106,7 +106,10 @@ const THEMES: [(&[Kind], Event, &[u16]); 8] = [
 
 /// The same for Multi-Paxos, whose promises count as votes.
 const MULTI_PAXOS_THEMES: [(&[Kind], Event); 5] = [
-    (&[Blackout, Kill, Isolate, CutLink, Clog], Vote),
+    (
+        &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
+        Vote,
+    ),
     (&[PowerCut, SlowDisk, FailingDisk, Isolate], SnapshotChunk),
     (&[Wipe, Isolate, Pause], Vote),
     (
@@ -155,7 +158,7 @@ impl Mix {
                 };
             }
             Protocol::MultiPaxos => {
-                kinds.extend([DamageDisk, Operator(Backup)]);
+                kinds.extend([DamageDisk, Operator(Backup), Operator(Transfer)]);
                 triggers.extend([Vote, SnapshotTaken, SnapshotChunk]);
                 RAFT_SIZES
             }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 use quorate_node::runtime::Service;
 use quorate_node::storage::{self, DiskSpace, Version1Log};
-use quorate_node::transport::Outbox;
+use quorate_node::transport::{Outbox, Wire};
 
 pub(crate) trait Observer<P: Protocol>: Send + 'static {
     /// Called after each iteration of the event loop. The state may not be durable yet.
@@ -43,6 +43,14 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O> {
 
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: S::Request) {
         self.0.ask(state, client, request);
+    }
+
+    fn wire(&self) -> Wire<P::Message> {
+        self.0.wire()
+    }
+
+    fn screen(&mut self, message: P::Message) -> Option<P::Message> {
+        self.0.screen(message)
     }
 
     fn may_wait(&self, message: &P::Message) -> bool {

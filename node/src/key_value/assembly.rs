@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use quorate::raft::Limits;
 use quorate::roster::{Address, Relocation, Roster};
+use quorate::timing::LogTimeouts;
 
 use super::{KeyValue, KeyValueSettings, MemberService, MultiPaxosProtocol, Protocol};
 use crate::runtime::{Assembly, Error, NodeSettings, Site};
@@ -13,8 +14,8 @@ use crate::transport::Peers;
 /// The time that a peer is given to complete a handshake after it has begun to dial a new node.
 const HANDSHAKE: Duration = Duration::from_millis(200);
 
-/// After a restart of all nodes, a leader of Multi-Paxos fetches and rewrites every slot that it has not
-/// marked as chosen. This bounds their number, so that even the longest values fit into a node's backlog.
+/// The most slots that a server of Multi-Paxos commits before it marks them as chosen. After a restart,
+/// it has to learn from its peers that the others are.
 const UNMARKED_MAX: u64 = 32;
 
 /// The settings of a node of the key-value store.
@@ -115,10 +116,12 @@ pub async fn assemble_multi_paxos(
     mut settings: MemberSettings,
 ) -> Result<Assembly<MultiPaxosProtocol, KeyValue>, Error> {
     settings.limits.unmarked_max = settings.limits.unmarked_max.min(UNMARKED_MAX);
-    let heartbeats = settings.service.extensions().check_quorum;
+    let heartbeats = LogTimeouts::from(&settings.service).heartbeats();
     let protocol = MultiPaxosProtocol::new(site.nodes.len(), settings.limits)?
         .with_pre_vote()
-        .with_check_quorum(heartbeats.expect("all extensions are on"));
+        .with_back_off()
+        .with_check_quorum(heartbeats)
+        .with_transfer(heartbeats);
     let service = service(&mut site, settings.service, settings.disk);
     site.assemble(protocol, service).await
 }

@@ -19,7 +19,7 @@ use super::{Chunk, Map};
 use crate::storage::{self, Batch, Store};
 use quorate::multi_paxos;
 use quorate::protocol::{DiskState, ProcessId};
-use quorate::raft::{self, Durable, Index, Position, Sessions, Snapshot, State, StateMachine};
+use quorate::raft::{self, Durable, Index, Position, Sessions, Snapshot, StateMachine};
 
 /// The first bytes of a backup, in every version.
 const NAME: &[u8] = b"quorate backup\n";
@@ -79,8 +79,8 @@ pub enum BackupError {
 
 impl Backup {
     /// The applied state of a server of this cluster.
-    pub(super) fn of(cluster: String, state: &State<Map>) -> Self {
-        let (summary, chunks) = contents(&state.applied.machine, state.commit);
+    pub(super) fn of(cluster: String, map: &Map, index: Index) -> Self {
+        let (summary, chunks) = contents(map, index);
         Self {
             cluster,
             summary,

@@ -69,8 +69,7 @@ impl Client {
         )
     }
 
-    /// Like [`Client::new`], for a cluster of Multi-Paxos. Such a cluster refuses leadership transfers
-    /// and has no membership requests.
+    /// Like [`Client::new`], for a cluster of Multi-Paxos. Such a cluster has no membership requests.
     ///
     /// # Panics
     ///
@@ -292,7 +291,7 @@ impl Client {
             loop {
                 match self
                     .router
-                    .ask(Speaker::Client, node, &copy, deadline)
+                    .ask(Speaker::Client, node, &copy, deadline.into())
                     .await
                 {
                     Ok(Response::Answer(Answer::Part(chunk))) => return Ok(chunk),
@@ -333,7 +332,7 @@ impl Client {
             let call = Call::Operation(operation);
             match self
                 .router
-                .ask(Speaker::Operator, node, &call, deadline)
+                .ask(Speaker::Operator, node, &call, deadline.into())
                 .await
             {
                 Ok(Response::Answer(answer)) => Ok(answer),
@@ -389,7 +388,7 @@ impl Client {
             let mut backoff = Backoff::until(deadline);
             loop {
                 let node = ProcessId(self.next.load(Ordering::Relaxed));
-                let ask = |deadline| self.router.ask(Speaker::Client, node, call, deadline);
+                let ask = |wait| self.router.ask(Speaker::Client, node, call, wait);
                 let trouble = match backoff.attempt(node, self.turn, ask).await {
                     Ok(Response::Refusal(refusal)) => Trouble::Refused(refusal),
                     Ok(Response::Pending) => Trouble::Pending,
@@ -613,7 +612,8 @@ impl Display for Trouble {
             Self::Refused(Refusal::DiskNearlyFull) => {
                 write!(
                     f,
-                    "the leader's disk is nearly full: delete keys, free other space, or transfer leadership"
+                    "a disk is nearly full, and no leader has a majority with space: delete keys, or \
+                     free space on the nodes that `quorate status` names"
                 )
             }
             Self::Refused(Refusal::NoBackup) => {

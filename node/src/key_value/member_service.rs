@@ -19,7 +19,7 @@ use crate::environment::{Tunable, elapsed, now, roster_rules};
 use crate::runtime::Service;
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::Tls;
-use crate::transport::{self, Address, Caller, Outbox, Peers, Roster};
+use crate::transport::{self, Address, Caller, Outbox, Peers, Roster, Wire};
 
 /// The most committed entries that a learner may lack when it is promoted.
 const LAG_MAX: Tunable = Tunable::new("lag of a promoted learner", 8, 1 << 10);
@@ -109,6 +109,7 @@ impl MemberService {
                 tracing::info!(?voters, ?learners, "the members have changed");
             }
             self.listed = listed(&roster, &self.file);
+            self.store.space.voters = roster.membership.voting();
             self.roster = roster;
         }
     }
@@ -267,6 +268,15 @@ impl Service<Protocol> for MemberService {
 
     fn starts(&mut self, protocol: &Protocol) {
         self.inner().starts(protocol);
+        self.store.space.voters = self.roster.membership.voting();
+    }
+
+    fn wire(&self) -> Wire<Message<Map>> {
+        Service::<Protocol>::wire(&self.store)
+    }
+
+    fn screen(&mut self, message: Message<Map>) -> Option<Message<Map>> {
+        self.inner().screen(message)
     }
 
     fn ask(&mut self, state: &State<Map>, client: &Arc<Outbox>, request: Self::Request) {
@@ -371,10 +381,7 @@ impl Service<Protocol> for MemberService {
 
     /// A new node does not campaign while its peers may still contradict it.
     fn duration_in(&mut self, state: &State<Map>, timer: &Timer) -> Duration {
-        let probation = match timer {
-            Timer::Election => self.peers.probation_left(),
-            Timer::Heartbeat => Duration::ZERO,
-        };
-        probation + self.inner().duration_in(state, timer)
+        self.store.timeouts.probation = self.peers.probation_left();
+        self.inner().duration_in(state, timer)
     }
 }

@@ -32,17 +32,18 @@ mod operations;
 mod packed;
 mod page;
 mod pairs;
-mod patience;
 mod reclaim;
 mod recovery;
 mod replica;
 mod routing;
 mod service;
 mod settings;
+mod space;
 mod start;
 mod status;
 mod transfers;
 mod waiting;
+mod wire;
 
 pub use assembly::{MemberSettings, assemble, assemble_multi_paxos};
 pub use backup::{Backup, BackupError, Summary};
@@ -102,6 +103,17 @@ pub enum Command {
         /// The new value; `None` removes the key.
         new: Option<Bytes>,
     },
+}
+
+impl Command {
+    /// Whether a nearly full disk refuses the command. Deletes, and the sessions that they need, must
+    /// stay possible, because they are the way to get space back.
+    fn stores_a_value(&self) -> bool {
+        matches!(
+            self,
+            Self::Put { .. } | Self::CompareAndSwap { new: Some(_), .. }
+        )
+    }
 }
 
 /// A query: it reads the map.

@@ -99,7 +99,7 @@ pub enum Refusal {
     NotTransferred,
     /// The node does not have this backup, or not any more.
     NoBackup,
-    /// The leader's disk is nearly full. The request has no effect.
+    /// The leader's disk is nearly full, or that of a follower which it needs. The request has no effect.
     DiskNearlyFull,
 }
 

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
-use quorate::protocol::{DiskState, EffectList, Input, ProcessId, Protocol as _};
-use quorate::raft::{Durable, Index, Limits, Position, Record, State, StateMachine};
+use quorate::protocol::{DiskState, EffectList, Input, ProcessId, Protocol};
+use quorate::replicated_log::{Index, Limits, Position, StateMachine};
+use quorate::{multi_paxos, raft};
 
-use super::{Backup, Map, PROTOCOL, Protocol, migration};
+use super::{Backup, MULTI_PAXOS, MultiPaxosProtocol, PROTOCOL, migration};
 use crate::storage::{Error, Identity, Store};
 
 /// The contents of one node's store.
@@ -18,8 +19,10 @@ use crate::storage::{Error, Identity, Store};
 pub struct Survivor {
     /// The node's id.
     pub node: ProcessId,
-    /// The last entry of the log. Of several survivors, the one with the highest is the most up to
-    /// date.
+    /// The protocol's name in the store: [`PROTOCOL`] or [`MULTI_PAXOS`].
+    pub protocol: &'static str,
+    /// The last entry of the log. Of several survivors of Raft, the one with the highest is the most up
+    /// to date. With Multi-Paxos, the term is the highest ballot of any vote.
     pub last: Position,
     /// The index up to which the node had recorded its log as committed.
     pub committed: Index,
@@ -39,24 +42,49 @@ impl Survivor {
         let (store, identity) = open(directory)?;
         let node = u16::try_from(identity.node).map(ProcessId);
         let node = node.map_err(|_| Error::Damaged("its node id is too large".to_owned()))?;
+        match identity.protocol == MULTI_PAXOS {
+            true => Self::of_multi_paxos(store, node, identity.cluster),
+            false => Self::of_raft(store, node, identity.cluster),
+        }
+    }
+
+    fn of_raft(store: Store, node: ProcessId, cluster: String) -> Result<Self, Error> {
         let records = match store.version_1_log(node)? {
             Some(log) => migration::convert(log.decode()?),
-            None => store.read::<Protocol>(node)?,
+            None => store.read::<super::Protocol>(node)?,
         };
         drop(store);
-        let mut durable = Durable::default();
-        records
-            .into_iter()
-            .for_each(|record| durable.apply(&record));
+        let mut durable: raft::Durable<_> = fold(records);
         let (last, committed) = (durable.log.last(), durable.log.committed());
-        let state = apply_all(durable);
+        durable.apply(&raft::Record::Committed { index: last.index });
+        let state = start(super::Protocol::new(1, Limits::default()).ok(), durable);
         let membership = state.applied.machine.membership();
         Ok(Self {
             is_voter: membership.is_none_or(|it| it.voting().contains(node)),
             node,
+            protocol: PROTOCOL,
             last,
             committed,
-            backup: Backup::of(identity.cluster, &state),
+            backup: Backup::of(cluster, &state.applied.machine, state.commit),
+        })
+    }
+
+    fn of_multi_paxos(store: Store, node: ProcessId, cluster: String) -> Result<Self, Error> {
+        let mut durable: multi_paxos::Durable<_> = fold(store.read::<MultiPaxosProtocol>(node)?);
+        drop(store);
+        let ballots = durable.log.votes().map(|(_, ballot, _)| ballot);
+        let of_snapshot = durable.snapshot.as_ref().map_or(0, |it| it.last.term);
+        let (term, index) = (ballots.fold(of_snapshot, Ord::max), durable.log.last());
+        let committed = durable.log.committed();
+        durable.apply(&multi_paxos::Record::Committed(index));
+        let state = start(MultiPaxosProtocol::new(1, Limits::default()).ok(), durable);
+        Ok(Self {
+            is_voter: true,
+            node,
+            protocol: MULTI_PAXOS,
+            last: Position { term, index },
+            committed,
+            backup: Backup::of(cluster, &state.applied.machine, state.commit),
         })
     }
 }
@@ -71,19 +99,28 @@ fn open(directory: &Path) -> Result<(Store, Identity), Error> {
     // A store names its owner when it refuses another.
     if let Err(Error::Foreign { found, .. }) = Store::open_read_only(directory, &identity) {
         (identity.cluster, identity.node) = (found.cluster, found.node);
+        if found.protocol == MULTI_PAXOS {
+            identity.protocol = found.protocol;
+        }
     }
     let (store, _) = Store::open_read_only(directory, &identity)?;
     Ok((store, identity))
 }
 
-/// Starts a server whose whole log counts as committed, so that sessions filter repeated commands.
-fn apply_all(mut durable: Durable<Map>) -> State<Map> {
-    let index = durable.log.last().index;
-    durable.apply(&Record::Committed { index });
-    let raft = Protocol::new(1, Limits::default()).expect("one server is a valid cluster");
-    let me = ProcessId(0);
-    let mut state = raft.initial(me);
-    raft.step(
+fn fold<D: DiskState>(records: Vec<D::Record>) -> D {
+    let mut durable = D::default();
+    records.into_iter().for_each(|it| durable.apply(&it));
+    durable
+}
+
+/// Starts a single server, which applies its log, so that sessions filter repeated commands.
+fn start<P: Protocol>(protocol: Option<P>, durable: P::Durable) -> P::State {
+    let (protocol, me) = (
+        protocol.expect("one server is a valid cluster"),
+        ProcessId(0),
+    );
+    let mut state = protocol.initial(me);
+    protocol.step(
         me,
         &mut state,
         Input::Start(durable),

@@ -3,12 +3,16 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use quorate::protocol::{DiskState, PerProcess, ProcessId};
-use quorate::replicated_log::{Applied, Entry, Index, Output, Progress, Snapshot, Term};
+use quorate::protocol::{DiskState, PerProcess, ProcessId, ProcessSet};
+use quorate::replicated_log::{
+    Applied, Entries, Entry, Index, Output, Progress, Snapshot, StateMachine, Term, Timer, Transfer,
+};
+use quorate::timing::{Durations, LogTimeouts, Timeouts};
 use quorate::{multi_paxos, raft};
 
-use super::{Command, Map, migration};
+use super::{Command, Map, migration, wire};
 use crate::storage::{self, Version1Log};
+use crate::transport::Wire;
 
 /// A server's state as the service reads it. A term is also a ballot, and an index is also a slot.
 #[derive(Debug)]
@@ -34,7 +38,18 @@ pub(super) struct Leadership<'a> {
     pub(super) progress: &'a PerProcess<Progress<Map>>,
     /// The number of heartbeats in a row without responses from a quorum.
     pub(super) unanswered: u16,
-    pub(super) transfer: Option<raft::Transfer>,
+    pub(super) transfer: Option<Transfer>,
+}
+
+impl Leadership<'_> {
+    /// The one of these followers that has acknowledged most, and up to which index.
+    pub(super) fn most_advanced(&self, followers: ProcessSet) -> Option<(ProcessId, Index)> {
+        let matched = |node| Some((node, self.progress.get(node)?.matched));
+        followers
+            .iter()
+            .filter_map(matched)
+            .max_by_key(|(_, matched)| *matched)
+    }
 }
 
 impl Replica<'_> {
@@ -59,6 +74,7 @@ pub trait ReplicatedLog {
     const GAUGES: [&'static str; 4];
 
     /// Whether an election transfers entries, and may therefore need more than one election timeout.
+    /// [`ReplicatedLog::timeouts`] allows for that.
     const HAS_LONG_ELECTIONS: bool;
 
     /// The state of the server `me`.
@@ -80,12 +96,35 @@ pub trait ReplicatedLog {
     /// Whether a message only announces the commit index. The next entries announce it too.
     fn is_commit_notice(message: &Self::Message) -> bool;
 
+    /// The durations of a timer that is set in this state.
+    fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations {
+        timeouts.of_server(self.replica(ProcessId(0)).leadership.is_some(), timer)
+    }
+
+    /// How the transport treats the messages.
+    fn wire() -> Wire<Self::Message> {
+        Wire::default()
+    }
+
+    /// The keep-alive that stands for a leader's entries, heartbeat or chunk, and whether the message
+    /// has values to store. `None` for any other message.
+    fn replication(_message: &Self::Message) -> Option<(Self::Message, bool)> {
+        None
+    }
+
     /// Converts a log of record version 1.
     ///
     /// # Errors
     ///
     /// If the log cannot be decoded, or the protocol had no such logs.
     fn migrate(log: Version1Log) -> Result<Vec<RecordOf<Self>>, storage::Error>;
+}
+
+fn has_values(entries: &Entries<Command>) -> bool {
+    let mut entries = entries.batches().flat_map(|batch| batch.iter());
+    entries.any(|entry| {
+        matches!(entry, Entry::Command { command, .. } if command.stores_a_value() && !Map::concerns_members(command))
+    })
 }
 
 impl ReplicatedLog for raft::State<Map> {
@@ -156,6 +195,26 @@ impl ReplicatedLog for raft::State<Map> {
         matches!(message, raft::Message::Commit { .. })
     }
 
+    fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations {
+        timeouts.range(self, timer)
+    }
+
+    fn wire() -> Wire<Self::Message> {
+        Wire {
+            keep_alive: Some(wire::raft_keep_alive),
+            ..Wire::default()
+        }
+    }
+
+    fn replication(message: &Self::Message) -> Option<(Self::Message, bool)> {
+        let has_values = match message {
+            raft::Message::AppendEntries { entries, .. } => has_values(entries),
+            raft::Message::InstallSnapshot { .. } => true,
+            _ => return None,
+        };
+        Some((message.keep_alive()?, has_values))
+    }
+
     fn migrate(log: Version1Log) -> Result<Vec<raft::Record<Map>>, storage::Error> {
         Ok(migration::convert(log.decode()?))
     }
@@ -184,7 +243,7 @@ impl ReplicatedLog for multi_paxos::State<Map> {
                 Role::Leader(leader) => Some(Leadership {
                     progress: &leader.progress,
                     unanswered: leader.unanswered,
-                    transfer: None,
+                    transfer: leader.transfer,
                 }),
                 _ => None,
             },
@@ -229,6 +288,27 @@ impl ReplicatedLog for multi_paxos::State<Map> {
 
     fn is_commit_notice(message: &Self::Message) -> bool {
         matches!(message, multi_paxos::Message::Commit { .. })
+    }
+
+    fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations {
+        timeouts.range(self, timer)
+    }
+
+    fn wire() -> Wire<Self::Message> {
+        Wire {
+            keep_alive: Some(wire::multi_paxos_keep_alive),
+            without_additions: Some(multi_paxos::Message::without_additions),
+            ..Wire::default()
+        }
+    }
+
+    fn replication(message: &Self::Message) -> Option<(Self::Message, bool)> {
+        let has_values = match message {
+            multi_paxos::Message::Accept { entries, .. } => has_values(entries),
+            multi_paxos::Message::Install { .. } => true,
+            _ => return None,
+        };
+        Some((message.keep_alive()?, has_values))
     }
 
     fn migrate(log: Version1Log) -> Result<Vec<multi_paxos::Record<Map>>, storage::Error> {

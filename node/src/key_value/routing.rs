@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::Operation;
 use super::extension::{Call, Request, Response};
+use crate::backoff::Wait;
 use crate::locks::lock;
 use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 
@@ -114,15 +115,15 @@ impl Router {
         speaker: Speaker,
         node: ProcessId,
         call: &Call,
-        deadline: Instant,
+        wait: Wait,
     ) -> Result<Response, NoAnswer> {
-        let connection = self.calls.connection(speaker, node, deadline).await;
+        let connection = self.calls.connection(speaker, node, wait.until).await;
         if let Err(NoAnswer::NotConnected(error)) = &connection
             && let Error::OtherNode {
                 found: Some(found), ..
             } = **error
         {
-            self.learn_from_occupant(node, found, deadline).await;
+            self.learn_from_occupant(node, found, wait.until).await;
         }
         let connection = connection?;
         if !connection.has_rosters && !matches!(call, Call::Operation(_)) {
@@ -131,7 +132,7 @@ impl Router {
         }
         loop {
             let version = connection.has_rosters.then(|| self.known().version());
-            match connection.ask(Encoded { call, version }, deadline).await? {
+            match connection.ask(Encoded { call, version }, wait).await? {
                 Response::Outdated(roster)
                     if Some(roster.version) > version && self.learn(&roster) => {}
                 response => return Ok(response),
@@ -149,7 +150,7 @@ impl Router {
         let status = Request::Versioned(self.known().version(), Call::Operation(Operation::Status));
         if let Ok(connection) = self.calls.connection_at(found, address, deadline).await
             && connection.has_rosters
-            && let Ok(Response::Outdated(roster)) = connection.ask(status, deadline).await
+            && let Ok(Response::Outdated(roster)) = connection.ask(status, deadline.into()).await
         {
             self.learn(&roster);
         }

@@ -7,7 +7,7 @@ use super::access::authorise;
 use super::backups::Backups;
 use super::compaction::Compaction;
 use super::metrics::Metrics;
-use super::patience::Patience;
+use super::space::Space;
 use super::status::Observations;
 use super::transfers::Transfers;
 use super::waiting::{Purpose, Waiting, WaitingClient};
@@ -15,19 +15,21 @@ use super::{
     Answer, Command, KEY_MAX, KeyValueSettings, Map, Operation, Query, Refusal, Replica,
     ReplicatedLog, VALUE_MAX,
 };
-use crate::runtime::Service;
+use crate::runtime::{Service, draw};
 use crate::storage::{self, DiskSpace, Version1Log};
-use crate::transport::{self, Caller, Outbox};
+use crate::transport::{self, Caller, Outbox, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
 use quorate::replicated_log::{self as log, Output, Request, Term, Timer};
+use quorate::timing::LogTimeouts;
 
 /// The service of a node.
 #[derive(Debug)]
 pub struct KeyValue {
     me: ProcessId,
     settings: KeyValueSettings,
-    disk: DiskSpace,
+    pub(super) timeouts: LogTimeouts,
+    pub(super) space: Space,
     /// The term in which the node led at the end of the last iteration of the event loop.
     leads: Option<Term>,
     waiting: Waiting,
@@ -36,7 +38,6 @@ pub struct KeyValue {
     backups: Backups,
     transfers: Transfers,
     observations: Observations,
-    patience: Patience,
     metrics: Metrics,
 }
 
@@ -46,24 +47,25 @@ impl KeyValue {
         Self {
             me,
             compaction: Compaction::new(settings.snapshot_bytes),
+            timeouts: LogTimeouts::from(&settings),
+            space: Space::new(me, settings.election.saturating_mul(2)),
             settings,
-            disk: DiskSpace::default(),
             leads: None,
             waiting: Waiting::default(),
             window: Window::new(&ACCEPTED),
             backups: Backups::default(),
             transfers: Transfers::default(),
             observations: Observations::default(),
-            patience: Patience::default(),
             metrics: Metrics::new(),
         }
     }
 
-    /// The same; while this disk is nearly full, the node accepts no writes except deletes if it leads. As a follower it goes on, so that reads are served and a
-    /// leader is elected.
+    /// The same; while this disk is nearly full, the node stores no further values. As a leader, it
+    /// hands over or accepts only deletes. As a follower, it falls behind.
     #[must_use]
-    pub fn with_disk(self, disk: DiskSpace) -> Self {
-        Self { disk, ..self }
+    pub fn with_disk(mut self, disk: DiskSpace) -> Self {
+        self.space.disk = disk;
+        self
     }
 
     pub(super) fn settings(&self) -> &KeyValueSettings {
@@ -84,8 +86,10 @@ impl KeyValue {
             let (key_max, value_max) = (KEY_MAX as u64, VALUE_MAX as u64);
             return waiting.answer(Err(Refusal::TooLong { key_max, value_max }));
         }
-        if stores_a_value(&operation) && self.disk.is_low() && self.leads.is_some() {
-            return waiting.answer(Err(Refusal::DiskNearlyFull));
+        if matches!(&operation, Operation::Execute { command, .. } if command.stores_a_value())
+            && let Some(refusal) = self.space.refusal(state)
+        {
+            return waiting.answer(Err(refusal));
         }
         if !self.window.has_room(self.waiting.count()) && self.adds_load(&operation) {
             count_shed();
@@ -104,7 +108,8 @@ impl KeyValue {
             Operation::CopyPart { backup, part } => waiting.answer(self.backups.part(backup, part)),
             Operation::Hashes => waiting.answer(Ok(Answer::Hashes(self.observations.hashes()))),
             Operation::Status => {
-                let status = (self.observations).status(self.me, &self.settings, &self.disk, state);
+                let status =
+                    (self.observations).status(self.me, &self.settings, &self.space.disk, state);
                 waiting.answer(Ok(Answer::Status(status)));
             }
             Operation::TransferLeadership { to } => match state.leader {
@@ -160,7 +165,7 @@ impl KeyValue {
             Output::Committed { last, .. } => return self.waiting.on_committed(last),
         };
         if let Some(waiting) = waiting {
-            self.window.on_response(waiting.arrival);
+            self.window.on_response(waiting.arrival, false);
             match waiting.purpose {
                 Purpose::Reply => waiting.answer(result),
                 Purpose::Backup(backup) => self.backups.on_confirmed(backup, waiting),
@@ -181,6 +186,9 @@ impl KeyValue {
         }
         if let Some(leader) = leader.filter(|leader| *leader != self.me) {
             self.transfers.on_other_leader(leader);
+        }
+        if let Some(successor) = self.space.update(state) {
+            self.transfers.hand_over(successor);
         }
         self.waiting.forget_past_commands(state.last);
         self.backups.update(state);
@@ -214,18 +222,6 @@ impl KeyValue {
             waiting.answer(Err(refusal.clone()));
         }
     }
-}
-
-/// Whether a nearly full disk refuses the operation. Deletes, and the sessions that they need, must
-/// stay possible, because they are the way to get space back.
-fn stores_a_value(operation: &Operation) -> bool {
-    matches!(
-        operation,
-        Operation::Execute {
-            command: Command::Put { .. } | Command::CompareAndSwap { new: Some(_), .. },
-            ..
-        }
-    )
 }
 
 /// Whether keys and values are short enough.
@@ -262,6 +258,30 @@ where
 {
     type Request = transport::Request<Operation>;
 
+    fn starts(&mut self, protocol: &P) {
+        self.space.voters = (0..).map(ProcessId).take(protocol.processes()).collect();
+    }
+
+    fn wire(&self) -> Wire<P::Message> {
+        let mut wire = <P::State as ReplicatedLog>::wire();
+        wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
+        wire
+    }
+
+    fn screen(&mut self, message: P::Message) -> Option<P::Message> {
+        if self.space.is_ample() {
+            return Some(message);
+        }
+        match <P::State as ReplicatedLog>::replication(&message) {
+            Some((keep_alive, has_values)) if !self.space.admits(has_values) => Some(keep_alive),
+            // The response to a commit notice would reveal the gap too.
+            None if <P::State as ReplicatedLog>::is_commit_notice(&message) => {
+                self.space.admits(false).then_some(message)
+            }
+            _ => Some(message),
+        }
+    }
+
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: Self::Request) {
         let mut operation = request.query;
         if let Some(caller) = authorise(Caller::new(client, request.number), &mut operation) {
@@ -270,6 +290,7 @@ where
     }
 
     fn arrived(&mut self, state: &P::State, from: ProcessId, message: &P::Message) {
+        self.space.on_message(from);
         if let Some(has_forgotten) = state.has_forgotten(from, message) {
             self.observations.on_response(from, has_forgotten);
         }
@@ -280,6 +301,15 @@ where
     }
 
     fn submit(&mut self, state: &P::State) -> Vec<Request<Map>> {
+        if self.transfers.has_requests()
+            && <P::State as ReplicatedLog>::wire()
+                .without_additions
+                .is_some()
+        {
+            let reports = self.space.neighbours.reports();
+            self.transfers
+                .avoid_older(&state.replica(self.me), self.me, reports);
+        }
         (self.waiting.take_requests())
             .chain(self.compaction.take_request(state, self.me))
             .chain(self.transfers.take_requests())
@@ -293,7 +323,7 @@ where
     fn turned(&mut self, state: &P::State) {
         let replica = state.replica(self.me);
         self.after_turn(&replica);
-        self.compaction.update(state, &replica, &self.disk);
+        self.compaction.update(state, &replica, &self.space.disk);
         (self.metrics).update(
             <P::State as ReplicatedLog>::GAUGES,
             &replica,
@@ -314,7 +344,7 @@ where
     }
 
     fn disk_space(&self) -> DiskSpace {
-        self.disk.clone()
+        self.space.disk.clone()
     }
 
     fn is_ready(&self, state: &P::State) -> bool {
@@ -330,23 +360,11 @@ where
     }
 
     fn duration(&mut self, timer: &Timer) -> Duration {
-        match timer {
-            Timer::Heartbeat => self.settings.heartbeat,
-            Timer::Election => self.settings.election.mul_f64(1.0 + fastrand::f64() / 2.0),
-        }
+        draw(self.timeouts.of_server(true, timer))
     }
 
-    /// A follower's heartbeat timer is the minimum election timeout (Raft thesis §4.2.3).
     fn duration_in(&mut self, state: &P::State, timer: &Timer) -> Duration {
-        let replica = state.replica(self.me);
-        let duration = match timer {
-            Timer::Heartbeat if replica.leadership.is_none() => self.settings.election,
-            _ => Service::<P>::duration(self, timer),
-        };
-        match <P::State as ReplicatedLog>::HAS_LONG_ELECTIONS {
-            true => duration.saturating_mul(self.patience.factor(&replica)),
-            false => duration,
-        }
+        draw(state.timeouts(&self.timeouts, timer))
     }
 }
 

@@ -1,9 +1,9 @@
 //! The settings of the key-value service.
 
-use std::num::NonZeroU16;
 use std::time::Duration;
 
 use quorate::raft::Extensions;
+use quorate::timing::LogTimeouts;
 
 /// How a node times, and when it compacts.
 #[derive(Clone, Debug)]
@@ -20,9 +20,10 @@ pub struct KeyValueSettings {
 
 impl Default for KeyValueSettings {
     fn default() -> Self {
+        let timeouts = LogTimeouts::default();
         Self {
-            heartbeat: Duration::from_millis(50),
-            election: Duration::from_millis(300),
+            heartbeat: timeouts.heartbeat,
+            election: timeouts.election,
             snapshot_bytes: 64 << 20,
         }
     }
@@ -31,10 +32,14 @@ impl Default for KeyValueSettings {
 impl KeyValueSettings {
     /// The extensions of Raft that keep a leader in office as long as a quorum hears it, and no longer.
     pub fn extensions(&self) -> Extensions {
-        // Longer than any election timeout: a leader that is heard late is still heard.
-        let election = 2 * self.election.as_nanos();
-        let heartbeats = election.div_ceil(self.heartbeat.as_nanos().max(1));
-        let heartbeats = u16::try_from(heartbeats).ok().and_then(NonZeroU16::new);
-        Extensions::all(heartbeats.unwrap_or(NonZeroU16::MAX))
+        Extensions::all(LogTimeouts::from(self).heartbeats())
+    }
+}
+
+impl From<&KeyValueSettings> for LogTimeouts {
+    fn from(settings: &KeyValueSettings) -> Self {
+        let mut timeouts = Self::default();
+        (timeouts.heartbeat, timeouts.election) = (settings.heartbeat, settings.election);
+        timeouts
     }
 }

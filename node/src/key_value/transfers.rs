@@ -1,10 +1,11 @@
-//! Leadership transfers: those that clients request, and the one before a leader stops.
+//! Leadership transfers: those that clients request, and those of a leader that stops or lacks space.
 
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::Request;
 
 use super::waiting::WaitingClient;
 use super::{Answer, Map, Replica};
+use crate::transport::Reports;
 
 /// The state of a node's departure: a leader transfers leadership before its node stops.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -32,6 +33,31 @@ impl Transfers {
         self.waiting.push(client);
     }
 
+    /// Requests a transfer for which no client waits.
+    pub(super) fn hand_over(&mut self, to: ProcessId) {
+        self.requested.push(Some(to));
+    }
+
+    pub(super) fn has_requests(&self) -> bool {
+        !self.requested.is_empty()
+    }
+
+    /// Names a target for each transfer that has none, if a peer runs a program that cannot take over.
+    /// Such a peer sends no report. A transfer to the leader `me` fails at once.
+    pub(super) fn avoid_older(&mut self, state: &Replica<'_>, me: ProcessId, reports: Reports) {
+        let current = reports
+            .connected
+            .both(reports.low.either(reports.with_space));
+        if let Some(leader) = state
+            .leadership
+            .as_ref()
+            .filter(|_| current != reports.connected)
+        {
+            let best = leader.most_advanced(current).map_or(me, |(node, _)| node);
+            (self.requested.iter_mut()).for_each(|to| _ = to.get_or_insert(best));
+        }
+    }
+
     pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<Map>> {
         self.requested.drain(..).map(Request::Transfer)
     }
@@ -51,8 +77,7 @@ impl Transfers {
     }
 
     /// Whether the node may stop. A leader transfers leadership first, and stays until it knows the
-    /// new leader, to which it redirects clients. Multi-Paxos refuses the transfer, so its leader stops
-    /// at once.
+    /// new leader, to which it redirects clients.
     pub(super) fn leave(&mut self, state: &Replica<'_>) -> bool {
         let Some(leader) = &state.leadership else {
             return self.departure == Departure::None || state.leader.is_some();

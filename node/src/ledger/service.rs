@@ -9,15 +9,17 @@ use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::pending::PendingRequests;
-use crate::runtime::Service;
+use crate::runtime::{Service, draw};
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::ClientRole;
-use crate::transport::{self, Caller, Outbox};
+use crate::transport::{self, Caller, Outbox, Wire};
 use quorate::atomic_commit::{Decision, TransactionId};
 use quorate::ledger::{
-    Amount, AtomicCommit, Change, Ledger, Obstacle, Output, Request, Role, State, Timer, shard_of,
+    Amount, AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request, Role, State, Timer,
+    shard_of,
 };
 use quorate::protocol::{Protocol, RecordOf};
+use quorate::timing::{CommitTimeouts, Timeouts};
 use quorate::{three_phase_commit, two_phase_commit};
 
 /// Bytes of the longest name of an account.
@@ -111,11 +113,26 @@ pub struct LedgerSettings {
 
 impl Default for LedgerSettings {
     fn default() -> Self {
+        let CommitTimeouts {
+            deadline,
+            resend,
+            suspect,
+            ..
+        } = CommitTimeouts::default();
         Self {
-            deadline: Duration::from_secs(2),
-            resend: Duration::from_millis(200),
-            suspect: Duration::from_secs(5),
+            deadline,
+            resend,
+            suspect,
         }
+    }
+}
+
+impl From<&LedgerSettings> for CommitTimeouts {
+    fn from(settings: &LedgerSettings) -> Self {
+        let mut timeouts = Self::default();
+        (timeouts.deadline, timeouts.resend) = (settings.deadline, settings.resend);
+        timeouts.suspect = settings.suspect;
+        timeouts
     }
 }
 
@@ -135,13 +152,7 @@ impl<R: two_phase_commit::Rules> Timed for two_phase_commit::TwoPhaseCommit<R> {
     const NAME: &'static str = "two-phase commit ledger";
 
     fn duration(timer: &two_phase_commit::Timer, settings: &LedgerSettings) -> Duration {
-        match timer {
-            // Work and votes.
-            two_phase_commit::Timer::Deadline(_) => 2 * settings.deadline,
-            two_phase_commit::Timer::Resend(_) | two_phase_commit::Timer::Inquire(_) => {
-                settings.resend
-            }
-        }
+        draw(CommitTimeouts::from(settings).range(&(), timer))
     }
 
     fn remembered(state: &two_phase_commit::State) -> usize {
@@ -156,12 +167,7 @@ impl<R: three_phase_commit::Rules> Timed for three_phase_commit::ThreePhaseCommi
     const NAME: &'static str = "three-phase commit ledger";
 
     fn duration(timer: &three_phase_commit::Timer, settings: &LedgerSettings) -> Duration {
-        match timer {
-            three_phase_commit::Timer::Deadline { .. } => settings.deadline,
-            three_phase_commit::Timer::Suspect { .. } => settings.suspect,
-            three_phase_commit::Timer::Resend { .. }
-            | three_phase_commit::Timer::Inquire { .. } => settings.resend,
-        }
+        draw(CommitTimeouts::from(settings).range(&(), timer))
     }
 
     fn remembered(state: &three_phase_commit::State) -> usize {
@@ -199,6 +205,15 @@ impl Accounts {
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.pending.disk = disk;
         self
+    }
+
+    fn draw<P: Timed>(&self, role: Option<&Role>, timer: &Timer<P::Timer>) -> Duration {
+        draw(
+            CommitTimeouts::from(&self.settings).of_ledger(role, timer, |timer| {
+                let duration = P::duration(timer, &self.settings);
+                duration..=duration
+            }),
+        )
     }
 
     /// The set of shards that a transfer needs, so that a shard that is down delays no others.
@@ -283,6 +298,16 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
         self.pending.accept(lane, caller, bytes, request);
     }
 
+    fn wire(&self) -> Wire<Message<P::Message>> {
+        Wire::without_repeats()
+    }
+
+    /// A shard with an exhausted disk begins no transaction, but finishes those that it has begun.
+    fn screen(&mut self, message: Message<P::Message>) -> Option<Message<P::Message>> {
+        let is_work = matches!(message, Message::Work { .. });
+        (!is_work || !self.pending.disk.is_exhausted()).then_some(message)
+    }
+
     fn submit(&mut self, _: &State<P::State>) -> Vec<Request> {
         // Random, so that no ticket is that of a request before a crash.
         let started = self.pending.start(|| fastrand::u64(..), &Answer::Full);
@@ -339,10 +364,10 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
     }
 
     fn duration(&mut self, timer: &Timer<P::Timer>) -> Duration {
-        match timer {
-            Timer::Commitment(timer) => P::duration(timer, &self.settings),
-            Timer::Work(_) => self.settings.deadline,
-            Timer::Resend(_) => self.settings.resend,
-        }
+        self.draw::<P>(None, timer)
+    }
+
+    fn duration_in(&mut self, state: &State<P::State>, timer: &Timer<P::Timer>) -> Duration {
+        self.draw::<P>(Some(&state.role), timer)
     }
 }

@@ -110,7 +110,7 @@ impl Client {
             let mut backoff = Backoff::until(deadline);
             loop {
                 let node = ProcessId(self.next.load(Ordering::Relaxed) % self.calls.count());
-                let ask = |deadline| self.calls.ask(node, operation, deadline);
+                let ask = |wait| self.calls.attempt(node, operation, wait);
                 let (why, clue, is_overload) = match backoff.attempt(node, TURN, ask).await {
                     Ok(Answer::Full) => (FULL.to_owned(), Clue::Reason, true),
                     // Another node may have room.

@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use quorate::registers::{Register, State};
+use quorate::timing::STRETCH_MAX;
 
 use super::service::Name;
 use crate::environment::{Tunable, elapsed, now};
 
 /// The longest timeout, as a multiple of the shortest.
-const FACTOR_MAX: Tunable = Tunable::new("growth of the resend timeout", 1, 10);
+const FACTOR_MAX: Tunable = Tunable::new("growth of the resend timeout", 1, STRETCH_MAX as usize);
 
 #[derive(Debug)]
 pub(super) struct ResendTimeout {
@@ -32,10 +33,17 @@ impl ResendTimeout {
         }
     }
 
-    /// The duration of a timer that is set now for this register.
-    pub(super) fn start(&mut self, name: &Name) -> Duration {
+    /// Stretches the duration of a timer that is set now for this register. Large values take longer,
+    /// so it also grows by itself for each MiB of pending requests.
+    pub(super) fn stretch(
+        &mut self,
+        name: &Name,
+        least: Duration,
+        pending_bytes: usize,
+    ) -> Duration {
         self.timed.get_or_insert_with(|| (name.clone(), now()));
-        (3 * self.latest).clamp(self.least, self.longest())
+        let by_size = least.saturating_mul(1 + (pending_bytes >> 20) as u32);
+        (3 * self.latest).max(by_size).min(self.longest())
     }
 
     /// Called after each iteration of the event loop.

@@ -9,14 +9,15 @@ use serde::{Deserialize, Serialize};
 
 use super::resend::ResendTimeout;
 use crate::pending::PendingRequests;
-use crate::runtime;
+use crate::runtime::{self, draw};
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::ClientRole;
-use crate::transport::{self, Caller, Outbox};
+use crate::transport::{self, Caller, Outbox, Wire};
 use quorate::paxos::{self, Rules};
 use quorate::protocol::RecordOf;
-use quorate::registers::{Register, Registers, State, Timer};
+use quorate::registers::{Message, Register, Registers, State, Timer};
 use quorate::replication::{self, Output, Request};
+use quorate::timing::{PaxosTimeouts, Timeouts};
 
 /// The name of the protocol in the handshakes of nodes and clients.
 pub const PROTOCOL: &str = "paxos registers";
@@ -76,7 +77,8 @@ pub struct Status {
 /// The time-outs of a node.
 #[derive(Clone, Debug)]
 pub struct RegisterSettings {
-    /// Until a proposer that was rejected tries again: at least so long, and at most twice.
+    /// Until a proposer that was rejected tries again: at least so long, and at most twice. Both double
+    /// with each further round.
     pub campaign: Duration,
     /// Until it says again, or asks again, what may have been lost. Up to ten times as long while
     /// decrees are slow.
@@ -85,17 +87,25 @@ pub struct RegisterSettings {
 
 impl Default for RegisterSettings {
     fn default() -> Self {
-        Self {
-            campaign: Duration::from_millis(50),
-            resend: Duration::from_millis(200),
-        }
+        let PaxosTimeouts {
+            campaign, resend, ..
+        } = PaxosTimeouts::default();
+        Self { campaign, resend }
+    }
+}
+
+impl From<RegisterSettings> for PaxosTimeouts {
+    fn from(settings: RegisterSettings) -> Self {
+        let mut timeouts = Self::default();
+        (timeouts.campaign, timeouts.resend) = (settings.campaign, settings.resend);
+        timeouts
     }
 }
 
 /// The service of a node.
 #[derive(Debug)]
 pub struct Service {
-    settings: RegisterSettings,
+    timeouts: PaxosTimeouts,
     resend: ResendTimeout,
     pending: PendingRequests<(Name, replication::Operation<Bytes>)>,
     /// The number of registers that the node has heard of.
@@ -107,7 +117,7 @@ impl Service {
     pub fn new(settings: RegisterSettings) -> Self {
         Self {
             resend: ResendTimeout::new(settings.resend),
-            settings,
+            timeouts: settings.into(),
             pending: PendingRequests::new(),
             registers: gauge!("quorate_registers"),
         }
@@ -180,6 +190,14 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
         self.pending.accept(lane, caller, bytes, (key, operation));
     }
 
+    fn wire(&self) -> Wire<Message<Name, Bytes>> {
+        Wire::without_repeats()
+    }
+
+    fn screen(&mut self, message: Message<Name, Bytes>) -> Option<Message<Name, Bytes>> {
+        (!self.pending.disk.is_exhausted()).then_some(message)
+    }
+
     fn submit(&mut self, _: &State<Name, Bytes>) -> Vec<Request<Name, Bytes>> {
         // Random, so that no ticket is that of a request before a crash.
         let started = self.pending.start(|| fastrand::u64(..), &Answer::Full);
@@ -219,15 +237,19 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
     }
 
     fn duration(&mut self, timer: &Timer<Name>) -> Duration {
-        let duration = match timer {
-            // Two that reject each other do not go on doing so.
+        runtime::Service::<Registers<Name, Bytes, R>>::duration_in(self, &State::new(), timer)
+    }
+
+    fn duration_in(&mut self, state: &State<Name, Bytes>, timer: &Timer<Name>) -> Duration {
+        let duration = draw(self.timeouts.range(state, timer));
+        match timer {
             Timer::Decree {
                 timer: paxos::Timer::Campaign,
                 ..
-            } => self.settings.campaign.mul_f64(1.0 + fastrand::f64()),
-            Timer::Decree { key, .. } | Timer::Read(key) => self.resend.start(key),
-        };
-        // Large values take longer, and each attempt sends them between all nodes again: as long again for each mebibyte.
-        duration.saturating_mul(1 + (self.pending.bytes() >> 20) as u32)
+            } => duration,
+            Timer::Decree { key, .. } | Timer::Read(key) => {
+                self.resend.stretch(key, duration, self.pending.bytes())
+            }
+        }
     }
 }

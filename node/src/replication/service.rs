@@ -1,21 +1,24 @@
 //! What a node of replicated objects offers to clients.
 
+use std::any::Any;
 use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
 use super::Objects;
 use crate::pending::PendingRequests;
-use crate::runtime;
+use crate::runtime::{self, draw};
 use crate::storage::DiskSpace;
 use crate::tls::ClientRole;
-use crate::transport::{self, Caller, Outbox};
+use crate::transport::{self, Caller, Outbox, Wire};
 use quorate::protocol::Protocol;
-use quorate::replication::{self, Output, Request, Response, Ticket};
+use quorate::replication::{self, Output, Request, Response, Ticket, primary_backup};
+use quorate::timing::{ReplicationTimeouts, Timeouts};
 
 /// The name, in the handshakes of nodes and clients, of registers at a [primary](quorate::replication::primary_backup).
 pub const PRIMARY_BACKUP_REGISTERS: &str = "primary-backup registers";
@@ -85,9 +88,16 @@ pub struct ReplicationSettings {
 
 impl Default for ReplicationSettings {
     fn default() -> Self {
-        Self {
-            resend: Duration::from_millis(100),
-        }
+        let resend = ReplicationTimeouts::default().resend;
+        Self { resend }
+    }
+}
+
+impl From<ReplicationSettings> for ReplicationTimeouts {
+    fn from(settings: ReplicationSettings) -> Self {
+        let mut timeouts = Self::default();
+        timeouts.resend = settings.resend;
+        timeouts
     }
 }
 
@@ -100,7 +110,7 @@ const TICKETS: u64 = 1 << 42;
 /// The service of a node whose process has states `S`.
 #[derive_where(Debug)]
 pub struct Service<O: Objects, S> {
-    settings: ReplicationSettings,
+    timeouts: ReplicationTimeouts,
     /// The tickets that this run has not used yet.
     tickets: Range<Ticket>,
     #[derive_where(skip)]
@@ -116,7 +126,7 @@ impl<O: Objects, S> Service<O, S> {
     pub fn new(settings: ReplicationSettings, opened: u64) -> Self {
         let first = opened.saturating_mul(TICKETS);
         Self {
-            settings,
+            timeouts: settings.into(),
             tickets: first..first.saturating_add(TICKETS),
             has_room: |_, _| true,
             requests: VecDeque::new(),
@@ -149,6 +159,16 @@ impl<O: Objects, S> Service<O, S> {
             self.requests.extend(started.into_iter().map(request));
         }
         self.requests.pop_front()
+    }
+}
+
+/// The position of a message of primary-backup, whose repeats carry the sender's latest numbers.
+fn position(message: &dyn Any) -> Option<u64> {
+    match message.downcast_ref::<primary_backup::Message<String, Bytes>>()? {
+        // A link carries only one of the two kinds.
+        primary_backup::Message::Forward { request, .. } => Some(request.ticket),
+        primary_backup::Message::Replicate { write, .. } => Some(write.written.number),
+        _ => None,
     }
 }
 
@@ -202,6 +222,16 @@ where
         self.pending.accept(lane, caller, bytes, (key, operation));
     }
 
+    fn wire(&self) -> Wire<P::Message> {
+        let mut wire = Wire::<P::Message>::without_repeats();
+        wire.position = Some(|message| position(message));
+        wire
+    }
+
+    fn screen(&mut self, message: P::Message) -> Option<P::Message> {
+        (!self.pending.disk.is_exhausted()).then_some(message)
+    }
+
     /// One at a time: whether there is room for a request depends on those before it.
     fn submit(&mut self, state: &P::State) -> Vec<Request<String, O::Write>> {
         while let Some(request) = self.next_request() {
@@ -230,7 +260,7 @@ where
         self.pending.count();
     }
 
-    fn duration(&mut self, _: &P::Timer) -> Duration {
-        self.settings.resend
+    fn duration(&mut self, timer: &P::Timer) -> Duration {
+        draw(self.timeouts.range(&(), timer))
     }
 }

@@ -146,6 +146,7 @@ impl Site {
             members,
             tls: self.tls.clone(),
             agreement: self.agreement.clone(),
+            ..Checks::default()
         }
     }
 }

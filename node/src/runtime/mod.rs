@@ -17,7 +17,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 
 use crate::storage::{self, DiskSpace, Version1Log};
-use crate::transport::Outbox;
+use crate::transport::{Outbox, Wire};
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 
 mod assembly;
@@ -41,6 +41,7 @@ pub use node::{Node, NodeSettings};
 pub use process::{Given, Host, Log, Process};
 pub use readiness::Readiness;
 pub use timers::Timers;
+pub(crate) use timers::draw;
 pub use trace::Trace;
 
 /// A service that a node offers to clients, on top of its process.
@@ -56,6 +57,16 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// With TLS, the client may have any role. The service must
     /// [require](crate::transport::Caller::require) the role that the request needs.
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: Self::Request);
+
+    /// How the transport treats the protocol's messages. Asked once, after [`Service::starts`].
+    fn wire(&self) -> Wire<P::Message> {
+        Wire::default()
+    }
+
+    /// The message with which the process is stepped in place of one that has arrived. `None` loses it.
+    fn screen(&mut self, message: P::Message) -> Option<P::Message> {
+        Some(message)
+    }
 
     /// A message has arrived for the process, which is stepped with it next.
     fn arrived(&mut self, _state: &P::State, _from: ProcessId, _message: &P::Message) {}

@@ -133,7 +133,7 @@ where
         let checks = Checks {
             members: peers,
             tls,
-            agreement: None,
+            ..Checks::default()
         };
         self.run_with(stop, readiness, checks).await
     }

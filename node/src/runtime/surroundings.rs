@@ -6,7 +6,7 @@ use quorate::protocol::{Effect, Input, ProcessId, Protocol};
 
 use super::{Host, Service, Trace};
 use crate::environment::now;
-use crate::transport::{Transport, Urgency};
+use crate::transport::{Transport, Urgency, Wire};
 
 /// The longest time for which a message [waits](Service::may_wait) for the next one.
 const LINGER: Duration = Duration::from_millis(5);
@@ -50,20 +50,29 @@ impl Network {
 }
 
 /// The surroundings of the process: the network, the service for clients, and the trace. The service chooses how long timers run.
-pub(super) struct Surroundings<S> {
+pub(super) struct Surroundings<M, S> {
     pub(super) me: ProcessId,
     pub(super) network: Network,
+    pub(super) wire: Wire<M>,
     pub(super) service: S,
     pub(super) trace: Option<Trace>,
 }
 
-impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<S> {
+impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P::Message, S> {
     fn send(&mut self, to: ProcessId, message: P::Message) {
+        let message = match self.wire.without_additions {
+            Some(convert) if !self.network.transport.has_additions(to) => convert(message),
+            _ => Some(message),
+        };
+        let Some(message) = message else { return };
+        let position = self.wire.position.and_then(|position| position(&message));
         let urgency = match self.service.may_wait(&message) {
             true => Urgency::Later,
             false => Urgency::Now,
         };
-        self.network.transport.send_with(to, &message, urgency);
+        self.network
+            .transport
+            .send_with(to, &message, urgency, position);
         self.network.on_sent(to, urgency);
     }
 

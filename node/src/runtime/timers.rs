@@ -4,6 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use derive_where::derive_where;
+use quorate::timing::Durations;
+
+/// Draws a timer's duration uniformly from its range.
+pub(crate) fn draw(range: Durations) -> Duration {
+    let (least, most) = range.into_inner();
+    match most.saturating_sub(least) {
+        Duration::ZERO => least,
+        width => least.saturating_add(width.mul_f64(fastrand::f64())),
+    }
+}
 
 /// The timers of a process that are set. There may be one for each pending request.
 #[derive(Clone, Debug)]

@@ -12,8 +12,8 @@ use super::surroundings::{Network, Surroundings};
 use super::wakeups::{Finished, Wakeups, Written};
 use super::{Error, Node, NodeSettings, Process, Readiness, Service};
 use crate::environment::{Listener, Milestone, Tunable, elapsed, now, reach};
-use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Writer};
-use crate::transport::{Checks, Inboxes, Peers, ReplyTo, Transport};
+use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Stall, Writer};
+use crate::transport::{Checks, Decoder, Inboxes, Peers, ReplyTo, Transport};
 use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
 
 /// Batches that wait for the disk, each the work of a turn.
@@ -26,7 +26,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     mut node: Node<P, S, Listener>,
     stop: CancellationToken,
     readiness: &Readiness,
-    checks: Checks,
+    mut checks: Checks,
 ) -> Result<(), Error> {
     node.settings.check()?;
     node.service.starts(&node.protocol);
@@ -51,17 +51,24 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         messages: to_messages,
         requests: to_requests,
     };
+    let wire = node.service.wire();
+    checks.features = wire.features.clone();
+    let keep_alive = wire.keep_alive;
     let transport = Transport::start_with(
         &node.hello,
         node.listener,
         &node.peers,
         &checks,
         &node.settings.transport,
-        Box::new(inboxes),
+        Box::new(Decoder {
+            inboxes,
+            keep_alive,
+        }),
     );
     let mut surroundings = Surroundings {
         me: node.me,
         network: Network::new(transport),
+        wire,
         service: node.service,
         trace: node.trace,
     };
@@ -87,6 +94,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         replaced_by: None,
         shrinks: false,
         space,
+        stall: checks.stall,
         peers: checks.members,
         process,
         surroundings,
@@ -106,7 +114,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
 
 struct Turns<P: Protocol, S> {
     process: Process<P>,
-    surroundings: Surroundings<S>,
+    surroundings: Surroundings<P::Message, S>,
     /// Before the writer: they share the store.
     log: DiskLog<P>,
     /// The blobs to which the log referred before it was last replaced.
@@ -116,6 +124,7 @@ struct Turns<P: Protocol, S> {
     /// Whether the file is to shrink once the log has been replaced durably.
     shrinks: bool,
     space: DiskSpace,
+    stall: Stall,
     /// `None` if the members are fixed.
     peers: Option<Peers>,
     writer: Writer,
@@ -205,6 +214,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     since,
                 } => {
                     self.writer_bytes -= bytes;
+                    self.space.on_written(bytes);
+                    self.stall.set((number + 1 < self.batches).then_some(now));
                     self.metrics.sync_seconds.record(now - since);
                     self.on_batch(number);
                     if records > 0 {
@@ -226,6 +237,10 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             reach(Milestone::BacklogFull);
         }
         for (from, message) in received.drain(..) {
+            let Some(message) = host.service.screen(message) else {
+                self.metrics.messages_ignored.increment(1);
+                continue;
+            };
             let state = self.process.state();
             host.service.arrived(state, from, &message);
             let input = Input::Receive { from, message };
@@ -323,6 +338,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             };
             match self.writer.write(batch, done) {
                 Ok(()) => {
+                    self.stall.begin();
                     self.metrics.records.record(records as f64);
                     self.batch_records = 0;
                     self.batches += 1;

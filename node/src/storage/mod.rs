@@ -74,6 +74,7 @@ mod record;
 mod roster;
 mod settings;
 mod space;
+mod stall;
 mod tables;
 mod verified;
 mod writer;
@@ -93,6 +94,7 @@ pub use record::VERSION;
 pub use redb::StorageBackend as Disk;
 pub use settings::FixedSettings;
 pub use space::{DiskSpace, free_bytes};
+pub(crate) use stall::Stall;
 pub use writer::{Refused, Writer};
 
 /// The bytes in one sync of a bulk write. Syncs of other nodes on the same disk wait for them.

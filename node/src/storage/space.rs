@@ -18,6 +18,10 @@ use crate::environment::{file_system, sleep, spawn};
 const INTERVAL: Duration = Duration::from_millis(500);
 /// The reserve of a service that does not watch its disk, in bytes.
 const DEFAULT_RESERVE: u64 = 16 << 20;
+/// The free bytes below which a disk is exhausted, unless that is more than half of the reserve.
+const EXHAUSTED_MAX: u64 = 64 << 20;
+/// The most bytes that the log writes between two looks at the disk.
+const UNSEEN_MAX: u64 = 1 << 20;
 
 /// Whether a node's disk is nearly full. By default, nobody watches it, and it never is.
 #[derive(Clone, Debug, Default)]
@@ -30,7 +34,11 @@ pub struct DiskSpace {
 struct Reading {
     directory: Option<PathBuf>,
     reserve: u64,
+    is_watched: bool,
     is_below_reserve: AtomicBool,
+    is_exhausted: AtomicBool,
+    /// The bytes that the log has written since the latest look.
+    unseen: AtomicU64,
     occupied: AtomicU64,
     /// The free bytes for which a postponed write waits, or 0.
     awaited: AtomicU64,
@@ -40,7 +48,7 @@ impl DiskSpace {
     /// Watches the disk of this directory. It is nearly full while it has fewer free bytes than
     /// `reserve`, or too few for a snapshot or a checkpoint. Must be called within a tokio runtime.
     pub fn watch(directory: &Path, reserve: u64) -> Self {
-        let space = Self::new(directory, reserve);
+        let space = Self::new(directory, reserve, true);
         spawn(watch(directory.to_owned(), Arc::downgrade(&space.reading)));
         space
     }
@@ -48,15 +56,16 @@ impl DiskSpace {
     /// This disk if it is watched, and otherwise that of the store, which limits only background writes.
     pub(crate) fn or_of(self, store: &Store) -> Self {
         match (&self.reading.directory, store.integrity.directory()) {
-            (None, Some(directory)) => Self::new(directory, DEFAULT_RESERVE),
+            (None, Some(directory)) => Self::new(directory, DEFAULT_RESERVE, false),
             _ => self,
         }
     }
 
-    fn new(directory: &Path, reserve: u64) -> Self {
+    fn new(directory: &Path, reserve: u64, is_watched: bool) -> Self {
         let reading = Arc::new(Reading {
             directory: Some(directory.to_owned()),
             reserve,
+            is_watched,
             ..Reading::default()
         });
         Self { reading }
@@ -65,6 +74,21 @@ impl DiskSpace {
     /// Whether the disk is nearly full.
     pub fn is_low(&self) -> bool {
         self.reading.is_below_reserve.load(Ordering::Relaxed) || self.has_postponed_write()
+    }
+
+    /// Whether so little is free that the node must store nothing further for its peers. It needs the
+    /// rest to start, and to replace its log.
+    pub(crate) fn is_exhausted(&self) -> bool {
+        self.reading.is_exhausted.load(Ordering::Relaxed)
+    }
+
+    /// The log has written this many bytes. A fast writer could use up the reserve between two looks.
+    pub(crate) fn on_written(&self, bytes: usize) {
+        let (reading, bytes) = (&self.reading, bytes as u64);
+        let unseen = reading.unseen.fetch_add(bytes, Ordering::Relaxed) + bytes;
+        if reading.is_watched && unseen > UNSEEN_MAX.min(reading.reserve / 8).max(1 << 12) {
+            reading.note(self.free());
+        }
     }
 
     /// The space that the store's files occupied at the latest look, in bytes.
@@ -130,6 +154,36 @@ impl DiskSpace {
     }
 }
 
+impl Reading {
+    /// Records the free bytes, and logs each change of the disk's state.
+    fn note(&self, free: u64) {
+        self.unseen.store(0, Ordering::Relaxed);
+        let is_below = free < self.reserve;
+        match (
+            self.is_below_reserve.swap(is_below, Ordering::Relaxed),
+            is_below,
+        ) {
+            (false, true) => tracing::error!(
+                "the disk is nearly full: the node refuses client writes, except key deletions, \
+                 until {} more are free",
+                mebibytes(self.needed() - free)
+            ),
+            (true, false) => tracing::info!("the disk has its reserve of free space again"),
+            _ => {}
+        }
+        let is_exhausted = free < EXHAUSTED_MAX.min(self.reserve / 2);
+        if !self.is_exhausted.swap(is_exhausted, Ordering::Relaxed) && is_exhausted {
+            tracing::error!(
+                "the disk is almost completely full: the node refuses its peers' writes too"
+            );
+        }
+    }
+
+    fn needed(&self) -> u64 {
+        self.reserve.max(self.awaited.load(Ordering::Relaxed))
+    }
+}
+
 fn occupied(directory: &Path, name: &str) -> u64 {
     (file_system().occupied_bytes(&directory.join(name))).unwrap_or(0)
 }
@@ -150,21 +204,11 @@ async fn watch(directory: PathBuf, reading: Weak<Reading>) {
             tracing::warn!(%error, "cannot determine the free disk space");
         }
         is_known = free.is_ok();
-        let (free, reserve) = (free.unwrap_or(u64::MAX), reading.reserve);
+        let free = free.unwrap_or(u64::MAX);
         let files = [FILE_NAME, LOG_FILE_NAME].map(|name| occupied(&directory, name));
         (reading.occupied).store(files.iter().sum(), Ordering::Relaxed);
-        let needed = reserve.max(reading.awaited.load(Ordering::Relaxed));
-        missing.set(needed.saturating_sub(free) as f64);
-        let was_below = (reading.is_below_reserve).swap(free < reserve, Ordering::Relaxed);
-        match (was_below, free < reserve) {
-            (false, true) => tracing::error!(
-                "the disk is nearly full: the node refuses client writes, except key deletions, \
-                 until {} more are free",
-                mebibytes(needed - free)
-            ),
-            (true, false) => tracing::info!("the disk has its reserve of free space again"),
-            _ => {}
-        }
+        missing.set(reading.needed().saturating_sub(free) as f64);
+        reading.note(free);
         drop(reading);
         sleep(INTERVAL).await;
     }

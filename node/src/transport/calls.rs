@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::fmt::{self, Debug, Display};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared, WeakShared};
@@ -14,14 +15,16 @@ use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::{
-    Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, frame, lock,
+    Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, Urgency,
+    frame, lock,
 };
-use crate::backoff::Clue;
+use crate::backoff::{Clue, Wait};
 use crate::compatibility::{DENIAL, DENIED, WRONG_STORE};
-use crate::environment::{roster_rules, spawn_until, timeout_at};
+use crate::environment::{elapsed, now, roster_rules, spawn_until, timeout_at};
 use crate::tls::{ClientRole, Principal, Tls};
 use quorate::protocol::ProcessId;
 use quorate::roster::Disks;
+use quorate::timing::transmission;
 use thiserror::Error;
 
 /// A request, and by which number whoever asks knows the response.
@@ -215,6 +218,11 @@ impl From<NoAnswer> for CallError {
     }
 }
 
+/// The time for which a client keeps waiting after more of a long response has arrived.
+const AFTER_PROGRESS: Duration = Duration::from_millis(500);
+/// The size, in bytes, from which on the latency of a request says something about the link's rate.
+const MEASURED_MIN: usize = 1 << 16;
+
 /// A client's connections to nodes: one to each that it has asked something. Many may ask at the same time.
 #[derive(Debug)]
 pub struct Calls<A> {
@@ -244,6 +252,10 @@ pub(crate) struct Calling<A> {
     numbers: AtomicU64,
     /// The pending requests by number; `None` once the connection has ended.
     waiting: Arc<Mutex<Option<PendingCalls<A>>>>,
+    /// When more of a long response last arrived. The other responses wait behind it.
+    progress: Arc<Mutex<Option<Instant>>>,
+    /// The size of the latest long request, in bytes, and the time until its response.
+    measured: Mutex<Option<(usize, Duration)>>,
     _running: DropGuard,
 }
 
@@ -354,8 +366,17 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         query: impl Serialize,
         deadline: Instant,
     ) -> Result<A, NoAnswer> {
-        let connection = self.connection(Speaker::Client, node, deadline).await?;
-        connection.ask(query, deadline).await
+        self.attempt(node, query, deadline.into()).await
+    }
+
+    pub(crate) async fn attempt(
+        &self,
+        node: ProcessId,
+        query: impl Serialize,
+        wait: Wait,
+    ) -> Result<A, NoAnswer> {
+        let connection = self.connection(Speaker::Client, node, wait.until).await?;
+        connection.ask(query, wait).await
     }
 
     /// Asks a node how it is, by a connection of its own that takes no place of a client.
@@ -370,7 +391,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         deadline: Instant,
     ) -> Result<A, NoAnswer> {
         let connection = self.connection(Speaker::Operator, node, deadline).await?;
-        connection.ask(query, deadline).await
+        connection.ask(query, deadline.into()).await
     }
 
     /// The connection to a node, if there is one.
@@ -443,6 +464,16 @@ impl<A> Calling<A> {
         lock(&self.waiting).is_some()
     }
 
+    /// The time that a request may need to arrive. The client cannot see its progress, so it assumes
+    /// the slowest supported link, until a long request has been much faster.
+    fn transmission(&self, bytes: usize) -> Duration {
+        let measured = (bytes >= MEASURED_MIN)
+            .then(|| *lock(&self.measured))
+            .flatten();
+        let scaled = measured.map(|(size, time)| time.mul_f64(4.0 * bytes as f64 / size as f64));
+        transmission(bytes).min(scaled.unwrap_or(Duration::MAX))
+    }
+
     /// Nobody waits for this answer any more.
     fn forget(&self, number: u64) {
         if let Some(waiting) = lock(&self.waiting).as_mut() {
@@ -452,28 +483,41 @@ impl<A> Calling<A> {
 }
 
 impl<A: DeserializeOwned + Send + 'static> Calling<A> {
-    pub(crate) async fn ask(
-        &self,
-        query: impl Serialize,
-        deadline: Instant,
-    ) -> Result<A, NoAnswer> {
+    pub(crate) async fn ask(&self, query: impl Serialize, wait: Wait) -> Result<A, NoAnswer> {
         let number = self.numbers.fetch_add(1, Ordering::Relaxed);
-        let (sender, receiver) = oneshot::channel();
+        let (sender, mut receiver) = oneshot::channel();
         match lock(&self.waiting).as_mut() {
             Some(waiting) => drop(waiting.insert(number, sender)),
             None => return Err(NoAnswer::NotConnected(Error::Closed.into())),
         }
-        if let Err(error) = self.outbox.put(&Request { number, query }) {
+        let put = (self.outbox).put_with(&Request { number, query }, Urgency::Now, None);
+        let bytes = put.map_err(|error| {
             self.forget(number);
-            return Err(NoAnswer::NotConnected(error.into()));
-        }
-        match timeout_at(deadline, receiver).await {
-            Ok(Ok(answer)) => answer.map_err(|denial| NoAnswer::NotConnected(denial.into())),
-            Ok(Err(_)) => Err(NoAnswer::Broken),
-            Err(_) => {
-                self.forget(number);
-                Err(NoAnswer::Silent)
+            NoAnswer::NotConnected(error.into())
+        })?;
+        // Half of the time is left for other nodes, in case this one is frozen.
+        let (sent, spare) = (
+            now(),
+            wait.deadline.saturating_duration_since(wait.until) / 2,
+        );
+        let mut until = wait.until + self.transmission(bytes).min(spare);
+        loop {
+            match timeout_at(until, &mut receiver).await {
+                Ok(Ok(answer)) => {
+                    if bytes >= MEASURED_MIN {
+                        *lock(&self.measured) = Some((bytes, elapsed(sent)));
+                    }
+                    return answer.map_err(|it| NoAnswer::NotConnected(it.into()));
+                }
+                Ok(Err(_)) => return Err(NoAnswer::Broken),
+                Err(_) => {}
             }
+            let later = lock(&self.progress).map(|it| wait.deadline.min(it + AFTER_PROGRESS));
+            let Some(later) = later.filter(|later| *later > until) else {
+                self.forget(number);
+                return Err(NoAnswer::Silent);
+            };
+            until = later;
         }
     }
 
@@ -485,15 +529,16 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
         } = connection;
         let outbox = Arc::new(Outbox::new(settings));
         let waiting = Arc::new(Mutex::new(Some(PendingCalls::new())));
-        let stop = CancellationToken::new();
+        let (stop, progress) = (CancellationToken::new(), Arc::new(Mutex::new(None)));
         let exchange = {
+            let progress = Arc::clone(&progress);
             let (outbox, waiting) = (Arc::clone(&outbox), Arc::clone(&waiting));
             async move {
                 let end = tokio::select! {
                     biased;
                     error = receiver.until_invalid() => error,
                     error = sender.send_all(&outbox) => error,
-                    error = hand_out(receiver, &waiting) => error,
+                    error = hand_out(receiver, &waiting, &progress) => error,
                 };
                 tracing::debug!(error = %end, "connection ended");
                 // Whoever waits is told so.
@@ -507,6 +552,8 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             outbox,
             numbers: AtomicU64::new(0),
             waiting,
+            progress,
+            measured: Mutex::default(),
             _running: stop.drop_guard(),
         }
     }
@@ -516,9 +563,11 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
 async fn hand_out<A: DeserializeOwned>(
     mut receiver: Receiver,
     waiting: &Mutex<Option<PendingCalls<A>>>,
+    progress: &Mutex<Option<Instant>>,
 ) -> Error {
+    let on_progress = |_: &[u8]| *lock(progress) = Some(now().into());
     loop {
-        let response = match receiver.next_with(decode_response).await {
+        let response = match receiver.next_with(decode_response, &on_progress).await {
             Ok(Some(response)) => response,
             Ok(None) => return Error::Closed,
             Err(error) => return error,

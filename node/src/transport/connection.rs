@@ -7,17 +7,34 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use quorate::timing::transmission;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 
+use super::control::{ADDITIONS, Control};
 use super::hello::{Answer, HELLO_MAX, first, read};
 use super::room::FREE;
 use super::stream;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
-use crate::compatibility::NAME;
-use crate::environment::{Halves, Reader, Stream, Writer, rarely, timeout};
+use crate::compatibility::{CONTROL, NAME};
+use crate::environment::{Halves, Reader, Stream, Writer, now, rarely, timeout};
 use crate::tls::{Authenticated, Principal, Tls, explain};
+
+/// The size, in bytes, above which the progress of a frame is reported. Only messages with entries or
+/// values are that long.
+const LONG: usize = 1 << 10;
+/// The least time between two reports of a frame's progress. It is well below any election timeout.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Is given the first bytes of a long frame while more of it keeps arriving.
+pub(super) type OnProgress<'a> = dyn Fn(&[u8]) + Sync + 'a;
+
+/// A frame of another node.
+pub(super) enum Frame<'a> {
+    Message(&'a [u8]),
+    Control(Control),
+}
 
 /// Like [`Compiled`](crate::compiled::Compiled), and `Sync` as the public futures around it are.
 type Dial<'a> = Pin<Box<dyn Future<Output = Result<Connection, Error>> + Send + Sync + 'a>>;
@@ -152,6 +169,22 @@ impl Connection {
         }
     }
 
+    /// Offers the additions as the dialling side. Returns `false` if the other side closes the
+    /// connection instead, because its program knows none.
+    pub(super) async fn offer(&mut self, settings: &TransportSettings) -> Result<bool, Error> {
+        self.sender.offer().await?;
+        match within(
+            settings.hello_timeout,
+            self.receiver.peer_frame(true, &|_| ()),
+        )
+        .await?
+        {
+            Some(Frame::Control(Control::Offer(_))) => Ok(true),
+            Some(_) => Err(Error::Foreign),
+            None => Ok(false),
+        }
+    }
+
     fn new(
         hello: Hello,
         (mut receiver, sender): (Receiver, Sender),
@@ -200,14 +233,18 @@ impl Receiver {
     ///
     /// If it is not what was expected, or the connection breaks: there is nothing more to come.
     pub async fn next<T: DeserializeOwned>(&mut self) -> Result<Option<T>, Error> {
-        self.next_with(frame::decode).await
+        self.next_with(frame::decode, &|_| ()).await
     }
 
     pub(super) async fn next_with<T>(
         &mut self,
         decode: fn(&[u8]) -> Result<T, Error>,
+        on_progress: &OnProgress<'_>,
     ) -> Result<Option<T>, Error> {
-        self.frame().await?.map(decode).transpose()
+        let Some(length) = self.length().await? else {
+            return Ok(None);
+        };
+        decode(self.body(length, on_progress).await?).map(Some)
     }
 
     /// Like [`Receiver::next`], for the first frame of a peer.
@@ -218,10 +255,11 @@ impl Receiver {
             Some(greeting) => frame::decode(greeting).map(Opening::Greeting),
             None => Ok(Opening::Message(frame.to_vec())),
         };
-        self.next_with(decode).await
+        self.next_with(decode, &|_| ()).await
     }
 
-    /// The frame of the next request of the client with this outbox. A long one must arrive within `time`. It keeps room for its length, which the caller gives back.
+    /// The frame of the next request of the client with this outbox. A long one may take `time` longer than on the
+    /// slowest supported link. It keeps room for its length, which the caller gives back.
     pub(super) async fn request(
         &mut self,
         client: &Outbox,
@@ -231,12 +269,12 @@ impl Receiver {
             return Ok(None);
         };
         if length <= FREE.get() {
-            read_body(&mut self.stream, &mut self.frame, length, |_, _| ()).await?;
-            return Ok(Some(Cow::Borrowed(&self.frame)));
+            return Ok(Some(Cow::Borrowed(self.body(length, &|_| ()).await?)));
         }
         let mut long = Vec::new();
         let grows = |from, to| client.resize(from, to);
-        within(time, read_body(&mut self.stream, &mut long, length, grows)).await?;
+        let body = read_body(&mut self.stream, &mut long, length, grows, &|_| ());
+        within(time.saturating_add(transmission(length)), body).await?;
         Ok(Some(Cow::Owned(long)))
     }
 
@@ -244,22 +282,62 @@ impl Receiver {
         let Some(length) = self.length().await? else {
             return Ok(None);
         };
-        read_body(&mut self.stream, &mut self.frame, length, |_, _| ()).await?;
-        Ok(Some(&self.frame))
+        self.body(length, &|_| ()).await.map(Some)
+    }
+
+    /// The next message or control frame; `None` once the other side has ended.
+    pub(super) async fn peer_frame(
+        &mut self,
+        has_controls: bool,
+        on_progress: &OnProgress<'_>,
+    ) -> Result<Option<Frame<'_>>, Error> {
+        if self.has_ended().await? {
+            return Ok(None);
+        }
+        Ok(match self.stream.read_u32_le().await? {
+            CONTROL if has_controls => self.next().await?.map(Frame::Control),
+            length => {
+                let length = self.checked(length)?;
+                Some(Frame::Message(self.body(length, on_progress).await?))
+            }
+        })
+    }
+
+    async fn body(&mut self, length: usize, on_progress: &OnProgress<'_>) -> Result<&[u8], Error> {
+        read_body(
+            &mut self.stream,
+            &mut self.frame,
+            length,
+            |_, _| (),
+            on_progress,
+        )
+        .await?;
+        Ok(&self.frame)
+    }
+
+    /// Waits until a frame begins, or the other side ends.
+    pub(super) async fn has_ended(&mut self) -> Result<bool, Error> {
+        match self.stream.fill_buf().await {
+            Ok(bytes) => Ok(bytes.is_empty()),
+            // Frames have lengths, so TLS's closing alert is not needed to detect truncation.
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(true),
+            Err(error) => Err(error.into()),
+        }
     }
 
     /// The length of the next frame; nothing once the other side has ended.
     async fn length(&mut self) -> Result<Option<usize>, Error> {
-        match self.stream.fill_buf().await {
-            Ok([]) => return Ok(None),
-            Ok(_) => {}
-            // Frames have lengths, so TLS's closing alert is not needed to detect truncation.
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
-            Err(error) => return Err(error.into()),
+        if self.has_ended().await? {
+            return Ok(None);
         }
-        let (length, max) = (self.stream.read_u32_le().await? as usize, self.frame_max);
+        let length = self.stream.read_u32_le().await?;
+        self.checked(length).map(Some)
+    }
+
+    fn checked(&self, length: u32) -> Result<usize, Error> {
+        let (length, max) = (length as usize, self.frame_max);
         match length <= max {
-            true => Ok(Some(length)),
+            true => Ok(length),
             false => Err(Error::TooLong { max }),
         }
     }
@@ -272,7 +350,9 @@ async fn read_body(
     frame: &mut Vec<u8>,
     length: usize,
     grows: impl Fn(usize, usize),
+    on_progress: &OnProgress<'_>,
 ) -> Result<(), Error> {
+    let mut reported = None;
     frame.clear();
     let mut body = stream.take(length as u64);
     while frame.len() < length {
@@ -284,6 +364,13 @@ async fn read_body(
         }
         if body.read_buf(frame).await? == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
+        }
+        if length > LONG && frame.len() < length {
+            let now = now();
+            if now >= *reported.get_or_insert(now) + PROGRESS_INTERVAL {
+                reported = Some(now);
+                on_progress(frame);
+            }
         }
     }
     Ok(())
@@ -300,6 +387,13 @@ impl Sender {
         let name = <[u8; NAME.len()]>::try_from(NAME).expect("the lengths are equal");
         let mut bytes = Vec::new();
         frame::put(&mut bytes, &(name, greeting), usize::MAX)?;
+        Ok(self.write(&bytes).await?)
+    }
+
+    /// Offers the additions, or accepts them.
+    pub(super) async fn offer(&mut self) -> Result<(), Error> {
+        let mut bytes = Vec::new();
+        Control::Offer(ADDITIONS).put(&mut bytes);
         Ok(self.write(&bytes).await?)
     }
 

@@ -9,6 +9,7 @@ use quorate::protocol::ProcessId;
 use serde::de::DeserializeOwned;
 use tokio::sync::mpsc::{self, error::TrySendError};
 
+use super::wire::KeepAlive;
 use super::{Error, ReplyTo, frame};
 
 /// Where it goes what comes in. While an inbox is full, nothing more of its kind is read.
@@ -30,10 +31,19 @@ pub(crate) trait Recipient: Send + Sync {
 
     fn deliver_message(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error>;
 
+    /// Delivers the keep-alive of a message that begins with these bytes, if the inbox has room.
+    fn deliver_keep_alive(&self, from: ProcessId, head: &[u8]);
+
     fn deliver_request(&self, from: ReplyTo, frame: &[u8]) -> Result<Delivery<'_>, Error>;
 }
 
-impl<Message, Request> Recipient for Inboxes<Message, Request>
+/// The recipient that a node has.
+pub(crate) struct Decoder<Message, Request> {
+    pub(crate) inboxes: Inboxes<Message, Request>,
+    pub(crate) keep_alive: Option<KeepAlive<Message>>,
+}
+
+impl<Message, Request> Recipient for Decoder<Message, Request>
 where
     Message: DeserializeOwned + Send,
     Request: DeserializeOwned + Send,
@@ -43,11 +53,24 @@ where
     }
 
     fn deliver_message(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error> {
-        Ok(deliver(&self.messages, (from, frame::decode(frame)?)))
+        Ok(deliver(
+            &self.inboxes.messages,
+            (from, frame::decode(frame)?),
+        ))
+    }
+
+    fn deliver_keep_alive(&self, from: ProcessId, head: &[u8]) {
+        if let Some(message) = self.keep_alive.and_then(|keep_alive| keep_alive(head)) {
+            // The next bytes cause another one.
+            let _ = self.inboxes.messages.try_send((from, message));
+        }
     }
 
     fn deliver_request(&self, from: ReplyTo, frame: &[u8]) -> Result<Delivery<'_>, Error> {
-        Ok(deliver(&self.requests, (from, frame::decode(frame)?)))
+        Ok(deliver(
+            &self.inboxes.requests,
+            (from, frame::decode(frame)?),
+        ))
     }
 }
 

@@ -1,5 +1,6 @@
 //! What goes to one peer: dialled again, whenever it must be.
 
+use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,7 +36,7 @@ impl Link {
                 () = rarely(peers.until_ended(&route)) => {}
                 () = self.keep_up(&address, Some((&peers, &route))) => {}
             }
-            self.outbox.close();
+            self.close();
         }
     }
 
@@ -45,19 +46,18 @@ impl Link {
         let mut wait = self.settings.redial_min;
         let mut told = String::new();
         loop {
-            let connected = match (member, &self.checks.agreement) {
-                (Some((peers, route)), _) => self.greet(address, peers, route).await,
-                (None, Some(agreement)) => self.compare(address, agreement).await,
-                (None, None) => self.dial_without_greeting(address).await,
-            };
-            let error = match connected {
-                Ok((connection, program)) => {
+            let error = match self.negotiate(address, member).await {
+                Ok((connection, program, has_additions)) => {
                     count(&self.counters.dialled);
                     tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
-                    self.outbox.open();
-                    let error = self.send(connection, program, member).await;
-                    self.outbox.close();
+                    self.outbox.open(has_additions);
+                    let error = tokio::select! {
+                        biased;
+                        never = rarely(self.share_disks(has_additions)) => match never {},
+                        error = self.send(connection, program, member) => error,
+                    };
+                    self.close();
                     error
                 }
                 Err(error) => error,
@@ -70,6 +70,44 @@ impl Link {
             }
             sleep(with_chance(wait)).await;
             wait = (wait * 2).min(self.settings.redial_max);
+        }
+    }
+
+    /// Connects, and also returns whether the peer has accepted the additions.
+    async fn negotiate(
+        &self,
+        address: &Address,
+        member: Option<(&Peers, &Route)>,
+    ) -> Result<(Connection, Program, bool), Error> {
+        let mut offers = self.checks.features.negotiates();
+        loop {
+            let (mut connection, program) = match (member, &self.checks.agreement) {
+                (Some((peers, route)), _) => self.greet(address, peers, route).await,
+                (None, Some(agreement)) => self.compare(address, agreement).await,
+                (None, None) => self.dial_without_greeting(address).await,
+            }?;
+            if !offers || connection.offer(&self.settings).await? {
+                return Ok((connection, program, offers));
+            }
+            offers = false;
+        }
+    }
+
+    /// Records the open connection, and keeps the peer informed of this node's disk.
+    async fn share_disks(&self, has_additions: bool) -> Infallible {
+        if let Some(neighbours) = &self.checks.features.neighbours {
+            neighbours.on_connection(self.peer, true);
+            if has_additions {
+                neighbours.keep_informed(&self.outbox).await;
+            }
+        }
+        pending().await
+    }
+
+    fn close(&self) {
+        self.outbox.close();
+        if let Some(neighbours) = &self.checks.features.neighbours {
+            neighbours.on_connection(self.peer, false);
         }
     }
 

@@ -15,7 +15,8 @@ use tokio::task::coop::{consume_budget, unconstrained};
 use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
-use super::connection::Opening;
+use super::connection::{Frame, Opening};
+use super::control::{Control, Report};
 use super::peers::Direction;
 use super::room::FREE;
 use super::slots::{Slots, host, occupy};
@@ -115,6 +116,8 @@ pub(super) struct Reception {
     pub(super) hello: Hello,
     /// The connections of each peer. They take no places of clients.
     pub(super) peers: BTreeMap<ProcessId, Mutex<Slots<()>>>,
+    /// The outbox for each peer.
+    pub(super) outboxes: BTreeMap<ProcessId, Arc<Outbox>>,
     /// If the members can change, `peers` has every possible id.
     pub(super) checks: Checks,
     /// The connections of operators. They take no places of clients either.
@@ -248,6 +251,10 @@ impl Reception {
                 if found.speaker == Speaker::Client {
                     let free = self.client_slot(principal)?;
                     place.set(free).map_err(|_| Error::Closed)?;
+                } else if let Some(time) = self.checks.stall.hung_for() {
+                    // No released status has a field for this.
+                    let seconds = time.as_secs();
+                    return Err(Error::HungDisk { seconds });
                 }
                 Ok(self.hello_to_client())
             }
@@ -336,9 +343,9 @@ impl Reception {
                 Some(agreement) => agreement.respond(peer, &mut receiver, sender).await?,
                 None => None,
             };
-            return self.receive_messages(peer, first, receiver).await;
+            return self.receive_messages(peer, first, receiver, sender).await;
         };
-        let (greeting, mut first) = match receiver.opening().await? {
+        let (greeting, first) = match receiver.opening().await? {
             Some(Opening::Greeting(greeting)) => (Some(greeting), None),
             Some(Opening::Message(message)) => {
                 self.inboxes.check_message(&message)?;
@@ -353,11 +360,11 @@ impl Reception {
         }
         let program = admitted?;
         let receive = async {
-            if first.is_none() {
-                first = receiver.frame().await?.map(<[u8]>::to_vec);
+            if first.is_none() && receiver.has_ended().await? {
+                return Ok(());
             }
             let _open = peers.register(route.clone(), Direction::Inbound);
-            self.receive_messages(peer, first, receiver).await
+            self.receive_messages(peer, first, receiver, sender).await
         };
         tokio::select! {
             biased;
@@ -387,12 +394,26 @@ impl Reception {
         from: ProcessId,
         mut first: Option<Vec<u8>>,
         mut receiver: Receiver,
+        sender: &mut Sender,
     ) -> Result<(), Error> {
+        // The system keeps sending the buffered bytes of a dead process, but refuses to receive any.
+        let on_progress = |head: &[u8]| {
+            if self.outboxes[&from].is_open() {
+                self.inboxes.deliver_keep_alive(from, head);
+            }
+        };
+        let has_controls = self.checks.features.negotiates();
+        self.on_disk_report(from, None);
         loop {
             let delivery = match first.take() {
                 Some(frame) => self.inboxes.deliver_message(from, &frame)?,
-                None => match receiver.frame().await? {
-                    Some(frame) => self.inboxes.deliver_message(from, frame)?,
+                None => match receiver.peer_frame(has_controls, &on_progress).await? {
+                    Some(Frame::Message(frame)) => self.inboxes.deliver_message(from, frame)?,
+                    Some(Frame::Control(control)) => {
+                        self.on_control(from, control, sender).await?;
+                        consume_budget().await;
+                        continue;
+                    }
                     None => return Ok(()),
                 },
             };
@@ -401,6 +422,27 @@ impl Reception {
                 return Ok(());
             }
             consume_budget().await;
+        }
+    }
+
+    async fn on_control(
+        &self,
+        from: ProcessId,
+        control: Control,
+        sender: &mut Sender,
+    ) -> Result<(), Error> {
+        match control {
+            Control::Offer(_) => sender.offer().await?,
+            Control::Mark(number) => self.outboxes[&from].put_control(Control::Echo(number)),
+            Control::Echo(number) => self.outboxes[&from].on_echo(number),
+            Control::Disk(report) => self.on_disk_report(from, Some(report)),
+        }
+        Ok(())
+    }
+
+    fn on_disk_report(&self, from: ProcessId, report: Option<Report>) {
+        if let Some(neighbours) = &self.checks.features.neighbours {
+            neighbours.on_report(from, report);
         }
     }
 

@@ -12,7 +12,8 @@
 //! A *frame* is its length, four bytes, least significant first, and then so many bytes. The first frame of whoever dials is
 //! its [`Hello`]; whoever listens answers with its own, or says why not and closes. Every further frame is the
 //! [postcard] encoding of one message, request or response. A frame that is too long or malformed closes the
-//! connection that it came by, with the reason in the log, and nothing else.
+//! connection that it came by, with the reason in the log, and nothing else. Nodes whose [`Wire`] needs
+//! it also negotiate control frames, which older programs do not know.
 //!
 //! [postcard]: https://docs.rs/postcard
 
@@ -32,11 +33,13 @@ use quorate::protocol::{ProcessId, ProcessSet};
 
 use crate::environment::spawn_until;
 use crate::locks::lock;
+use crate::storage::Stall;
 use crate::tls::Tls;
 
 mod agreement;
 mod calls;
 mod connection;
+mod control;
 mod frame;
 mod hello;
 mod inboxes;
@@ -44,11 +47,14 @@ mod introduction;
 mod limit;
 mod link;
 mod listener;
+mod neighbours;
 mod outbox;
 mod peers;
+mod repeats;
 mod room;
 mod slots;
 mod stream;
+mod wire;
 
 pub use crate::compatibility::VERSION;
 #[doc(inline)]
@@ -57,16 +63,21 @@ pub use crate::network_error::Error;
 pub use agreement::Agreement;
 pub use calls::{CallError, Caller, Calls, NoAnswer, Request, Response};
 pub use connection::{Connection, Receiver, Sender};
+pub(crate) use control::Report;
 pub use hello::{Hello, Speaker};
+pub(crate) use inboxes::Decoder;
 pub use inboxes::Inboxes;
 pub(crate) use introduction::introduce_with;
 pub use introduction::{Introduction, introduce};
 pub use listener::{bind, listen};
+pub(crate) use neighbours::{Neighbours, Reports};
 pub use outbox::Outbox;
 pub(crate) use outbox::Urgency;
 pub use peers::Peers;
 pub(crate) use peers::Program;
 pub use quorate::roster::{Address, Member, NotAnAddress, Roster};
+pub(crate) use wire::Features;
+pub use wire::Wire;
 
 use inboxes::Recipient;
 use limit::Limit;
@@ -81,7 +92,7 @@ pub struct TransportSettings {
     /// Bytes that wait to be sent by one connection. What is more is dropped.
     pub outbox_max: usize,
     /// Connections of clients. While there are so many, further ones are refused. Peers and operators have places of their own.
-    /// With TLS, one identity may hold a quarter of them.
+    /// With TLS, one position may hold a quarter of them.
     pub connections_max: usize,
     /// Connections that have not finished their handshake. Another one closes the oldest of the
     /// host that has the most, so that silent strangers do not keep others out.
@@ -182,6 +193,9 @@ pub(crate) struct Checks {
     pub(crate) tls: Option<Tls>,
     /// Applies only if the members are fixed.
     pub(crate) agreement: Option<Agreement>,
+    pub(crate) features: Features,
+    /// A node with a hung disk refuses operators, and thereby tells them.
+    pub(crate) stall: Stall,
 }
 
 fn count(counter: &AtomicU64) {
@@ -215,7 +229,10 @@ impl Transport {
             peers,
             &Checks::default(),
             settings,
-            Box::new(inboxes),
+            Box::new(Decoder {
+                inboxes,
+                keep_alive: None,
+            }),
         )
     }
 
@@ -240,7 +257,7 @@ impl Transport {
         let stop = CancellationToken::new();
         let mut outboxes = BTreeMap::new();
         for &peer in &peers {
-            let outbox = Arc::new(Outbox::closed(settings));
+            let outbox = Arc::new(Outbox::of_peer(settings, checks.features.drops_repeats));
             outboxes.insert(peer, Arc::clone(&outbox));
             let link = link::Link {
                 hello: hello.clone(),
@@ -264,6 +281,7 @@ impl Transport {
         let reception = listener::Reception {
             hello: hello.clone(),
             peers: peers.iter().map(|peer| (*peer, of_peer())).collect(),
+            outboxes: outboxes.clone(),
             checks: checks.clone(),
             operators: Mutex::new(Slots::new(listener::OPERATORS_MAX.get())),
             identities: Mutex::default(),
@@ -290,12 +308,26 @@ impl Transport {
 
     /// Sends a peer a message, or drops it.
     pub fn send(&self, to: ProcessId, message: &impl Serialize) {
-        self.send_with(to, message, Urgency::Now);
+        self.send_with(to, message, Urgency::Now, None);
     }
 
-    pub(crate) fn send_with(&self, to: ProcessId, message: &impl Serialize, urgency: Urgency) {
+    /// Whether the connection to a peer may carry messages that were added after the first release.
+    pub(crate) fn has_additions(&self, to: ProcessId) -> bool {
+        self.outboxes.get(&to).is_some_and(|it| it.has_additions())
+    }
+
+    /// `position` is that of [`Wire`].
+    pub(crate) fn send_with(
+        &self,
+        to: ProcessId,
+        message: &impl Serialize,
+        urgency: Urgency,
+        position: Option<u64>,
+    ) {
         let outbox = self.outboxes.get(&to);
-        let put = outbox.map_or(Err(Error::Closed), |it| it.put_with(message, urgency));
+        let put = outbox.map_or(Err(Error::Closed), |it| {
+            it.put_with(message, urgency, position).map(drop)
+        });
         self.count_message(to, put);
     }
 

@@ -4,7 +4,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::Serialize;
 use tokio::sync::Notify;
+use twox_hash::XxHash3_64;
 
+use super::control::Control;
+use super::repeats::{Identity, Repeats};
 use super::room::{FREE, Room, Share};
 use super::{Error, TransportSettings, frame, lock};
 use crate::environment::Tunable;
@@ -36,6 +39,30 @@ struct Queue {
     is_open: bool,
     /// Whether any of the frames must be sent now.
     is_due: bool,
+    /// Whether the other side has accepted control frames and added messages.
+    has_additions: bool,
+    /// `None` if repeated messages are sent.
+    repeats: Option<Box<Repeats>>,
+    /// Whether the frames include a mark.
+    is_marked: bool,
+}
+
+impl Queue {
+    /// Replaces the frame that begins here by a mark, if it repeats one that may be on its way.
+    fn drop_repeat(&mut self, begin: usize, position: Option<u64>) {
+        let (true, Some(repeats)) = (self.has_additions, &mut self.repeats) else {
+            return;
+        };
+        let frame = &self.frames[begin..];
+        let hash = || Identity::Hash(XxHash3_64::oneshot(frame));
+        if !repeats.admit(position.map_or_else(hash, Identity::Position), frame.len()) {
+            self.frames.truncate(begin);
+            // Each write has a mark of its own, because an echo may be lost.
+            if !std::mem::replace(&mut self.is_marked, true) {
+                Control::Mark(repeats.next_mark()).put(&mut self.frames);
+            }
+        }
+    }
 }
 
 /// When a frame is sent.
@@ -50,7 +77,7 @@ impl Outbox {
     /// Of a connection that there is.
     pub fn new(settings: &TransportSettings) -> Self {
         let outbox = Self::closed(settings);
-        outbox.open();
+        outbox.open(false);
         outbox
     }
 
@@ -70,12 +97,21 @@ impl Outbox {
         })
     }
 
-    /// Of a connection that there is not yet.
-    pub(super) fn closed(settings: &TransportSettings) -> Self {
+    /// The outbox for a peer, which is closed until there is a connection.
+    pub(super) fn of_peer(settings: &TransportSettings, drops_repeats: bool) -> Self {
+        let outbox = Self::closed(settings);
+        outbox.lock().repeats = drops_repeats.then(|| Box::new(Repeats::new()));
+        outbox
+    }
+
+    fn closed(settings: &TransportSettings) -> Self {
         let waiting = Queue {
             frames: Vec::new(),
             is_open: false,
             is_due: false,
+            has_additions: false,
+            repeats: None,
+            is_marked: false,
         };
         Self {
             waiting: Mutex::new(waiting),
@@ -89,8 +125,17 @@ impl Outbox {
     }
 
     /// There is a connection now.
-    pub(super) fn open(&self) {
-        self.lock().is_open = true;
+    pub(super) fn open(&self, has_additions: bool) {
+        let mut waiting = self.lock();
+        (waiting.is_open, waiting.has_additions) = (true, has_additions);
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        self.lock().is_open
+    }
+
+    pub(super) fn has_additions(&self) -> bool {
+        self.lock().has_additions
     }
 
     /// There is none any more: what waits is dropped.
@@ -98,6 +143,8 @@ impl Outbox {
         let mut waiting = self.lock();
         waiting.is_open = false;
         waiting.frames = Vec::new();
+        waiting.is_marked = false;
+        waiting.repeats.iter_mut().for_each(|it| it.clear());
         self.share.iter().for_each(Share::release);
     }
 
@@ -128,17 +175,41 @@ impl Outbox {
     ///
     /// If it is too long, or too much waits, or there is no connection: it is dropped.
     pub fn put(&self, message: &impl Serialize) -> Result<(), Error> {
-        self.put_with(message, Urgency::Now)
+        self.put_with(message, Urgency::Now, None).map(drop)
     }
 
-    pub(super) fn put_with(&self, message: &impl Serialize, urgency: Urgency) -> Result<(), Error> {
-        self.append(
-            &|frames| frame::put(frames, message, self.frame_max),
-            urgency,
-        )
+    /// Returns the size of the frame, in bytes.
+    pub(super) fn put_with(
+        &self,
+        message: &impl Serialize,
+        urgency: Urgency,
+        position: Option<u64>,
+    ) -> Result<usize, Error> {
+        let encode = |frames: &mut Vec<u8>| frame::put(frames, message, self.frame_max);
+        self.append(&encode, urgency, position)
     }
 
-    fn append(&self, encode: &Encode<'_>, urgency: Urgency) -> Result<(), Error> {
+    /// Sends a control frame. A full outbox drops only echoes, which the peer requests again.
+    pub(super) fn put_control(&self, control: Control) {
+        let mut waiting = self.lock();
+        let is_full = waiting.frames.len() >= self.bytes_max;
+        if waiting.is_open && !(is_full && matches!(control, Control::Echo(_))) {
+            control.put(&mut waiting.frames);
+            drop(waiting);
+            self.flush();
+        }
+    }
+
+    pub(super) fn on_echo(&self, mark: u64) {
+        (self.lock().repeats.iter_mut()).for_each(|it| it.on_echo(mark));
+    }
+
+    fn append(
+        &self,
+        encode: &Encode<'_>,
+        urgency: Urgency,
+        position: Option<u64>,
+    ) -> Result<usize, Error> {
         let mut waiting = self.lock();
         if !waiting.is_open {
             return Err(Error::Closed);
@@ -147,9 +218,11 @@ impl Outbox {
             return Err(Error::Full);
         }
         let before = waiting.frames.capacity();
-        let put = encode(&mut waiting.frames);
-        if put.is_err() {
-            waiting.frames.shrink_to(before);
+        let begin = waiting.frames.len();
+        let put = encode(&mut waiting.frames).map(|()| waiting.frames.len() - begin);
+        match put {
+            Ok(_) => waiting.drop_repeat(begin, position),
+            Err(_) => waiting.frames.shrink_to(before),
         }
         let after = waiting.frames.capacity();
         let share = self.share.as_ref().filter(|_| after != before);
@@ -189,6 +262,7 @@ impl Outbox {
         let any_waits = std::mem::take(&mut waiting.is_due) && !waiting.frames.is_empty();
         if any_waits {
             std::mem::swap(&mut waiting.frames, bytes);
+            waiting.is_marked = false;
         }
         any_waits
     }

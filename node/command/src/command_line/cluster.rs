@@ -78,7 +78,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     let file = arguments.directory.join("cluster.toml");
     let mut cluster = match file.exists() {
         true => existing(arguments, &file)?,
-        false => create(arguments, &file, None, None)?,
+        false => create(arguments, arguments.protocol, &file, None, None)?,
     };
     cluster.load_client(&file, None)?;
     if cluster.roster.is_none() {
@@ -305,6 +305,7 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
 pub(crate) fn restore(
     arguments: &Arguments,
     backup: &Backup,
+    protocol: Option<Protocol>,
     earlier: Option<&Cluster>,
 ) -> Result<Cluster> {
     let file = arguments.directory.join("cluster.toml");
@@ -319,13 +320,16 @@ pub(crate) fn restore(
             "a backup can be restored only to raft or multi-paxos, not to {protocol}: omit --protocol"
         );
     }
-    create(arguments, &file, Some(backup), earlier)
+    let inherited = earlier.map(|it| it.protocol).filter(|it| it.has_keys());
+    let protocol = arguments.protocol.or(inherited).or(protocol);
+    create(arguments, protocol, &file, Some(backup), earlier)
 }
 
 /// Makes a new cluster, whose nodes hold the backup if there is one. Flags override the settings
 /// of the `earlier` cluster.
 fn create(
     arguments: &Arguments,
+    protocol: Option<Protocol>,
     file: &Path,
     backup: Option<&Backup>,
     earlier: Option<&Cluster>,
@@ -333,8 +337,7 @@ fn create(
     let directory = &arguments.directory;
     // No two clusters have the same name, so that none takes the nodes or clients of another.
     let name = format!("quorate-{:016x}", fastrand::u64(..));
-    let inherited = earlier.map(|it| it.protocol).filter(|it| it.has_keys());
-    let protocol = arguments.protocol.or(inherited).unwrap_or_default();
+    let protocol = protocol.unwrap_or_default();
     let nodes = arguments.nodes.unwrap_or(3);
     let at = |port| Cluster::local(&name, protocol, nodes, port, arguments.metrics);
     let port = arguments.port.filter(|port| *port != 0);

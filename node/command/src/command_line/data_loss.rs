@@ -75,7 +75,10 @@ fn way_out(cluster: &Cluster) -> &'static str {
             "If the data is lost, run `quorate restore` on the latest backup, or `quorate member \
              replace` if the cluster has gained a majority of other members."
         }
-        (Protocol::Raft, false) => {
+        (Protocol::MultiPaxos, false) if cluster.members().len() == 1 => {
+            "If the data is lost, run `quorate restore --protocol multi-paxos` on the latest backup."
+        }
+        (Protocol::Raft | Protocol::MultiPaxos, false) => {
             "If the data is lost, the cluster has no majority. Run `quorate recover` on the \
              directory of another node, or `quorate restore` on the latest backup."
         }
@@ -83,10 +86,6 @@ fn way_out(cluster: &Cluster) -> &'static str {
             "If the data is lost, leave this node out. The other nodes keep serving while a \
              majority is up. To get a complete cluster again, run `quorate backup`, and then \
              `quorate restore --protocol multi-paxos`."
-        }
-        (Protocol::MultiPaxos, false) => {
-            "If the data is lost, the cluster has no majority. Run `quorate restore --protocol \
-             multi-paxos` on the latest backup."
         }
         (_, true) => {
             "If the data is lost, leave this node out. The other nodes keep their data, but this protocol has no way to repair or replace a node."

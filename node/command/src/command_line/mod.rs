@@ -239,13 +239,13 @@ enum Command {
         #[command(flatten)]
         cluster: recover::Replacement,
     },
-    /// Create a Raft cluster from one surviving node's data.
+    /// Create a key-value cluster from one surviving node's data.
     ///
     /// Use this only if a majority is lost.
     ///
     /// Writes that never reached the node are lost too.
     ///
-    /// The new cluster keeps TLS, with a new authority, and the tuning settings.
+    /// The new cluster keeps the protocol, the tuning, and TLS with a new authority.
     Recover {
         /// The data directory of a stopped node.
         #[arg(long, value_name = "DIR")]
@@ -272,7 +272,7 @@ enum Command {
     ///
     /// Exits with 6 if a run violates a check, or else with 1 if interrupted.
     Simulate(simulate::Arguments),
-    /// Transfer Raft leadership and print the new leader.
+    /// Transfer leadership and print the new leader.
     ///
     /// Exits with 4 if the transfer fails.
     TransferLeadership {
@@ -416,7 +416,7 @@ fn hide_unless_of_keys(flag: Arg) -> Arg {
         "protocol" => flag
             .hide_possible_values(true)
             .long_help(None)
-            .help("raft or multi-paxos [default: that of --config, or raft]"),
+            .help("raft or multi-paxos [default: as in --config or the store, else raft]"),
         "assume_synchronous" | "reads" | "replication" | "quorums" | "objects" => flag.hide(true),
         _ => flag,
     }

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use quorate_node::key_value::Backup;
+use quorate_node::key_value::{Backup, MULTI_PAXOS};
 use serde_json::json;
 
-use super::config::Cluster;
+use super::config::{Cluster, Protocol};
 use super::output::{Exit, note};
 use super::{backup, cluster, last_cluster, survivor};
 
@@ -29,14 +29,20 @@ impl Replacement {
         self.config.as_deref().map(Cluster::read).transpose()
     }
 
-    /// Creates the cluster, and reports how it is protected. Returns its name.
-    fn create(&self, backup: &Backup, mut earlier: Option<Cluster>) -> Result<String> {
+    /// Creates the cluster, and reports how it is protected. Returns its name. `protocol` is that of
+    /// the data, if it is known.
+    fn create(
+        &self,
+        backup: &Backup,
+        protocol: Option<Protocol>,
+        mut earlier: Option<Cluster>,
+    ) -> Result<String> {
         if self.no_tls
             && let Some(earlier) = &mut earlier
         {
             earlier.tls = None;
         }
-        let cluster = cluster::restore(&self.cluster, backup, earlier.as_ref())?;
+        let cluster = cluster::restore(&self.cluster, backup, protocol, earlier.as_ref())?;
         if cluster.tls.is_none() {
             note(
                 "the new cluster has no TLS. For TLS, create it again with --tls, or with the \
@@ -61,7 +67,7 @@ impl Replacement {
 pub(crate) fn restore(arguments: &Replacement, from: &Path) -> Result<Exit> {
     let earlier = arguments.given_settings()?;
     let backup = backup::read(from)?;
-    arguments.create(&backup, earlier)?;
+    arguments.create(&backup, None, earlier)?;
     backup::print(arguments.cluster.format, &backup)?;
     note(format_args!(
         "start the new cluster with `quorate cluster --directory {}`",
@@ -91,7 +97,8 @@ pub(crate) fn recover(arguments: &Replacement, from: &Path) -> Result<Exit> {
              tuning: pass its file with --config FILE, or choose with --tls or --no-tls",
         ),
     }
-    survivor.backup.cluster = arguments.create(&survivor.backup, earlier)?;
+    let protocol = (survivor.protocol == MULTI_PAXOS).then_some(Protocol::MultiPaxos);
+    survivor.backup.cluster = arguments.create(&survivor.backup, protocol, earlier)?;
     let (text, mut json) = backup::summary(&survivor.backup);
     json["node"] = json!(survivor.node.0);
     json["term"] = json!(survivor.last.term);

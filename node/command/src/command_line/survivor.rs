@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Result, anyhow, bail};
-use quorate_node::key_value::Survivor;
+use quorate_node::key_value::{MULTI_PAXOS, Survivor};
 use quorate_node::storage::{self, MARK_FILE_NAME};
 
 use super::data_loss::describe_gap;
@@ -25,16 +25,26 @@ pub(crate) fn read(directory: &Path) -> Result<Survivor> {
             "warning: node {node} was removed or is a learner, so it may lack much of the data"
         ));
     }
+    let (epoch, choice) = match survivor.protocol {
+        MULTI_PAXOS => (
+            "ballot",
+            "prefer the one with the highest ballot, unless its log is much shorter: no log need \
+             have all acknowledged writes",
+        ),
+        _ => (
+            "term",
+            "use the one with the highest term, and then the highest index",
+        ),
+    };
     note(format_args!(
-        "node {node}'s log ends at index {} of term {}. Later writes are missing, even if the \
-         cluster acknowledged them. If other nodes survive, use the one with the highest term, \
-         and then the highest index.",
+        "node {node}'s log ends at index {} of {epoch} {}. Later writes are missing, even if the \
+         cluster acknowledged them. If other nodes survive, {choice}.",
         last.index, last.term
     ));
     if survivor.committed < last.index {
         note(format_args!(
             "all entries are kept, although those after index {} may include writes that were \
-             never acknowledged",
+             never acknowledged, or that a later leader replaced",
             survivor.committed
         ));
     }
@@ -49,7 +59,10 @@ fn explain(error: &storage::Error, directory: &Path) -> String {
         }
         storage::Error::InUse => "the node is running: stop it first".into(),
         storage::Error::Foreign { found, .. } => {
-            format!("it belongs to a {:?} cluster, not to Raft", found.protocol)
+            format!(
+                "it belongs to a {:?} cluster, not to Raft or Multi-Paxos",
+                found.protocol
+            )
         }
         storage::Error::LostCommit => format!(
             "{error}. {}To read it without them, delete {}",

@@ -101,7 +101,9 @@ where
     fn on_message(&mut self, from: ProcessId, message: &Message<Map>) {
         tracing::trace!("from node {}: {:.300}", from.0, format!("{message:?}"));
         match *message {
-            Message::Prepare { ballot, .. } => lock(&self.monitor).check_vote(ballot, from, from),
+            Message::Prepare { ballot, .. } | Message::PrepareHolding { ballot, .. } => {
+                lock(&self.monitor).check_vote(ballot, from, from)
+            }
             Message::Promise { ballot, .. } => {
                 lock(&self.monitor).check_vote(ballot, from, self.me)
             }

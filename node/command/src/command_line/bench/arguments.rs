@@ -41,7 +41,7 @@ pub(crate) struct Arguments {
     pub(super) cut: bool,
     /// Measure how long Raft or Multi-Paxos is down when its leader changes.
     ///
-    /// Runs 15 graceful stops and 15 kills, and for Raft 15 transfers.
+    /// Runs 15 transfers, 15 graceful stops and 15 kills.
     #[arg(long, conflicts_with_all = ["kinds", "cut", "reads", "replication", "quorums", "objects", "history",
         "metrics", "value_bytes", "connections", "seconds", "plot"])]
     pub(super) failover: bool,

@@ -162,8 +162,7 @@ struct Leader {
 impl Leader {
     async fn goes(&mut self, protocol: Protocol) -> Result<Vec<Outcome>> {
         let mut outcomes = Vec::new();
-        let transfer = (protocol == Protocol::Raft).then_some(Way::HandsOver);
-        for way in transfer.into_iter().chain([Way::Stopped, Way::Killed]) {
+        for way in [Way::HandsOver, Way::Stopped, Way::Killed] {
             note(format_args!(
                 "measuring {}: {}, {ROUNDS} times",
                 title(protocol),

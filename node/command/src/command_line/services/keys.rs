@@ -242,8 +242,7 @@ pub(crate) fn range(
 
 /// Transfers leadership.
 pub(crate) fn transfer_leadership(arguments: &ClientArguments, to: Option<u16>) -> Result<Exit> {
-    let client =
-        Cluster::read_of_raft(arguments, "transfer-leadership")?.key_client(arguments.timeout);
+    let client = Cluster::read_with(arguments, &["keys"])?.key_client(arguments.timeout);
     single_threaded()?.block_on(async {
         let ProcessId(leader) = client.transfer_leadership(to.map(ProcessId)).await?;
         let text = format!("node {leader} is the leader");
@@ -307,6 +306,20 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
         rows.add_node(*node, address, cells.map_err(Clone::clone));
     }
     rows.print(arguments.format)?;
+    let warn = |warning: String| match arguments.format {
+        Format::Text => print_line(warning),
+        Format::Json => {
+            note(warning);
+            Ok(())
+        }
+    };
+    let answers = || all.iter().flat_map(|(.., status)| status);
+    for Status { node, .. } in answers().filter(|it| it.is_disk_low && it.role == Role::Follower) {
+        warn(format!(
+            "node {} lacks disk space, and falls behind if the others are a majority without it.",
+            node.0
+        ))?;
+    }
     for node in forgetful {
         let repair = match is_raft {
             true => format!("`quorate member replace {}`", node.0),
@@ -318,13 +331,12 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
                  entries.\nThen run {repair}.",
             node.0
         );
-        match arguments.format {
-            Format::Text => print_line(warning)?,
-            Format::Json => note(warning),
-        }
+        warn(warning)?;
     }
     let errors = || all.iter().filter_map(|(.., status)| status.as_ref().err());
+    let with_space = answers().filter(|it| !it.is_disk_low).count();
     let is_well = leader.is_some_and(|leader| !leader.is_disk_low)
+        && (with_space == answers().count() || 2 * with_space > all.len())
         && forgetful.is_empty()
         && !errors().any(CallError::is_wrong_store);
     Ok(Exit::done_if(is_well, Exit::unanswered(errors())))

@@ -1,0 +1,161 @@
+//! What a node does while its own disk or those of its peers are nearly full.
+//!
+//! A follower stores no further values, and falls behind. If the others are no quorum without it, the
+//! leader refuses new values instead, and the follower stores those that are already in the log.
+//! Otherwise no delete behind them could commit, and deletes are the way to get space back.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use quorate::protocol::{ProcessId, ProcessSet};
+
+use super::{Refusal, Replica};
+use crate::environment::now;
+use crate::storage::DiskSpace;
+use crate::transport::{Neighbours, Report, Reports};
+
+/// The least time between two attempts to hand over. The leader refuses writes during each.
+const HAND_OVER_INTERVAL: Duration = Duration::from_secs(5);
+
+#[derive(Debug)]
+pub(super) struct Space {
+    me: ProcessId,
+    pub(super) disk: DiskSpace,
+    pub(super) neighbours: Arc<Neighbours>,
+    pub(super) voters: ProcessSet,
+    /// The report that the peers were last sent.
+    announced: Report,
+    silence: Silence,
+    /// Whether the node has refused values of its leader, and still does.
+    is_behind: bool,
+    next_hand_over: Instant,
+}
+
+/// The followers that do not respond to this leader, although they may be connected.
+#[derive(Debug)]
+struct Silence {
+    period: Duration,
+    /// The peers that have sent a message in the current period, and the period's end.
+    heard: (ProcessSet, Instant),
+    /// The voters that have sent none since the last period began.
+    silent: ProcessSet,
+}
+
+impl Space {
+    /// A follower counts as down after one or two periods of `silence`.
+    pub(super) fn new(me: ProcessId, silence: Duration) -> Self {
+        Self {
+            me,
+            disk: DiskSpace::default(),
+            neighbours: Arc::default(),
+            voters: ProcessSet::default(),
+            announced: Report::default(),
+            silence: Silence {
+                period: silence,
+                heard: (ProcessSet::default(), now()),
+                silent: ProcessSet::default(),
+            },
+            is_behind: false,
+            next_hand_over: now(),
+        }
+    }
+
+    pub(super) fn on_message(&mut self, from: ProcessId) {
+        self.silence.heard.0.insert(from);
+        self.silence.silent.remove(from);
+    }
+
+    /// The peers that are connected, respond, and are not known to lack space.
+    fn able(&self, reports: Reports) -> ProcessSet {
+        let able = reports.connected.without(reports.low);
+        able.without(self.silence.silent).both(self.voters)
+    }
+
+    fn has_quorum(&self, reports: Reports) -> bool {
+        let own = !self.disk.is_low() && self.voters.contains(self.me);
+        2 * (self.able(reports).len() + usize::from(own)) > self.voters.len()
+    }
+
+    /// Whether a quorum needs a follower whose disk is nearly full.
+    fn needs_all(&self, reports: Reports) -> bool {
+        !reports.low.both(reports.connected).is_empty() && !self.has_quorum(reports)
+    }
+
+    /// The reason why a leader refuses a further value, if there is one.
+    pub(super) fn refusal(&self, state: &Replica<'_>) -> Option<Refusal> {
+        let leader = state.leadership.as_ref()?;
+        if !self.disk.is_low() {
+            return self.announced.needs_all.then_some(Refusal::DiskNearlyFull);
+        }
+        // The client retries if the next leader is about to take the value.
+        let hands_over = leader.transfer.is_some() || self.successor(state).is_some();
+        Some(
+            match hands_over && self.has_quorum(self.neighbours.reports()) {
+                true => Refusal::Full,
+                false => Refusal::DiskNearlyFull,
+            },
+        )
+    }
+
+    /// A follower with space that has the committed log, if it is time to hand over.
+    fn successor(&self, state: &Replica<'_>) -> Option<ProcessId> {
+        let leader = state.leadership.as_ref().filter(|_| self.disk.is_low())?;
+        let reports = self.neighbours.reports();
+        let (best, matched) = leader.most_advanced(self.able(reports).both(reports.with_space))?;
+        (matched >= state.commit && now() >= self.next_hand_over).then_some(best)
+    }
+
+    /// Informs the peers of a change. Returns the node to which this leader should hand over now.
+    pub(super) fn update(&mut self, state: &Replica<'_>) -> Option<ProcessId> {
+        let leads = state.leadership.is_some();
+        self.silence.update(leads, self.voters);
+        let report = Report {
+            is_low: self.disk.is_low(),
+            needs_all: leads && self.needs_all(self.neighbours.reports()),
+        };
+        if std::mem::replace(&mut self.announced, report) != report {
+            self.neighbours.announce(report);
+        }
+        let successor = self.successor(state)?;
+        self.next_hand_over = now() + HAND_OVER_INTERVAL;
+        let to = successor.0;
+        tracing::warn!(to, "the disk is nearly full: transferring leadership");
+        Some(successor)
+    }
+
+    /// Whether the node stores whatever its leader sends.
+    pub(super) fn is_ample(&self) -> bool {
+        !self.is_behind && !self.disk.is_low()
+    }
+
+    /// Whether the node lets a message of its leader pass. Once it has refused a value, it takes no
+    /// heartbeat either, because the leader would notice the gap and send the value again.
+    pub(super) fn admits(&mut self, has_values: bool) -> bool {
+        let reports = self.neighbours.reports();
+        let is_spare =
+            self.has_quorum(reports) && reports.in_need.both(reports.connected).is_empty();
+        let refuses = self.disk.is_low() && (is_spare || self.disk.is_exhausted());
+        let is_behind = refuses && (self.is_behind || has_values);
+        match (std::mem::replace(&mut self.is_behind, is_behind), is_behind) {
+            (false, true) => tracing::error!(
+                "the disk is nearly full: the node stores no further values, and falls behind its \
+                 leader until space is freed"
+            ),
+            (true, false) => tracing::info!("the node stores values again, and catches up"),
+            _ => {}
+        }
+        !is_behind
+    }
+}
+
+impl Silence {
+    fn update(&mut self, leads: bool, voters: ProcessSet) {
+        if !leads {
+            // Followers send each other nothing.
+            (self.heard.0, self.silent) = (voters, ProcessSet::default());
+        } else if now() >= self.heard.1 {
+            self.silent = voters.without(self.heard.0);
+            self.heard = (ProcessSet::default(), now() + self.period);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! The keep-alive of a message of which only the first bytes have arrived.
+//!
+//! Every message of both protocols begins with the number of its variant, and its term or ballot. A
+//! keep-alive needs no more, so an empty message of the same kind stands for the long one.
+
+use quorate::replicated_log::{Entries, Position, Term};
+use quorate::{multi_paxos, raft};
+
+use super::Map;
+
+fn variant_and_epoch(head: &[u8]) -> Option<(u32, Term)> {
+    postcard::take_from_bytes(head).ok().map(|(it, _)| it)
+}
+
+pub(super) fn raft_keep_alive(head: &[u8]) -> Option<raft::Message<Map>> {
+    const APPEND_ENTRIES: u32 = 2;
+    const INSTALL_SNAPSHOT: u32 = 6;
+    let (APPEND_ENTRIES | INSTALL_SNAPSHOT, term) = variant_and_epoch(head)? else {
+        return None;
+    };
+    let empty = raft::Message::AppendEntries {
+        term,
+        previous: Position::default(),
+        entries: Entries::default(),
+        commit: 0,
+        round: 0,
+    };
+    empty.keep_alive()
+}
+
+pub(super) fn multi_paxos_keep_alive(head: &[u8]) -> Option<multi_paxos::Message<Map>> {
+    const PROMISE: u32 = 1;
+    const COMPACTED: u32 = 2;
+    const ACCEPT: u32 = 3;
+    const INSTALL: u32 = 8;
+    let empty = match variant_and_epoch(head)? {
+        (PROMISE | COMPACTED, ballot) => multi_paxos::Message::Promise {
+            ballot,
+            after: 0,
+            votes: Entries::default(),
+            last: 0,
+        },
+        (ACCEPT | INSTALL, ballot) => multi_paxos::Message::Accept {
+            ballot,
+            after: 0,
+            entries: Entries::default(),
+            commit: 0,
+            round: 0,
+        },
+        _ => return None,
+    };
+    empty.keep_alive()
+}

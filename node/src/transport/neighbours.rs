@@ -1,0 +1,77 @@
+//! What the nodes of a cluster tell each other about their disks.
+
+use std::sync::Mutex;
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use tokio::sync::watch;
+
+use super::control::{Control, Report};
+use super::{Outbox, lock};
+
+/// A node's peers. One that runs an older program says nothing about its disk.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Reports {
+    /// The peers to which the node has a connection.
+    pub(crate) connected: ProcessSet,
+    /// The peers whose disks are nearly full.
+    pub(crate) low: ProcessSet,
+    /// The peers that have said that theirs are not.
+    pub(crate) with_space: ProcessSet,
+    /// The leaders that have no quorum without the nodes whose disks are nearly full.
+    pub(crate) in_need: ProcessSet,
+}
+
+/// The reports, which a service shares with its transport.
+#[derive(Debug, Default)]
+pub(crate) struct Neighbours {
+    own: watch::Sender<Report>,
+    reports: Mutex<Reports>,
+}
+
+impl Neighbours {
+    pub(crate) fn reports(&self) -> Reports {
+        *lock(&self.reports)
+    }
+
+    /// Sends this node's report to all peers.
+    pub(crate) fn announce(&self, report: Report) {
+        self.own.send_replace(report);
+    }
+
+    pub(super) fn on_connection(&self, peer: ProcessId, is_open: bool) {
+        set(&mut lock(&self.reports).connected, peer, is_open);
+    }
+
+    /// `None` forgets the peer's report.
+    pub(super) fn on_report(&self, peer: ProcessId, report: Option<Report>) {
+        let reports = &mut *lock(&self.reports);
+        set(&mut reports.low, peer, report.is_some_and(|it| it.is_low));
+        set(
+            &mut reports.with_space,
+            peer,
+            report.is_some_and(|it| !it.is_low),
+        );
+        set(
+            &mut reports.in_need,
+            peer,
+            report.is_some_and(|it| it.needs_all),
+        );
+    }
+
+    /// Sends the state of this node's disk, and then each change, forever.
+    pub(super) async fn keep_informed(&self, outbox: &Outbox) {
+        let mut changes = self.own.subscribe();
+        loop {
+            let report = *changes.borrow_and_update();
+            outbox.put_control(Control::Disk(report));
+            changes.changed().await.expect("`self` holds the sender");
+        }
+    }
+}
+
+fn set(peers: &mut ProcessSet, peer: ProcessId, contains: bool) {
+    match contains {
+        true => peers.insert(peer),
+        false => peers.remove(peer),
+    }
+}

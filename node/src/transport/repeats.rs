@@ -1,0 +1,130 @@
+//! Keeps a message from being sent again while its first copy is still on the way.
+//!
+//! A protocol resends a message when its response is late, but a live connection loses nothing. On a
+//! slow link, the copies would delay the response further and cause more copies. A repeat is therefore
+//! dropped, and a [mark](super::control::Control::Mark) is sent in its place. Once the peer has echoed
+//! that, the next repeat is sent. To the protocol this is the loss of a message.
+
+use std::collections::VecDeque;
+
+use foldhash::{HashMap, HashMapExt};
+
+use crate::environment::Tunable;
+
+/// The number of latest messages that are always remembered.
+const REMEMBERED: Tunable = Tunable::new("remembered messages", 1, 1 << 13);
+/// An echo does not wait for the peer's disk, so it may precede the response. After the echo, a message
+/// is therefore dropped once more for each multiple of this size, in bytes.
+const BYTES_PER_GRACE: usize = 1 << 15;
+const GRACE_MAX: usize = 8;
+
+/// What makes a message the repeat of another.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Identity {
+    /// The hash of its bytes.
+    Hash(u64),
+    /// Its position in a sequence whose receiver ignores everything behind a gap. Once a message is
+    /// sent again, all later ones must follow, or a gap would never close under load.
+    Position(u64),
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sent {
+    /// The number of marks before the message.
+    marks: u64,
+    /// How often the message is still dropped after the echo.
+    grace: usize,
+}
+
+impl Sent {
+    /// Counts a repeat, and returns whether it is dropped.
+    fn drops(&mut self, echoed: u64) -> bool {
+        let is_read = self.marks < echoed;
+        let drops = !is_read || self.grace > 0;
+        self.grace = self.grace.saturating_sub(is_read.into());
+        drops
+    }
+}
+
+/// The latest messages of a connection.
+#[derive(Debug)]
+pub(super) struct Repeats {
+    newer: HashMap<u64, Sent>,
+    older: HashMap<u64, Sent>,
+    /// By ascending position.
+    sequence: VecDeque<(u64, Sent)>,
+    /// The number of the latest mark. It keeps growing when the connection is replaced.
+    marks: u64,
+    echoed: u64,
+}
+
+impl Repeats {
+    pub(super) fn new() -> Self {
+        Self {
+            newer: HashMap::new(),
+            older: HashMap::new(),
+            sequence: VecDeque::new(),
+            marks: 0,
+            echoed: 0,
+        }
+    }
+
+    /// Whether a message of this size is to be sent.
+    pub(super) fn admit(&mut self, identity: Identity, bytes: usize) -> bool {
+        let (marks, grace) = (self.marks, (bytes / BYTES_PER_GRACE).min(GRACE_MAX));
+        match identity {
+            Identity::Hash(hash) => self.admit_hash(hash, Sent { marks, grace }),
+            // A needless repeat would take all later messages along.
+            Identity::Position(position) => {
+                let grace = grace.max(1);
+                self.admit_position(position, Sent { marks, grace })
+            }
+        }
+    }
+
+    fn admit_hash(&mut self, hash: u64, sent: Sent) -> bool {
+        let earlier = (self.newer.get_mut(&hash)).or_else(|| self.older.get_mut(&hash));
+        if earlier.is_some_and(|it| it.drops(self.echoed)) {
+            return false;
+        }
+        if self.newer.len() >= REMEMBERED.get() {
+            std::mem::swap(&mut self.newer, &mut self.older);
+            self.newer.clear();
+        }
+        self.newer.insert(hash, sent);
+        true
+    }
+
+    fn admit_position(&mut self, position: u64, sent: Sent) -> bool {
+        let place = self.sequence.partition_point(|(it, _)| *it < position);
+        let earlier = self
+            .sequence
+            .get_mut(place)
+            .filter(|(it, _)| *it == position);
+        if earlier.is_some_and(|(_, it)| it.drops(self.echoed)) {
+            return false;
+        }
+        self.sequence.truncate(place);
+        self.sequence.push_back((position, sent));
+        if self.sequence.len() > 2 * REMEMBERED.get() {
+            self.sequence.pop_front();
+        }
+        true
+    }
+
+    pub(super) fn next_mark(&mut self) -> u64 {
+        self.marks += 1;
+        self.marks
+    }
+
+    pub(super) fn on_echo(&mut self, mark: u64) {
+        self.echoed = self.echoed.max(mark.min(self.marks));
+    }
+
+    /// The connection has ended, so any message may be lost.
+    pub(super) fn clear(&mut self) {
+        self.newer.clear();
+        self.older.clear();
+        self.sequence.clear();
+    }
+}

@@ -1,0 +1,46 @@
+//! What a transport needs to know about a protocol's messages in order to serve slow links.
+
+use std::sync::Arc;
+
+use derive_where::derive_where;
+
+use super::Neighbours;
+
+/// Returns the input that stands for a long message, given the first bytes of its encoding.
+pub(crate) type KeepAlive<M> = fn(&[u8]) -> Option<M>;
+
+/// How a node's transport treats messages of type `M`. By default, it just carries them.
+#[derive_where(Clone, Debug, Default)]
+pub struct Wire<M> {
+    pub(crate) features: Features,
+    pub(crate) keep_alive: Option<KeepAlive<M>>,
+    /// Converts a message for a peer that has not accepted the additions.
+    pub(crate) without_additions: Option<fn(M) -> Option<M>>,
+    /// The position of a message in a sequence. It identifies repeats that differ in their bytes.
+    pub(crate) position: Option<fn(&M) -> Option<u64>>,
+}
+
+/// The part of a [`Wire`] that does not depend on the messages' type.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Features {
+    pub(crate) drops_repeats: bool,
+    pub(crate) neighbours: Option<Arc<Neighbours>>,
+}
+
+impl Features {
+    /// Whether the node offers [control frames](super::control) to its peers.
+    pub(super) fn negotiates(&self) -> bool {
+        self.drops_repeats || self.neighbours.is_some()
+    }
+}
+
+impl<M> Wire<M> {
+    /// Drops a message that equals an earlier one on the same connection, until the peer has confirmed
+    /// that it has read the earlier one. This suits a protocol that resends after a timeout, and would
+    /// otherwise fill a slow link with copies. The protocol must tolerate the loss of repeated messages.
+    pub fn without_repeats() -> Self {
+        let mut wire = Self::default();
+        wire.features.drops_repeats = true;
+        wire
+    }
+}

@@ -1,0 +1,121 @@
+//! Clusters of the key-value store in which only some disks are nearly full.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use quorate::protocol::ProcessId;
+use quorate_node::environment::sleep;
+use quorate_node::key_value::{
+    self, Client, MULTI_PAXOS, MemberSettings, PROTOCOL, Session, Status,
+};
+use quorate_node::storage::DiskSpace;
+use quorate_simulation::harness::{self, CLUSTER, Defects};
+use quorate_simulation::{Plan, Protocol};
+
+const RESERVE: u64 = 1 << 20;
+const VALUE: usize = 20_000;
+
+/// Runs a scenario on three simulated nodes of each protocol, of which node 0 leads.
+fn on_both_logs(scenario: impl AsyncFn(Session) + Copy + 'static) {
+    for protocol in [PROTOCOL, MULTI_PAXOS] {
+        let outcome = harness::simulate(0, Defects::default(), async move {
+            let cluster = harness::Cluster::start(Plan::new(0, Protocol::Paxos), 3, move |boot| {
+                Box::pin(async move {
+                    let (mut site, mut settings) =
+                        (boot.site(protocol).await?, MemberSettings::default());
+                    site.settings = Default::default();
+                    settings.disk = DiskSpace::watch(Path::new("data"), RESERVE);
+                    match protocol {
+                        PROTOCOL => boot.run(key_value::assemble(site, settings).await?).await,
+                        _ => {
+                            boot.run(key_value::assemble_multi_paxos(site, settings).await?)
+                                .await
+                        }
+                    }
+                })
+            });
+            let new = match protocol {
+                PROTOCOL => Client::new,
+                _ => Client::of_multi_paxos,
+            };
+            let client = Arc::new(new(
+                CLUSTER,
+                cluster.addresses.clone(),
+                Duration::from_secs(10),
+            ));
+            let session = client.session().await.unwrap();
+            sleep(Duration::from_secs(3)).await;
+            client
+                .transfer_leadership(Some(ProcessId(0)))
+                .await
+                .unwrap();
+            scenario(session).await;
+        });
+        assert_eq!(outcome.violations, [].into(), "{protocol}");
+    }
+}
+
+async fn put(session: &mut Session, key: u8) -> Result<(), String> {
+    let put = session.put(vec![key].into(), vec![key; VALUE].into());
+    put.await.map_err(|error| error.to_string())
+}
+
+async fn status(session: &Session, node: u16) -> Status {
+    session.client().status(ProcessId(node)).await.unwrap()
+}
+
+#[test]
+fn a_follower_keeps_its_reserve_falls_behind_restarts_and_catches_up_once_it_has_space() {
+    on_both_logs(async |mut session| {
+        let filled = harness::leave_free(2, RESERVE + RESERVE / 2);
+        let term = status(&session, 0).await.term;
+        for key in 0..200 {
+            put(&mut session, key).await.unwrap();
+        }
+        harness::kill(2);
+        sleep(Duration::from_secs(5)).await;
+        let follower = status(&session, 2).await;
+        assert!(follower.is_disk_low && follower.last < 100, "{follower:?}");
+        assert_eq!((follower.leader, follower.term), (Some(ProcessId(0)), term));
+        drop(filled);
+        sleep(Duration::from_secs(5)).await;
+        assert_eq!(status(&session, 2).await.keys, 200);
+    });
+}
+
+#[test]
+fn a_leader_hands_over_to_a_node_with_space_and_refuses_no_write() {
+    on_both_logs(async |mut session| {
+        let _filled = harness::leave_free(0, RESERVE + RESERVE / 2);
+        for key in 0..200 {
+            put(&mut session, key).await.unwrap();
+        }
+        let former = status(&session, 0).await;
+        assert!(
+            former.is_disk_low && former.leader != Some(ProcessId(0)),
+            "{former:?}"
+        );
+    });
+}
+
+#[test]
+fn a_leader_without_a_majority_with_space_refuses_values_and_still_commits_deletes() {
+    on_both_logs(async |mut session| {
+        let _filled = [1, 2].map(|node| harness::leave_free(node, RESERVE + RESERVE / 2));
+        let mut key = 0;
+        let refusal = loop {
+            match put(&mut session, key).await {
+                Ok(()) => key += 1,
+                Err(refusal) => break refusal,
+            }
+        };
+        assert!(
+            refusal.contains("has no effect: a disk is nearly full"),
+            "{refusal}"
+        );
+        for key in 0..key {
+            assert!(session.delete(vec![key].into()).await.unwrap());
+        }
+    });
+}
