@@ -92,7 +92,7 @@ pub struct TransportSettings {
     /// Bytes that wait to be sent by one connection. What is more is dropped.
     pub outbox_max: usize,
     /// Connections of clients. While there are so many, further ones are refused. Peers and operators have places of their own.
-    /// With TLS, one position may hold a quarter of them.
+    /// With TLS, one identity may hold a quarter of them.
     pub connections_max: usize,
     /// Connections that have not finished their handshake. Another one closes the oldest of the
     /// host that has the most, so that silent strangers do not keep others out.
