@@ -12,9 +12,9 @@ const FRAMEWORK: &str = "actors";
 
 /// The instance of the family with this name, if it has one.
 pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
-    let model = Model::all()
+    let (model, flags) = Model::instances()
         .into_iter()
-        .find(|it| it.names().report == family)?;
+        .find(|it| it.0.names().report == family)?;
     let mut parameters = model.parameters();
     parameters["framework"] = FRAMEWORK.into();
     Some(FixedInstance {
@@ -26,7 +26,7 @@ pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
             by_default: true,
             parameters,
         },
-        command: format!("cargo actors check {}", model.names().command),
+        command: format!("cargo actors check {}{flags}", model.names().command),
         model: Box::new(move || model.check().expect("it has no mutant")),
     })
 }
@@ -40,14 +40,18 @@ pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
         let own = model.parameters();
         (own.as_object().into_iter().flatten()).all(|(name, value)| parameters[name] == *value)
     };
-    let brief = Model::all().into_iter().find(is_it)?.bounds();
+    let brief = Model::instances()
+        .into_iter()
+        .map(|it| it.0)
+        .find(is_it)?
+        .bounds();
     let timers = parameters["postponed_timers"].as_str();
     let timers = timers.map_or(String::new(), |it| {
         format!(", and {it} start at stabilisation")
     });
     let full = format!(
         "{brief}; any number of other restarts; network that loses, duplicates and reorders; \
-         atomic disks; partial synchrony{timers}; in Stateright's ActorModel"
+         atomic disks; partial synchrony with the nodes' timeouts{timers}; in Stateright's ActorModel"
     );
     Some(Bounds { brief, full })
 }

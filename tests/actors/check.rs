@@ -12,13 +12,13 @@ fn properties(report: &Value) -> impl Iterator<Item = &Value> {
 }
 
 #[test]
-fn a_check_prints_its_bounds_its_timeouts_and_the_expected_blocking() {
+fn a_check_prints_its_bounds_its_times_and_the_expected_blocking() {
     let (status, text) = run("check 2pc");
     assert_eq!(status, 0, "{text}");
     for part in [
         "5 participants, 1 restart of the coordinator",
         "✓ safety    agreement, stability, validity",
-        "within 6 timeouts after stabilisation",
+        "within 4,000 ms of stabilisation; deadline 4,200 ms",
         "✗ liveness  nobody blocks if the coordinator stays down (expected)",
         "coordinator crashes",
         "Passed",
@@ -50,6 +50,78 @@ fn every_property_holds_when_all_timers_fire_early_and_they_add_states() {
     }
 }
 
+/// The worst case of each liveness property, in milliseconds.
+fn times(arguments: &str) -> Vec<f64> {
+    let (status, report) = report(arguments);
+    assert_eq!(status, 0, "{arguments}: {report}");
+    let all = report["worst_cases"].as_array().unwrap().iter();
+    all.map(|it| it["milliseconds"].as_f64().unwrap()).collect()
+}
+
+#[test]
+fn the_times_follow_the_settings() {
+    assert_eq!(times("raft --servers 2 --commands 0"), [900.0, 1100.0]);
+    assert_eq!(
+        times("raft --servers 1 --election-milliseconds 101")[0],
+        151.5
+    );
+    assert_eq!(times("multi-paxos --commands 0"), [450.0, 700.0]);
+    assert_eq!(
+        times("paxos --acceptors 1 --campaign-milliseconds 5"),
+        [210.0; 2]
+    );
+    assert_eq!(
+        times("2pc --participants 2 --deadline-milliseconds 300"),
+        [600.0; 2]
+    );
+}
+
+#[test]
+fn deployed_logs_meet_their_deadlines_when_early_heartbeats_add_slower_runs() {
+    let raft = "raft --deployed --servers 2 --terms 1 --commands 0";
+    assert_eq!(
+        [times(raft)[0], times(&format!("{raft} --early-timers"))[0]],
+        [450.0, 750.0]
+    );
+    let multi_paxos = "multi-paxos --deployed --servers 2 --commands 0 --early-timers";
+    assert_eq!(
+        times(&format!("{multi_paxos} --ballots 2")),
+        [900.0, 1100.0]
+    );
+    // The timeouts have doubled four times.
+    assert_eq!(times(&format!("{multi_paxos} --ballots 6"))[0], 14_400.0);
+}
+
+#[test]
+fn settings_that_a_node_refuses_are_checked() {
+    for log in ["raft", "multi-paxos"] {
+        let (status, text) = run(&format!("check {log} --heartbeat-milliseconds 350"));
+        assert!(status == 1 && text.contains("The goal is false"), "{text}");
+    }
+    let (status, text) = run("check raft --servers 1 --heartbeat-milliseconds 0");
+    assert!(
+        status == 3 && text.contains("The timer Heartbeat has no positive"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_verdict_names_who_may_stay_down_and_can_show_its_worst_run() {
+    let text = run("check paxos --proposers 2 --acceptors 1 --worst-run").1;
+    for part in [
+        "also with a proposer down",
+        "The worst run of",
+        " ms, proposer ",
+    ] {
+        assert!(text.contains(part), "{part:?} is not in:\n{text}");
+    }
+    assert!(
+        run("check paxos --proposers 1")
+            .1
+            .contains("also with an acceptor down")
+    );
+}
+
 #[test]
 fn the_smallest_sizes_pass() {
     for size in [
@@ -57,6 +129,8 @@ fn the_smallest_sizes_pass() {
         "paxos --proposers 1 --acceptors 1",
         "raft --servers 1 --terms 1 --commands 0",
         "raft --servers 1 --commands 2",
+        "multi-paxos --servers 1 --ballots 1 --commands 0",
+        "paxos --proposers 3 --acceptors 1",
     ] {
         let (status, text) = run(&format!("check {size}"));
         assert_eq!(status, 0, "{text}");
@@ -144,12 +218,15 @@ fn the_full_search_gives_the_same_verdicts() {
 fn the_readme_has_the_output_of_the_default_run() {
     let readme = include_str!("../../README.md");
     let (_, output) = readme.split_once("```text\n").unwrap();
-    let without_seconds = |text: &str| -> Vec<String> {
-        let lines = text.lines().take_while(|line| *line != "```");
-        lines
-            .map(|line| line.split(" tuples, ").next().unwrap().to_owned())
-            .collect()
-    };
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
-    assert_eq!(without_seconds(&printed), without_seconds(output));
+    // The README omits the witnesses and the counts. An indented line continues an item.
+    let mut is_shown = true;
+    let printed = printed.lines().filter(|line| {
+        if !line.starts_with("    ") {
+            is_shown = !line.starts_with("  ✓ witness") && !line.starts_with("  search");
+        }
+        is_shown
+    });
+    let output = output.lines().take_while(|line| *line != "```");
+    assert_eq!(Vec::from_iter(printed), Vec::from_iter(output));
 }

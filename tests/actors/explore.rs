@@ -31,7 +31,7 @@ fn the_search_starts_by_itself_and_gives_both_kinds_of_verdict() {
     let verdicts = status["verdicts"].to_string();
     for verdict in [
         "Safety holds",
-        "Liveness holds",
+        "Liveness holds (worst run)",
         "Liveness violated (expected)",
         "Example found",
     ] {

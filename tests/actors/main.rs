@@ -95,6 +95,7 @@ fn bad_arguments_are_refused_with_their_cause() {
         ("check paxos --acceptors 0", "--acceptors"),
         ("check raft --participants 2", "--participants"),
         ("check raft --mutant no-storage", "votes-twice"),
+        ("check 2pc --worst-run --format json", "--worst-run needs"),
         ("explore raft --mutant nothing", "unknown mutant"),
         ("explore raft --address nowhere", "nowhere"),
         ("spawn raft --port 65535", "no room for 3 processes"),

@@ -2,7 +2,7 @@
 
 use quorate_actors::catalogue::Model;
 use quorate_actors::mutants::{self, Code};
-use quorate_actors::{paxos, two_phase_commit};
+use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::{About, Opened, Site};
@@ -19,6 +19,10 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
     (
         "cargo_actors_opens_the_run_of_a_planted_liveness_bug",
         |page| Box::pin(opens_a_mutant(page)),
+    ),
+    (
+        "cargo_actors_opens_a_missed_deadline_with_the_time_of_each_timeout",
+        |page| Box::pin(misses_a_deadline(page)),
     ),
     (
         "staterights_page_opens_the_blocking_of_two_phase_commit_at_its_cycle",
@@ -63,7 +67,11 @@ async fn opens_with_verdicts(page: &Page) -> Result {
     explore(page, model, None).await?;
     page.wait_for_path(2).await?;
     page.browser.see("Safety holds").await?;
-    page.browser.see("Liveness holds").await?;
+    let worst = open_run(page, "Liveness holds (worst run)").await?.concat();
+    assert!(
+        worst.contains("at 4,000 ms, coordinator's timer"),
+        "{worst}"
+    );
     let run = open_run(page, "Liveness violated (expected)")
         .await?
         .concat();
@@ -82,6 +90,22 @@ async fn opens_a_mutant(page: &Page) -> Result {
     .await?;
     page.browser.see("⟳ back at the start of the cycle").await?;
     page.browser.see("the steps below repeat forever").await
+}
+
+async fn misses_a_deadline(page: &Page) -> Result {
+    let [_, _, listed, _] = Model::all();
+    let mut all = mutants::raft().into_iter().zip(listed.mutants());
+    let (mutant, summary) = all.find(|it| it.0.name == "slow-heartbeat").unwrap();
+    explore(
+        page,
+        raft::check(raft::Size::default(), mutant.code),
+        Some(summary),
+    )
+    .await?;
+    page.browser
+        .see("Election fires ⚠ the deadline has passed")
+        .await?;
+    page.browser.see("Heartbeat at 800 ms").await
 }
 
 async fn complete(page: &Page, query: &str) -> Result {

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use stateright::actor::{
     Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out, model_timeout,
@@ -21,6 +22,8 @@ pub enum Do {
     Increment,
     Send(usize, u8),
     Set(u8),
+    /// The timer, with its least and its most milliseconds.
+    SetFor(u8, u16, u16),
     Cancel(u8),
     Choose(u8, u8),
     Save,
@@ -52,6 +55,10 @@ impl Scripted {
                 Do::Increment => *state.to_mut() += 1,
                 Do::Send(to, message) => out.send(to.into(), message),
                 Do::Set(timer) => out.set_timer(timer, model_timeout()),
+                Do::SetFor(timer, least, most) => {
+                    let [least, most] = [least, most].map(|it| Duration::from_millis(it.into()));
+                    out.set_timer(timer, least..most);
+                }
                 Do::Cancel(timer) => out.cancel_timer(timer),
                 Do::Choose(one, other) => out.choose_random("coin", vec![one, other]),
                 Do::Save => out.save(**state),

@@ -84,6 +84,7 @@ fn two_phase_commit_has_the_tuples_and_the_verdicts_of_staterights_search() {
 }
 
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn paxos_has_the_tuples_and_the_verdicts_of_staterights_search() {
     let mut size = paxos::Size::default();
     size.acceptors = 1;

@@ -6,15 +6,19 @@
 //!   falls between them. A crash loses all other state.
 //! * **Process `i` is actor `i`.** The next id belongs to the client, which is no actor.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
+//! * **Timers have the nodes' ranges**, from [`quorate::timing`]. No load stretches them.
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
 
 use quorate::protocol::{
     DiskState, Driver, HoldBack, Input, Outside, ProcessId, Protocol, RecordOf,
 };
+use quorate::timing::{Durations, Timeouts};
 use serde::{Deserialize, Serialize};
-use stateright::actor::{Actor, Envelope, Id, Network, Out, model_timeout};
+use stateright::actor::{Actor, Envelope, Id, Network, Out};
 
 /// A message of a model, which carries the protocol's own types.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -41,17 +45,37 @@ pub struct Node<P: Protocol> {
     me: ProcessId,
     /// Whether a process in this state takes a request. This keeps repeated requests finite.
     admits: Admits<P>,
-    /// Plants a bug before a step. It does nothing unless the user asks for a mutant.
+    timeouts: Arc<dyn Settings<P>>,
+    /// These plant a bug before and after a step. They do nothing unless the user asks for a mutant.
     tamper: Tamper<P>,
+    retime: Retime<P>,
 }
+
+/// The durations of a protocol's timers.
+pub(crate) trait Settings<P: Protocol>:
+    Timeouts<P::State, P::Timer> + Debug + RefUnwindSafe + Send + Sync
+{
+}
+
+impl<P: Protocol, T> Settings<P> for T where
+    T: Timeouts<P::State, P::Timer> + Debug + RefUnwindSafe + Send + Sync
+{
+}
+
+/// The timers that a step sets or cancels, in order. A timer that is cancelled has no range.
+pub(crate) type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
 
 type Admits<P> = fn(&<P as Protocol>::State, &<P as Protocol>::Request) -> bool;
 pub(crate) type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
+/// Sees the state before the step, and the ranges after it.
+pub(crate) type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
+pub(crate) type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 
 /// The code that a model runs. The default is the nodes' code, and a [mutant](crate::mutants) changes it.
 pub struct Code<P: Protocol, R: ?Sized + 'static> {
     pub(crate) rules: &'static R,
     pub(crate) tamper: Tamper<P>,
+    pub(crate) retime: Retime<P>,
 }
 
 /// The id of the client.
@@ -68,26 +92,43 @@ pub(crate) fn names<P: Protocol + Clone>(nodes: &[Node<P>]) -> Vec<String> {
         .collect()
 }
 
+/// The client's requests as envelopes.
+pub(crate) fn envelopes<P: Protocol>(
+    protocol: &P,
+    requests: impl Iterator<Item = (ProcessId, P::Request)>,
+) -> Vec<Envelope<MessageOf<P>>> {
+    let envelopes = requests.map(|(to, request)| Envelope {
+        src: client(protocol),
+        dst: Id::from(to.index()),
+        msg: Message::Request(request),
+    });
+    envelopes.collect()
+}
+
 /// A network that duplicates and reorders, with the client's requests in flight.
 pub(crate) fn network<P: Protocol>(
     protocol: &P,
     requests: impl Iterator<Item = (ProcessId, P::Request)>,
 ) -> Network<MessageOf<P>> {
-    Network::new_unordered_duplicating(requests.map(|(to, request)| Envelope {
-        src: client(protocol),
-        dst: Id::from(to.index()),
-        msg: Message::Request(request),
-    }))
+    Network::new_unordered_duplicating(envelopes(protocol, requests))
 }
 
 impl<P: Protocol + Clone> Node<P> {
     /// One actor for each process.
-    pub(crate) fn all(protocol: &P, admits: Admits<P>, tamper: Tamper<P>) -> Vec<Self> {
+    pub(crate) fn all<R: ?Sized>(
+        protocol: &P,
+        admits: Admits<P>,
+        timeouts: impl Settings<P> + 'static,
+        code: &Code<P, R>,
+    ) -> Vec<Self> {
+        let timeouts: Arc<dyn Settings<P>> = Arc::new(timeouts);
         let node = |me| Self {
             protocol: protocol.clone(),
             me,
             admits,
-            tamper,
+            timeouts: Arc::clone(&timeouts),
+            tamper: code.tamper,
+            retime: code.retime,
         };
         (0..)
             .map(ProcessId)
@@ -109,15 +150,31 @@ impl<P: Protocol + Clone> Node<P> {
             Input::Start(recovered) => recovered.clone(),
             _ => protocol.durable(&driver.state),
         };
-        let client = client(protocol);
-        let mut commands = Commands { out, client, disk };
-        driver.step(protocol, *me, input, &mut commands);
+        let mut commands = Commands {
+            out,
+            client: client(protocol),
+            disk,
+            timers: Vec::new(),
+        };
+        driver.step(protocol, *me, input.clone(), &mut commands);
         driver.all_durable(protocol, *me, &mut commands);
         assert_eq!(
             commands.disk,
             protocol.durable(&driver.state),
             "a record is missing"
         );
+        // A timer's range depends on the state after the step.
+        let range = |timer: &P::Timer| self.timeouts.range(&driver.state, timer);
+        let timers = commands.timers.into_iter();
+        let mut timers =
+            Vec::from_iter(timers.map(|(it, is_set)| (it.clone(), is_set.then(|| range(&it)))));
+        (self.retime)(state, &input, &mut timers, &range);
+        for (timer, range) in timers {
+            match range {
+                Some(range) => out.set_timer(timer, *range.start()..*range.end()),
+                None => out.cancel_timer(timer),
+            }
+        }
         if driver.state != **state {
             *state = Cow::Owned(driver.state);
         }
@@ -173,6 +230,8 @@ struct Commands<'a, P: Protocol + Clone> {
     out: &'a mut Out<Node<P>>,
     client: Id,
     disk: P::Durable,
+    /// Each timer, and whether it is set or cancelled.
+    timers: Vec<(P::Timer, bool)>,
 }
 
 impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
@@ -185,11 +244,11 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     }
 
     fn set_timer(&mut self, timer: P::Timer) {
-        self.out.set_timer(timer, model_timeout());
+        self.timers.push((timer, true));
     }
 
     fn cancel_timer(&mut self, timer: P::Timer) {
-        self.out.cancel_timer(timer);
+        self.timers.push((timer, false));
     }
 
     fn record_durable(&mut self, record: RecordOf<P>) {

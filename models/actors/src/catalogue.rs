@@ -5,12 +5,14 @@
 use std::net::SocketAddrV4;
 
 use clap::{Args, Command, Subcommand};
+use itertools::Itertools;
 use quorate::protocol::Protocol;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{MutantSummary, UsageError};
 use serde_json::{Value, json};
 
 use crate::mutants::{self, Code, Mutant};
+use crate::settings::LogSettings;
 use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
@@ -69,6 +71,24 @@ macro_rules! default_sizes {
 }
 default_sizes!(two_phase_commit, paxos, raft, multi_paxos);
 
+impl Flags<multi_paxos::Size> {
+    /// The size, with the options that its mutant needs.
+    fn size(&self) -> multi_paxos::Size {
+        let (mut size, mut all) = (self.size, mutants::multi_paxos().into_iter());
+        size.settings.deployed |=
+            all.any(|it| it.is_deployed && self.mutant.as_deref() == Some(it.name));
+        size
+    }
+}
+
+fn options(settings: LogSettings) -> &'static str {
+    if settings.deployed {
+        ", as deployed"
+    } else {
+        ""
+    }
+}
+
 fn counted(number: u8, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
@@ -82,6 +102,18 @@ impl Model {
             Self::Raft(Flags::default()),
             Self::MultiPaxos(Flags::default()),
         ]
+    }
+
+    /// The models as instances of `cargo models`, each with the flags that select its size. That command
+    /// checks three ballots of Multi-Paxos in other instances.
+    pub fn instances() -> [(Self, &'static str); 4] {
+        Self::all().map(|mut model| match &mut model {
+            Self::MultiPaxos(flags) => {
+                flags.size.ballots = 2;
+                (model, " --ballots 2")
+            }
+            _ => (model, ""),
+        })
     }
 
     /// What it is called.
@@ -105,7 +137,7 @@ impl Model {
             Self::TwoPhaseCommit(flags) => json!(flags.size),
             Self::Paxos(flags) => json!(flags.size),
             Self::Raft(flags) => json!(flags.size),
-            Self::MultiPaxos(flags) => json!(flags.size),
+            Self::MultiPaxos(flags) => json!(flags.size()),
         }
     }
 
@@ -126,16 +158,18 @@ impl Model {
                 counted(size.acceptors, "acceptor"),
             ),
             Self::Raft(Flags { size, .. }) => format!(
-                "{}, {}, {}",
+                "{}, {}, {}{}",
                 counted(size.servers, "server"),
                 counted(size.terms, "term"),
                 counted(size.commands, "command"),
+                options(size.settings),
             ),
-            Self::MultiPaxos(Flags { size, .. }) => format!(
-                "{}, {}, {}",
+            Self::MultiPaxos(flags @ Flags { size, .. }) => format!(
+                "{}, {}, {}{}",
                 counted(size.servers, "server"),
                 counted(size.ballots, "ballot"),
                 counted(size.commands, "command"),
+                options(flags.size().settings),
             ),
         }
     }
@@ -173,7 +207,8 @@ impl Model {
         | Self::MultiPaxos(Flags { mutant, .. })) = self;
         let known = self.mutants();
         let find = |name: &str| {
-            let unknown = || UsageError::unknown("mutant", name, known.iter().map(|it| it.mutant));
+            let names = known.iter().map(|it| it.mutant).join(", ");
+            let unknown = || UsageError(format!("unknown mutant: {name:?}; the model has {names}"));
             known
                 .iter()
                 .find(|it| it.mutant == name)
@@ -209,7 +244,7 @@ impl Model {
             Self::Paxos(flags) => Box::new(paxos::check(flags.size, self.code(mutants::paxos())?)),
             Self::Raft(flags) => Box::new(raft::check(flags.size, self.code(mutants::raft())?)),
             Self::MultiPaxos(flags) => Box::new(multi_paxos::check(
-                flags.size,
+                flags.size(),
                 self.code(mutants::multi_paxos())?,
             )),
         })
@@ -243,7 +278,7 @@ impl Model {
             }
             Self::MultiPaxos(flags) => {
                 let code = self.code(mutants::multi_paxos()).map_err(text)?;
-                let model = multi_paxos::model(flags.size, code);
+                let model = multi_paxos::model(flags.size(), code);
                 let mut cluster = Cluster::new(&model, &addresses(model.actors.len())?)?;
                 // Without a bound on ballots, any server may lead, so each gets every command.
                 let commands = cluster.requests.iter().map(|it| it.1.clone());

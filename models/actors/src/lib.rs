@@ -26,6 +26,7 @@ pub mod multi_paxos;
 pub mod mutants;
 pub mod paxos;
 pub mod raft;
+pub mod settings;
 pub mod spawn;
 pub mod two_phase_commit;
 

@@ -8,24 +8,27 @@
 //! may restart any number of times, and election timers fire at any moment. Heartbeats wait, unless
 //! `--early-timers` is given. Safety is checked in these runs, up to a bound on ballots.
 //!
-//! **From then on**, nothing fails, ballots have no bound, and each message is delivered once. A timer
-//! fires only while no message is in flight, and an election timer only if no leader would restart
-//! it. Liveness is checked in these runs, also if a minority of the servers stays down.
+//! **From then on**, nothing fails, ballots have no bound, and each message is delivered once.
+//! Timers expire within the nodes' ranges. Messages take no time, so candidates do not duel. From five
+//! servers on, each link also keeps its order. Liveness is checked in these runs, also if a minority
+//! of the servers stays down.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use clap::Args;
 use itertools::Itertools;
-use quorate::multi_paxos::{self as paxos, Output, Role, Rules, Slot};
+use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules, Slot};
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, Timer};
 use quorate_checker::{Liveness, Running};
 use serde::Serialize;
-use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
+use stateright::actor::{ActorModel, Envelope, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, names, network};
+use crate::adapter::{Code, Message, MessageOf, Node, envelopes, names, network};
+use crate::settings::{CLIENT_RETRY, LogSettings};
 
 /// The protocol that the nodes run. `Register` keeps every command that it has applied.
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
@@ -40,7 +43,7 @@ pub struct Size {
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub servers: u8,
     /// Ballots before stabilisation, which the servers own in turn
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..))]
     pub ballots: u8,
     /// Different commands of the client
     #[arg(long, default_value_t = 2)]
@@ -48,6 +51,10 @@ pub struct Size {
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: LogSettings,
 }
 
 /// The entries that servers have reported as chosen, with their slots. A crash does not erase them.
@@ -59,6 +66,23 @@ fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> 
     };
     let chosen = (*first..).zip(entries.batches().flat_map(|batch| batch.to_vec()));
     Some(history.iter().cloned().chain(chosen).collect())
+}
+
+/// The slots of a log begin at 1. [`check`] keeps the commands that a leader has taken in this one.
+const SUBMITTED: Slot = 0;
+
+fn record_request(
+    _: &(),
+    history: &History,
+    taken: Envelope<&MessageOf<MultiPaxos>>,
+) -> Option<History> {
+    let Message::Request(Request::Propose(proposals)) = taken.msg else {
+        return None;
+    };
+    let &[Proposal::Command { origin, command }] = &proposals[..] else {
+        return None;
+    };
+    Some(history | &History::from([(SUBMITTED, Entry::Command { origin, command })]))
 }
 
 /// The model passes a command only to a leader whose log lacks it. This keeps the logs finite.
@@ -79,12 +103,22 @@ pub fn model(
     size: Size,
     code: Code<MultiPaxos, dyn Rules>,
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
-    let protocol = paxos::MultiPaxos::new(size.servers.into(), Limits::default());
-    let protocol = protocol.expect("there is a server").by_rules(code.rules);
+    // Slots that are never freed then block the next command.
+    let limits = Limits {
+        in_flight_messages_max: size.commands.max(1).into(),
+        ..Limits::default()
+    };
+    let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);
+    let mut protocol = protocol.expect("there is a server").by_rules(code.rules);
+    let timeouts = size.settings.timeouts();
+    if size.settings.deployed {
+        protocol = protocol.with_pre_vote().with_back_off();
+        protocol = protocol.with_check_quorum(timeouts.heartbeats());
+    }
     let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
     let requests = owners.cycle().zip((1..=size.commands).map(propose));
     ActorModel::new((), History::default())
-        .actors(Node::all(&protocol, admits, code.tamper))
+        .actors(Node::all(&protocol, admits, timeouts, &code))
         .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
         // For safety, a process that is down equals a slow one, so this limit excludes nothing.
@@ -94,18 +128,19 @@ pub fn model(
 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos, History> {
-    let model = model(size, code);
+    let model = model(size, code).record_msg_in(record_request);
     let (names, servers) = (names(&model.actors), model.actors.len());
+    let new_command = size.commands.wrapping_add(1);
+    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
+    let new_requests = envelopes(&model.actors[0].protocol, new_requests);
 
     let mut check = quorate_checker::actors(model)
         .actor_names(names)
-        .always("one value in each slot", |_, chosen| {
-            chosen.iter().map(|(slot, _)| slot).all_unique()
+        .always("one value in each slot", |_, history| {
+            chosen(history).map(|(slot, _)| slot).all_unique()
         })
-        .always("only proposed values", move |_, chosen| {
-            let is_proposed = |command| (1..=size.commands).contains(command);
-            (chosen.iter())
-                .all(|(_, it)| matches!(it, Entry::Command { command, .. } if is_proposed(command)))
+        .always("only proposed values", |_, history| {
+            chosen(history).all(|(_, entry)| history.contains(&(SUBMITTED, entry.clone())))
         })
         // Witnesses show that the bounds leave room for the interesting runs.
         .sometimes("all servers apply all commands", move |servers, _| {
@@ -115,15 +150,29 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         check = check.sometimes("a new leader adopts a value", has_adopted);
     }
 
-    let check = check
+    let mut check = check
         .partial_synchrony()
-        .bound(move |server| server.promised <= size.ballots.into())
+        .resolution(size.settings.resolution())
+        .bound(move |server| target_ballot(server, size) <= size.ballots.into())
         .spent(is_spent)
-        .due(is_due)
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
+                .within(deadline(size))
                 .tolerating(minority(size), 0..servers),
+        )
+        .liveness(
+            Liveness::eventually_always(
+                "all running servers apply a new command",
+                move |running| has_applied(running, new_command),
+            )
+            .with_client(CLIENT_RETRY, new_requests)
+            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
+            .tolerating(minority(size), 0..servers),
         );
+    if servers >= 5 {
+        // The orders of the deliveries between two timeouts are too many.
+        check = check.ordered_links();
+    }
     match size.early_timers {
         true => check,
         // Early heartbeats multiply the states.
@@ -137,6 +186,21 @@ fn minority(size: Size) -> usize {
 
 fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
+}
+
+/// A new pre-candidate counts for its next ballot, so that the bound disables its timeout and no delivery.
+fn target_ballot(server: &Server, size: Size) -> Ballot {
+    match server.role {
+        // Its only pre-vote is its own.
+        Role::PreCandidate(votes) if let Ok(own) = votes.iter().exactly_one() => {
+            Published.ballot(server.promised, own, size.servers.into())
+        }
+        _ => server.promised,
+    }
+}
+
+fn chosen(history: &History) -> impl Iterator<Item = &(Slot, Entry<u8>)> {
+    history.iter().filter(|(slot, _)| *slot != SUBMITTED)
 }
 
 fn has_adopted(servers: &[Arc<Server>], _: &History) -> bool {
@@ -162,11 +226,16 @@ fn is_spent(server: &Server, message: &MessageOf<MultiPaxos>) -> bool {
 
 // Liveness
 
-/// After stabilisation, a leader's heartbeats arrive before any election timeout.
-fn is_due(running: &Running<'_, Node<MultiPaxos>>, id: Id, timer: &Timer) -> bool {
-    let own = running.iter().find(|it| it.0 == id).map(|it| it.1.promised);
-    let leaders = running.iter().filter(|(_, it)| leads(it));
-    *timer == Timer::Heartbeat || leaders.map(|(_, it)| it.promised).max() < own
+/// A ballot may be rejected, and the next one wins. A heartbeat then spreads the commit index. As deployed,
+/// an old leader first takes two timeouts to step down, and each failed ballot doubles the timeouts.
+fn deadline(size: Size) -> Duration {
+    let timeouts = size.settings.timeouts();
+    let ballots = 2 * *timeouts.of_server(false, &Timer::Election).end();
+    timeouts.heartbeat
+        + match size.settings.deployed {
+            true => 2 * timeouts.election + ballots * (1 << size.ballots.min(4)),
+            false => ballots,
+        }
 }
 
 /// There is a leader. Every running server has promised its ballot, and has committed its whole log.
@@ -176,4 +245,8 @@ fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
         return false;
     };
     (running.iter()).all(|(_, it)| (it.promised, it.commit) == (leader.promised, leader.log.last()))
+}
+
+fn has_applied(running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
+    (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
 }

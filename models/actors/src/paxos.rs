@@ -7,22 +7,25 @@
 //! learner's timer waits, unless `--early-timers` is given. Safety is checked in these runs, up to
 //! a bound on ballots.
 //!
-//! **From then on**, nothing fails, ballots have no bound, and each message is delivered once. A
-//! timer fires only while no message is in flight. Timers take turns, in any order, which ends a
-//! duel of proposers. Liveness is checked in these runs, also if a minority of the acceptors stays
-//! down.
+//! **From then on**, nothing fails, ballots have no bound, and each message is delivered once.
+//! Timers expire within the nodes' ranges. Messages take no time, so proposers do not duel. Liveness
+//! is checked in these runs, also if a minority of the acceptors and all proposers but one stay down.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use clap::Args;
+use itertools::{Itertools, iproduct};
 use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
+use quorate::timing::PaxosTimeouts;
 use quorate_checker::{Liveness, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork};
 
 use crate::Check;
 use crate::adapter::{Code, Message, MessageOf, Node, names, network};
+use crate::settings::PaxosSettings;
 
 /// The protocol that the nodes run, with letters as values.
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
@@ -45,6 +48,10 @@ pub struct Size {
     /// Let the learner also inquire before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: PaxosSettings,
 }
 
 /// The values that any process has reported as chosen. A crash does not erase them.
@@ -66,18 +73,28 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
     // A proposer ignores or refuses a repeated request by itself.
     let admits = |_: &_, _: &_| true;
     ActorModel::new((), Chosen::new())
-        .actors(Node::all(&protocol, admits, code.tamper))
+        .actors(Node::all(
+            &protocol,
+            admits,
+            size.settings.timeouts(),
+            &code,
+        ))
         .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
         // For safety, a process that is down equals a slow one, so this limit excludes nothing.
-        .max_crashes(minority(size).max(1))
+        .max_crashes((minority(size) + usize::from(size.proposers) - 1).max(1))
         .record_msg_out(record)
 }
 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let model = model(size, code);
-    let (names, acceptors) = (names(&model.actors), model.actors[0].protocol.acceptors());
+    let names = names(&model.actors);
+    let acceptors = model.actors[0]
+        .protocol
+        .acceptors()
+        .map(|it| it.index())
+        .collect_vec();
 
     let mut check = quorate_checker::actors(model)
         .actor_names(names)
@@ -91,8 +108,21 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             .sometimes("a proposer adopts another's value", adopts_a_value);
     }
 
+    // A proposer that stays down takes its value with it, so this is no *leads to*.
+    let mut survives = Liveness::eventually_always("one running proposer is enough", |running| {
+        !is_proposed(running) || is_decided(running)
+    });
+    // The proposers have the first ids.
+    let proposers = 0..usize::from(size.proposers);
+    let minorities = acceptors.iter().copied().combinations(minority(size));
+    for (survivor, minority) in iproduct!(proposers.clone(), minorities) {
+        let others = proposers.clone().filter(|it| *it != survivor);
+        survives = survives.tolerating_together(others.chain(minority));
+    }
+
     let check = check
         .partial_synchrony()
+        .with_durations()
         .bound(move |state| {
             let ballot = proposer(state).and_then(Proposer::ballot);
             ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
@@ -103,8 +133,10 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
                 is_proposed,
                 is_decided,
             )
-            .tolerating(minority(size), acceptors.map(|it| it.index())),
-        );
+            .within(deadline(size))
+            .tolerating(minority(size), acceptors),
+        )
+        .liveness(survives.within(deadline(size)));
     match size.early_timers {
         true => check,
         // Early inquiries multiply the states.
@@ -155,6 +187,15 @@ fn adopts_a_value(states: &[Arc<State<char>>], _: &Chosen) -> bool {
 }
 
 // Liveness (§2.4)
+
+/// Each rival may win one more round, and a proposer may back off once in every round. It also takes one
+/// period to repeat a lost message, and one for the learner to inquire.
+fn deadline(size: Size) -> Duration {
+    let timeouts = size.settings.timeouts();
+    let rounds = 0..u32::from(size.ballots) + u32::from(size.proposers);
+    let factors = rounds.map(|round| 2 << round.min(PaxosTimeouts::DOUBLINGS_MAX));
+    2 * timeouts.resend + timeouts.campaign * factors.sum()
+}
 
 /// Some proposer has a value. The network may also lose every request.
 fn is_proposed(running: &Running<'_, Node<Paxos>>) -> bool {

@@ -7,26 +7,29 @@
 //! may restart any number of times, and election timers fire at any moment. Heartbeats wait, unless
 //! `--early-timers` is given. Safety is checked in these runs, up to a bound on terms.
 //!
-//! **From then on**, nothing fails, terms have no bound, and each message is delivered once. A timer
-//! fires only while no message is in flight, and an election timer only if no leader would restart
-//! it. Timers take turns, in any order, which ends split votes. Liveness is checked in these runs,
-//! also if a minority of the servers stays down.
+//! **From then on**, nothing fails, terms have no bound, and each message is delivered once.
+//! Timers expire within the nodes' ranges. Messages take no time, so votes do not split. From five
+//! servers on, each link also keeps its order. Liveness is checked in these runs, also if a minority
+//! of the servers stays down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use clap::Args;
 use itertools::{Itertools, iproduct};
 use quorate::protocol::ProcessId;
 use quorate::raft::{
-    self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer,
+    self, Entry, Extensions, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term,
+    Timer,
 };
 use quorate_checker::{Liveness, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, names, network};
+use crate::adapter::{Code, Message, MessageOf, Node, envelopes, names, network};
+use crate::settings::{CLIENT_RETRY, LogSettings};
 
 /// The protocol that the nodes run. `Register` keeps every command that it has applied.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
@@ -49,6 +52,10 @@ pub struct Size {
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: LogSettings,
 }
 
 /// What the servers have reported to the client. A crash does not erase it.
@@ -95,12 +102,22 @@ fn propose(command: u8) -> Request<Register> {
 
 /// The actors in their environment.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    let protocol = Raft::with_rules(size.servers.into(), Limits::default(), code.rules)
-        .expect("there is a server");
+    // A slot that is never freed then blocks the next command.
+    let limits = Limits {
+        in_flight_messages_max: size.commands.max(1).into(),
+        ..Limits::default()
+    };
+    let mut protocol =
+        Raft::with_rules(size.servers.into(), limits, code.rules).expect("there is a server");
+    let timeouts = size.settings.timeouts();
+    if size.settings.deployed {
+        let extensions = Extensions::all(timeouts.heartbeats());
+        protocol = protocol.with_extensions(extensions).with_minimum_timeout();
+    }
     let requests = iproduct!(0..size.servers, 1..=size.commands)
         .map(|(server, command)| (ProcessId(server.into()), propose(command)));
     ActorModel::new((), History::default())
-        .actors(Node::all(&protocol, admits, code.tamper))
+        .actors(Node::all(&protocol, admits, timeouts, &code))
         .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
         // For safety, a process that is down equals a slow one, so this limit excludes nothing.
@@ -112,6 +129,9 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
 pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let model = model(size, code);
     let (names, servers) = (names(&model.actors), model.actors.len());
+    let new_command = size.commands.wrapping_add(1);
+    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
+    let new_requests = envelopes(&model.actors[0].protocol, new_requests);
 
     let mut check = quorate_checker::actors(model)
         .actor_names(names)
@@ -129,15 +149,29 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         check = check.sometimes("a log conflicts with a committed entry", has_conflict);
     }
 
-    let check = check
+    let mut check = check
         .partial_synchrony()
-        .bound(move |server| server.term <= size.terms.into())
+        .resolution(size.settings.resolution())
+        .bound(move |server| target_term(server) <= size.terms.into())
         .spent(is_spent)
-        .due(is_due)
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
+                .within(deadline(size))
                 .tolerating(minority(size), 0..servers),
+        )
+        .liveness(
+            Liveness::eventually_always(
+                "all running servers apply a new command",
+                move |running| has_applied(running, new_command),
+            )
+            .with_client(CLIENT_RETRY, new_requests)
+            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
+            .tolerating(minority(size), 0..servers),
         );
+    if servers >= 5 {
+        // The orders of the deliveries between two timeouts are too many.
+        check = check.ordered_links();
+    }
     match size.early_timers {
         true => check,
         // Early heartbeats multiply the states.
@@ -151,6 +185,11 @@ fn minority(size: Size) -> usize {
 
 fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
+}
+
+/// A pre-candidate counts for its next term, so that the bound disables its timeout and no delivery.
+fn target_term(server: &Server) -> Term {
+    server.term + Term::from(matches!(server.role, Role::PreCandidate { .. }))
 }
 
 /// The responses that a server ignores from now on, so that the search can forget them. The checker
@@ -217,11 +256,13 @@ fn has_conflict(servers: &[Arc<Server>], history: &History) -> bool {
 
 // Liveness
 
-/// After stabilisation, a leader's heartbeats arrive before any election timeout (§5.6).
-fn is_due(running: &Running<'_, Node<Raft>>, id: Id, timer: &Timer) -> bool {
-    let own = running.iter().find(|it| it.0 == id).map(|it| it.1.term);
-    let leaders = running.iter().filter(|(_, it)| leads(it));
-    *timer == Timer::Heartbeat || leaders.map(|(_, it)| it.term).max() < own
+/// The server with the best log may lose one election to a higher term, and a vote for another
+/// candidate may put off its own. With CheckQuorum, an old leader first takes two timeouts to step down.
+fn deadline(size: Size) -> Duration {
+    let timeouts = size.settings.timeouts();
+    let longest = *timeouts.of_server(false, &Timer::Election).end();
+    let stepping_down = 2 * timeouts.election * size.settings.deployed.into();
+    stepping_down + longest * size.servers.max(3).into()
 }
 
 /// There is a leader. Every running server is in its term, and has committed the same log. That log
@@ -233,4 +274,8 @@ fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
     running.iter().all(|(_, it)| {
         (it.term, it.commit) == (leader.term, leader.log.last().index) && it.log == leader.log
     })
+}
+
+fn has_applied(running: &Running<'_, Node<Raft>>, command: u8) -> bool {
+    (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
 }

@@ -9,17 +9,13 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 use std::io::ErrorKind;
 use std::net::{SocketAddrV4, UdpSocket};
-use std::ops::Range;
-use std::time::Duration;
 
 use itertools::Itertools;
-use quorate::protocol::{DiskState, Protocol, RecordOf, TimerKind};
+use quorate::protocol::{DiskState, Protocol, RecordOf};
 use stateright::actor::{Actor, ActorModel, Command, Id, Out};
 
 use crate::adapter::{Message, MessageOf, Node, client};
 
-const HEARTBEAT: Range<Duration> = Duration::from_millis(50)..Duration::from_millis(50);
-const TIMEOUT: Range<Duration> = Duration::from_millis(200)..Duration::from_millis(600);
 /// A process remembers at most so many clients.
 const CLIENTS_MAX: usize = 64;
 
@@ -148,7 +144,7 @@ fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
     }
 }
 
-/// A [`Node`] that has socket addresses as ids, and timers with durations.
+/// A [`Node`] that has socket addresses as ids.
 struct Addressed<P: Protocol> {
     node: Node<P>,
     me: Id,
@@ -194,10 +190,7 @@ impl<P: Protocol + Clone> Addressed<P> {
                     clients.have_response = true;
                 }
                 Command::Send(to, message) => out.send(self.ids[usize::from(to)], message),
-                Command::SetTimer(timer, _) => match self.node.protocol.timer_kind(state, &timer) {
-                    TimerKind::Heartbeat { .. } => out.set_timer(timer, HEARTBEAT),
-                    _ => out.set_timer(timer, TIMEOUT),
-                },
+                Command::SetTimer(timer, range) => out.set_timer(timer, range),
                 Command::CancelTimer(timer) => out.cancel_timer(timer),
                 Command::Save(disk) => {
                     let address = self.ids[usize::from(self.me)].into();

@@ -7,9 +7,9 @@
 //! participants restart any number of times, and every timer fires at any moment. Safety is checked
 //! in these runs, up to a bound on the coordinator's restarts.
 //!
-//! **From then on**, nothing fails, and each message is delivered once. A timer fires only while no
-//! message is in flight. Timers take turns, in any order. Liveness is checked in these runs. It
-//! holds if all processes recover, and must fail if the coordinator stays down.
+//! **From then on**, nothing fails, and each message is delivered once. Timers expire within the
+//! nodes' ranges, and messages take no time. Liveness is checked in these runs. It holds if all
+//! processes recover, and must fail if the coordinator stays down.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,6 +25,7 @@ use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
 use crate::adapter::{Code, Message, MessageOf, Node, names, network};
+use crate::settings::CommitSettings;
 
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
@@ -45,6 +46,10 @@ pub struct Size {
     /// Restarts of the coordinator
     #[arg(long, default_value_t = 1)]
     pub restarts: u8,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: CommitSettings,
 }
 
 /// What the processes have reported to the client. A crash does not erase it.
@@ -100,7 +105,12 @@ pub fn model(
         .map(|id| (id, Request::Work(TRANSACTION)));
     let requests = work.chain([(COORDINATOR, Request::Begin), (COORDINATOR, commit)]);
     ActorModel::new((), History::default())
-        .actors(Node::all(&protocol, admits, code.tamper))
+        .actors(Node::all(
+            &protocol,
+            admits,
+            size.settings.timeouts(),
+            &code,
+        ))
         .init_network(network(&protocol, requests))
         .lossy_network(LossyNetwork::Yes)
         // For safety, a process that is down equals a slow one, so this limit excludes nothing.
@@ -111,7 +121,9 @@ pub fn model(
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
     let model = model(size, code);
-    let names = names(&model.actors);
+    let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
+    // The coordinator waits for the work and for the votes. A lost decision then takes one more period.
+    let deadline = 2 * timeouts.deadline + timeouts.resend;
     quorate_checker::actors(model)
         .actor_names(names)
         .always("agreement", agreement)
@@ -125,19 +137,20 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
             all_voted_yes(states, history) && history.has(Decision::Abort)
         })
         .partial_synchrony()
+        .with_durations()
         // The coordinator counts its starts in its epoch.
         .bound(move |state| match state {
             State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
             State::Participant(_) => true,
         })
-        .liveness(Liveness::eventually_always(
-            "nobody stays in doubt",
-            nobody_is_in_doubt,
-        ))
-        .liveness(Liveness::eventually_always(
-            "the coordinator forgets",
-            coordinator_is_idle,
-        ))
+        .liveness(
+            Liveness::eventually_always("nobody stays in doubt", nobody_is_in_doubt)
+                .within(deadline),
+        )
+        .liveness(
+            Liveness::eventually_always("the coordinator forgets", coordinator_is_idle)
+                .within(deadline),
+        )
         // This is the protocol's known limit: a participant in doubt can only wait.
         .liveness(
             Liveness::eventually_always(

@@ -103,7 +103,7 @@ fn the_models_of_cargo_actors_are_instances_without_parameters() {
     let output = models(&words("check 2pc --instance actors"));
     let text = String::from_utf8_lossy(&output.stdout);
     assert_eq!(code(&output), 0, "{text}");
-    assert!(text.contains("within 6 timeouts"), "{text}");
+    assert!(text.contains("within 4,000 ms"), "{text}");
     for line in [
         "check raft --instance actors --servers 2",
         "explore paxos --instance actors --mutant no-such",

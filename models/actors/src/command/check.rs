@@ -8,16 +8,25 @@ use console::style;
 use itertools::Itertools;
 use quorate_actors::catalogue::{INSTANCE, Model};
 use quorate_checker::cli::{Format, Watch, json, paragraph, print, search_line};
-use quorate_checker::report::{Engine, Outcome, PropertyReport};
+use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport, WorstCase};
 use quorate_checker::request::Report;
 use quorate_checker::{Progress, Settings};
+use serde::Serialize;
 
 /// The column at which the names of properties begin.
 const INDENT: usize = 14;
 
 const ASSUMPTIONS: &str = "Until the system stabilises, messages are lost, duplicated and reordered, \
-    processes restart, and timers fire at any moment. Then faults and bounds end, and timers fire in \
-    turn while no message is in flight.";
+    processes restart, and timers fire at any moment, apart from those named above. Then faults and \
+    bounds end, and timers have the nodes' durations. Messages then take no time, so votes do not split.";
+
+/// A line of JSON.
+#[derive(Serialize)]
+struct Line<'a> {
+    #[serde(flatten)]
+    check: &'a CheckReport,
+    worst_cases: &'a [WorstCase],
+}
 
 /// The flags of the search.
 #[derive(Args)]
@@ -38,9 +47,15 @@ pub struct Search {
     /// The form of the output
     #[arg(long, global = true, value_enum, default_value = "table")]
     format: Format,
+    /// Print the slowest run of each liveness property that holds
+    #[arg(long, global = true)]
+    worst_run: bool,
 }
 
 pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
+    if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
+        return Err("--worst-run needs the default --format and --engine".to_owned());
+    }
     let mut outcome = Outcome::AsExpected;
     for model in models {
         let mutant = model.mutant().map_err(|error| error.0)?;
@@ -57,8 +72,18 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         let report = check(model, search)?;
         outcome = outcome.max(report.outcome());
         match search.format {
-            Format::Json => json(&report.check),
-            Format::Table => print_report(model, &report, models.len() == 1),
+            Format::Json => json(&Line {
+                check: &report.check,
+                worst_cases: &report.worst_cases,
+            }),
+            Format::Table => {
+                print_report(model, &report, models.len() == 1);
+                report
+                    .worst_cases
+                    .iter()
+                    .filter(|_| search.worst_run)
+                    .for_each(print_worst_run);
+            }
         }
     }
     if search.format == Format::Table {
@@ -180,6 +205,13 @@ fn print_report(model: &Model, report: &Report, is_alone: bool) {
     paragraph(&format!("  search      {}", search_line(report)));
 }
 
+fn print_worst_run(worst: &WorstCase) {
+    if let Some(run) = &worst.run {
+        paragraph(&format!("  The worst run of “{}”:", worst.property));
+        (run.actions().iter()).for_each(|line| paragraph(&format!("  {line}")));
+    }
+}
+
 fn print_verdict(
     model: &Model,
     report: &Report,
@@ -220,11 +252,13 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // The final state already has the facts of an unexpected violation.
-            let facts = property
-                .reason
-                .iter()
-                .take(if is_expected { usize::MAX } else { 0 });
+            // The final state already has the facts of an unexpected violation, but not its time.
+            let is_late = kind(property) == "liveness" && run.cycle.is_none();
+            let facts = property.reason.iter().take(if is_expected || is_late {
+                usize::MAX
+            } else {
+                0
+            });
             lines
                 .iter()
                 .chain(facts)

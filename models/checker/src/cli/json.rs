@@ -11,7 +11,7 @@ use crate::families::request::Report;
 use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{
-    Engine, FairnessReport, MutantReport, PanicReport, PropertyReport, States, json_line,
+    Engine, FairnessReport, MutantReport, PanicReport, PropertyReport, States, WorstCase, json_line,
 };
 use crate::reports::settled::Settled;
 
@@ -61,6 +61,8 @@ struct Check<'a> {
     liveness_checked: bool,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     settled: &'a [Settled],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    worst_cases: &'a [WorstCase],
     #[serde(flatten)]
     seeds: Option<Seeds>,
 }
@@ -105,6 +107,7 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         unchecked: &report.unchecked,
         liveness_checked: report.decides_liveness(),
         settled: &report.settled,
+        worst_cases: &report.worst_cases,
         seeds,
     }
 }

@@ -14,7 +14,7 @@ use crate::properties::{Checkable, Claimed, End, Exploration, Parts, Property, R
 use crate::reports::ending::{Stop, Subsumption};
 use crate::reports::listed::{MutantSummary, Named};
 use crate::reports::report::{
-    CheckReport, Engine, MutantReport, Outcome, RunReport, report_of_parts,
+    CheckReport, Engine, MutantReport, Outcome, RunReport, WorstCase, report_of_parts,
 };
 use crate::reports::settled::Settled;
 use crate::search::Settings;
@@ -81,6 +81,8 @@ pub struct Report {
     subsumption: Option<Subsumption>,
     /// The liveness properties that hold from every tuple.
     pub settled: Vec<Settled>,
+    /// The liveness properties that hold with the timers' durations.
+    pub worst_cases: Vec<WorstCase>,
     /// The length of the counterexample to the target.
     steps: Option<usize>,
     walks_taken: Option<u64>,
@@ -100,6 +102,7 @@ impl Report {
             stop: (!exploration.exhausted()).then_some(Stop::Search(exploration.end)),
             subsumption: None,
             settled: Vec::new(),
+            worst_cases: Vec::new(),
             steps: run.map(|run| run.steps.len()),
             walks_taken: None,
         }
@@ -208,6 +211,7 @@ impl From<CheckReport> for Report {
             subsumption: check.subsumption(),
             check,
             settled: Vec::new(),
+            worst_cases: Vec::new(),
             steps: None,
             walks_taken: None,
         }

@@ -40,6 +40,10 @@ impl Here {
         let words = words.into();
         Self { standing, words }
     }
+
+    pub(crate) fn overdue() -> Self {
+        Self::new(Standing::Violated, "this run has missed the deadline")
+    }
 }
 
 /// For each state of a run, the first included, each claim in its order.

@@ -107,7 +107,8 @@ pub struct FoundVerdict {
     pub vacuous: bool,
     /// The number of states that the search had visited by then.
     pub states: usize,
-    /// The run to a counterexample or an example, as text of [`RunNumbers`].
+    /// The run to a counterexample or an example, as text of [`RunNumbers`]. A liveness property that
+    /// holds with durations has its worst run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<String>,
 }
@@ -135,6 +136,7 @@ pub(crate) trait Typed: Send + Sync {
     fn intervention(&self, action: &ErasedAction) -> Option<Intervention>;
     fn is_disruptive(&self, state: &ErasedState, action: &ErasedAction) -> bool;
     fn limit(&self, state: &ErasedState) -> Option<&'static str>;
+    fn is_overdue(&self, state: &ErasedState, property: &str) -> bool;
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String>;
     fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found;
 }
@@ -182,6 +184,10 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
 
     fn limit(&self, state: &ErasedState) -> Option<&'static str> {
         self.shows.limit(&self.model, state.revealed())
+    }
+
+    fn is_overdue(&self, state: &ErasedState, property: &str) -> bool {
+        (self.shows).is_overdue(&self.model, state.revealed(), property)
     }
 
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String> {
@@ -309,7 +315,10 @@ impl Exhibit {
         let (model, properties, fairness) = self.claimed.parts();
         let run = RunNumbers::of_address(address).and_then(|numbers| numbers.follow(model).ok());
         let property = properties.iter().find(|it| it.name == property);
-        (property.zip(run)).is_some_and(|(it, run)| validate(model, it, fairness, &run).is_ok())
+        (property.zip(run)).is_some_and(|(it, run)| {
+            self.typed.is_overdue(run.last(), it.name)
+                || validate(model, it, fairness, &run).is_ok()
+        })
     }
 
     /// Its claims.
@@ -330,7 +339,13 @@ impl Exhibit {
     pub fn run(&self, numbers: &RunNumbers) -> Result<ShownRun, NoSuchRun> {
         let model = &self.claimed.model;
         let run = numbers.follow(model)?;
-        let mut claims = along(&self.claimed, &run).into_iter();
+        let mut claims = along(&self.claimed, &run);
+        for (state, claims) in run.states().zip(&mut claims) {
+            let named = self.claimed.properties.iter().zip(claims);
+            let late = named.filter(|(it, _)| self.typed.is_overdue(state, it.name));
+            late.for_each(|(_, here)| *here = Here::overdue());
+        }
+        let mut claims = claims.into_iter();
         let mut state = |step: Option<(&ErasedState, &ErasedAction)>, state| ShownState {
             action: step.map(|(from, action)| self.typed.action(from, action)),
             events: step.map_or_else(Vec::new, |(from, action)| self.typed.events(from, action)),

@@ -16,5 +16,6 @@ pub mod sequence;
 pub mod settled;
 pub mod shown;
 pub mod svg;
+pub(crate) mod times;
 pub mod tours;
 pub mod words;

@@ -3,6 +3,7 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::Arc;
+use std::time::Duration;
 
 use stateright::actor::{ActorModel, Id};
 
@@ -10,8 +11,8 @@ use super::ModelCheck;
 use super::imported::{Imported, Phases};
 use crate::properties::{Condition, Property};
 use crate::reports::actors::ActorView;
-use crate::search::actors::tuples::{explore_actor_tuples, explore_tuples};
-use crate::search::actors::{CheckableActor, Liveness, PartialSynchrony, Running};
+use crate::search::actors::tuples::{explore_actor_tuples, explore_timed, explore_tuples};
+use crate::search::actors::{CheckableActor, Durations, Liveness, PartialSynchrony, Running};
 use crate::search::as_stateright::AsStateright;
 
 /// Properties that cannot read the network. On a duplicating network, they are checked by
@@ -101,7 +102,8 @@ where
     /// | bounds and the boundary | apply | are lifted |
     ///
     /// After stabilisation, timers fire in *rounds*: none fires again before every timer that is
-    /// [due](ModelCheck::due) has had its turn. An endless exchange of messages is a violation.
+    /// [due](ModelCheck::due) has had its turn. [`with_durations`](ModelCheck::with_durations) replaces
+    /// that assumption by the timers' own ranges. An endless exchange of messages is a violation.
     ///
     /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search. On
     /// a duplicating network, a [`Liveness`] property needs only the search by subsumption.
@@ -144,6 +146,10 @@ where
             narrowed: PartialSynchrony::narrowed,
             deliveries_end: PartialSynchrony::deliveries_end(),
             postponed: |model| model.postponed.as_ref().map(|it| it.0),
+            explore_timed,
+            orders_links: |model| model.durations.as_ref().is_some_and(|it| it.orders_links),
+            has_durations: |model| model.durations.is_some(),
+            sets_durations: PartialSynchrony::sets_durations,
             kinds: old
                 .properties
                 .iter()
@@ -188,11 +194,81 @@ where
 
     /// Says whether an actor's timer may fire after stabilisation. By default, every timer that is
     /// set may. An accurate failure detector, for example, is not due while its peer is running.
+    ///
+    /// [With durations](Self::with_durations), a timer that expires while it is not due starts again.
     pub fn due(
         mut self,
         is_due: impl Fn(&Running<'_, A>, Id, &A::Timer) -> bool + Send + Sync + 'static,
     ) -> Self {
         self.model_mut().is_due = Some(Arc::new(is_due));
+        self
+    }
+
+    /// Lets the timers expire within the ranges that `set_timer` gives them, instead of in rounds.
+    /// Each liveness property that holds then has its exact worst-case time.
+    ///
+    /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`, both
+    /// included. One that was set earlier has any time left, from 0 to `b`. Messages take no time, so
+    /// each exchange of messages ends before the next timeout. That excludes split votes and slow links.
+    ///
+    /// Liveness is undecided if a timer has no positive least duration, as with `model_timeout()`, or a
+    /// duration that is no multiple of the [resolution](Self::resolution). The model's own `eventually`
+    /// properties have no worst case, and their search visits every tick.
+    ///
+    /// ```
+    /// # use std::borrow::Cow;
+    /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out};
+    /// use std::time::Duration;
+    /// use quorate_checker::Liveness;
+    ///
+    /// const MS: Duration = Duration::from_millis(1);
+    ///
+    /// /// Needs two timeouts of 100 to 150 ms.
+    /// struct Job;
+    /// # impl Actor for Job {
+    /// #     type Msg = (); type Timer = (); type State = u8; type Storage = (); type Random = ();
+    /// #     fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 { out.set_timer((), 100 * MS..150 * MS); 0 }
+    /// #     fn on_timeout(&self, _: Id, done: &mut Cow<u8>, _: &(), out: &mut Out<Self>) {
+    /// #         *done.to_mut() += 1;
+    /// #         if **done < 2 { out.set_timer((), 100 * MS..150 * MS) }
+    /// #     }
+    /// # }
+    ///
+    /// let report = quorate_checker::actors(ActorModel::new((), ()).actor(Job))
+    ///     .partial_synchrony()
+    ///     .with_durations()
+    ///     .liveness(Liveness::eventually_always("it is done", |jobs| *jobs[0].1 == 2).within(400 * MS))
+    ///     .assert_properties();
+    /// assert_eq!(report.properties[0].reason, ["within 300 ms of stabilisation; deadline 400 ms"]);
+    /// ```
+    pub fn with_durations(mut self) -> Self {
+        let durations = || Durations::new(Duration::from_millis(1), false);
+        self.model_mut().durations.get_or_insert_with(durations);
+        PartialSynchrony::let_time_pass(&mut self.check.fairness);
+        self
+    }
+
+    /// Implies [`with_durations`](Self::with_durations), and sets the tick of which every duration
+    /// must be a multiple. The default is 1 ms. The cost of a [`Liveness`] property does not depend on it.
+    ///
+    /// # Panics
+    ///
+    /// If the tick is zero.
+    #[track_caller]
+    pub fn resolution(mut self, tick: Duration) -> Self {
+        assert!(!tick.is_zero(), "the resolution must be positive");
+        self = self.with_durations();
+        let durations = &mut self.model_mut().durations;
+        *durations = (durations.as_ref()).map(|it| Durations::new(tick, it.orders_links));
+        self
+    }
+
+    /// Implies [`with_durations`](Self::with_durations), and assumes that each link keeps the order of
+    /// its messages from the first timeout after stabilisation on, as a TCP connection does. The
+    /// search of an *eventually always* then skips far more orders of deliveries, which five nodes need.
+    pub fn ordered_links(mut self) -> Self {
+        self = self.with_durations();
+        (self.model_mut().durations.iter_mut()).for_each(|it| it.orders_links = true);
         self
     }
 
@@ -211,8 +287,9 @@ where
     ///
     /// # Panics
     ///
-    /// If another property has the same name, or if it tolerates an id that is no actor's or more
-    /// crashed actors than `max_crashes`.
+    /// If another property has the same name, if it names an id that is no actor's, if it tolerates more
+    /// crashed actors than `max_crashes`, or if it has a deadline or a client before the model has
+    /// [durations](Self::with_durations).
     #[track_caller]
     pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
         let property = self.model_mut().add(liveness);

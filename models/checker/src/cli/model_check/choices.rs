@@ -26,6 +26,10 @@ pub struct Flags {
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust_hash: Option<bool>,
+    /// Print the slowest run of each liveness property that holds with durations
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, default_missing_value = "true")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub worst_run: Option<bool>,
 }
 
 impl Flags {
@@ -35,6 +39,7 @@ impl Flags {
             symmetry: self.symmetry.or(defaults.symmetry),
             stop_early: self.stop_early.or(defaults.stop_early),
             trust_hash: self.trust_hash.or(defaults.trust_hash),
+            worst_run: self.worst_run.or(defaults.worst_run),
         }
     }
 }

@@ -1,13 +1,15 @@
 //! Adds reasons and advice to the verdicts on a user's model.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use itertools::Itertools;
 
 use super::imported::Imported;
-use crate::cli::layout::counted;
+use super::settling;
 use crate::families::request::Report;
 use crate::properties::{Checkable, DETERMINISTIC, SYMMETRIC, Strength};
 use crate::reports::actors;
-use crate::reports::report::{CheckReport, PropertyReport};
+use crate::reports::report::{CheckReport, PropertyReport, RunReport, WorstCase, is_liveness};
 use crate::search::actors::tuples::Facts;
 
 pub const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
@@ -20,6 +22,8 @@ pub const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them 
 pub const NEEDS_DEPTH: &str =
     "No run within the depth bound decides it: raise or remove the bound.";
 
+const HAS_DURATIONS: &str = "Tip: this verdict assumes that timers take turns, and ignores their \
+                             durations. `ModelCheck::with_durations` checks those.";
 const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
 const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
@@ -97,35 +101,71 @@ impl<M: Checkable> Imported<M> {
         }
     }
 
-    /// Adds what a search from tuples has found.
-    pub(super) fn explain_tuples(&self, report: &mut Report, facts: &Facts) {
+    /// Adds a tip to the liveness verdicts of a model whose timers take turns despite their durations.
+    pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
+        let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
+        let first = report.properties.iter_mut().find(|it| is_decided(it));
+        if let Some((phases, first)) = self.phases.as_ref().zip(first)
+            && !(phases.has_durations)(&self.model)
+            && catch_unwind(AssertUnwindSafe(|| (phases.sets_durations)(&self.model)))
+                .unwrap_or(false)
+        {
+            first.reason.push(HAS_DURATIONS.to_owned());
+        }
+    }
+
+    /// Adds what a search from tuples or with durations has found.
+    pub(super) fn explain_facts(
+        &self,
+        report: &mut Report,
+        facts: &Facts,
+        worst_runs: Vec<(&str, RunReport)>,
+    ) {
+        let view = self.actor_view();
+        let names = view.as_ref().map_or(&[][..], |it| it.names());
+        let is_ordered = (self.phases.as_ref()).is_some_and(|it| (it.orders_links)(&self.model));
         for property in &mut report.check.properties {
-            if let Some((_, why)) = facts.refused.iter().find(|it| it.0 == property.name) {
+            if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
                 // The first line of a run's description blames a bound.
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
-                property.reason = std::iter::once(why.clone()).chain(run).collect();
-                if property.address.is_none() {
+                property.reason = std::iter::once(refusal.why.clone()).chain(run).collect();
+                if refusal.is_of_tuples {
                     property
                         .reason
                         .push("--search full does not have this condition.".to_owned());
                 }
             }
-            if let Some(settled) = facts.settled.iter().find(|it| it.name == property.name) {
-                let timeouts = settled.timeouts.map(|most| counted(most.into(), "timeout"));
-                let time = match (timeouts, settled.has_trigger) {
-                    (None, _) => "after any number of timeouts".to_owned(),
-                    (Some(most), false) => format!("within {most} after stabilisation"),
-                    (Some(most), true) => {
-                        format!("within {most} after stabilisation or a later trigger")
-                    }
-                };
-                property.reason.push(match settled.down_max {
-                    0 => time,
-                    down => format!("{time}, also with {} down", counted(down, "actor")),
-                });
+            if let Some((run, deadline)) = facts.late.iter().find(|it| it.0.name == property.name) {
+                property.reason = vec![settling::late(run, *deadline)];
             }
+            let Some(settled) = (facts.settled.iter()).find(|it| it.measured.name == property.name)
+            else {
+                continue;
+            };
+            property
+                .reason
+                .push(settling::reason(settled, names, is_ordered));
+            let run = worst_runs
+                .iter()
+                .find(|it| it.0 == property.name)
+                .map(|it| &it.1);
+            if let Some(run) = run.filter(|_| self.choices.flags.worst_run == Some(true)) {
+                property.reason.push("The worst run:".to_owned());
+                property.reason.extend(run.actions());
+            }
+            report
+                .worst_cases
+                .extend(settled.timeouts.is_none().then(|| WorstCase {
+                    property: property.name,
+                    time: settled.measured.time,
+                    deadline: settled.deadline,
+                    run: run.cloned(),
+                }));
         }
-        report.note_subsumption(facts.tuples, false);
+        let Some(tuples) = facts.tuples else {
+            return;
+        };
+        report.note_subsumption(tuples, false);
         if self.scopes.is_declared {
             let subsumed = report
                 .properties

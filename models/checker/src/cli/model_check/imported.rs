@@ -56,6 +56,11 @@ pub struct Phases<M: Model> {
     pub narrowed: fn(&M, bool, bool) -> M,
     pub deliveries_end: Property<M>,
     pub postponed: fn(&M) -> Option<&'static str>,
+    pub explore_timed: fn(Parts<'_, M>, &Settings<'_>) -> Option<Reduced<M>>,
+    pub orders_links: fn(&M) -> bool,
+    pub has_durations: fn(&M) -> bool,
+    /// Whether the actors give their timers durations, whatever the check does with them.
+    pub sets_durations: fn(&M) -> bool,
     /// The kinds that properties had before they were restricted to the runs that stabilise.
     pub kinds: Vec<(&'static str, &'static str)>,
 }
@@ -104,6 +109,14 @@ impl<M: Checkable> Imported<M> {
             return Err(
                 "--symmetry needs a representative: call `ModelCheck::symmetry` or \
                         `symmetry_fn` in the program"
+                    .to_owned(),
+            );
+        }
+        if flags.worst_run == Some(true)
+            && !(self.phases.as_ref()).is_some_and(|it| (it.has_durations)(&self.model))
+        {
+            return Err(
+                "--worst-run needs durations: call `ModelCheck::with_durations` in the program"
                     .to_owned(),
             );
         }
@@ -157,13 +170,14 @@ impl<M: Checkable> Imported<M> {
         representative: Option<Representative<M::State>>,
         settings: &Settings<'_>,
     ) -> (Exploration<M>, Ending) {
-        let (mut found, facts) = match (self.reduced(parts, settings), self.explore, representative)
-        {
+        let timed = || (self.phases.as_ref()?.explore_timed)(parts, settings);
+        let reduced = self.reduced(parts, settings).or_else(timed);
+        let (mut found, facts) = match (reduced, self.explore, representative) {
             (Some(reduced), ..) => (reduced.exploration, Some(reduced.facts)),
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        let is_refused = |name| (facts.iter().flat_map(|it| &it.refused)).any(|it| it.0 == name);
+        let is_refused = |name| (facts.iter().flat_map(|it| &it.refused)).any(|it| it.name == name);
         found.verdicts.retain(|it| {
             it.property.name != DELIVERIES_END
                 || it.answer == Answer::Fails
@@ -213,7 +227,7 @@ impl<M: Checkable> Imported<M> {
         self.fairness.iter().cloned().chain(defaults).collect()
     }
 
-    fn actor_view(&self) -> Option<ActorView<M>> {
+    pub(super) fn actor_view(&self) -> Option<ActorView<M>> {
         let plain =
             actors::is_actor_model::<M>().then_some(ActorView::new as fn(&M, &[String]) -> _);
         let view = self.phases.as_ref().map(|phases| phases.view).or(plain)?;
@@ -259,11 +273,12 @@ impl<M: Checkable> Runner for Imported<M> {
         let narrowed = self.narrowed(&properties, is_own_search && has_liveness);
         let model = narrowed.map_or_else(|| Arc::clone(&self.model), Arc::new);
         let describe = |model: &M, run: &Run<M>| match self.actor_view() {
-            Some(view) => view.describe(run),
+            Some(view) => view.describe(model, run),
             None => RunReport::of(model, run),
         };
         let parts = (&*model, &properties[..], &fairness[..]);
         let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
+        let mut worst_runs = Vec::new();
         // The addresses of runs number the actions of the whole model.
         let mut whole = run(request, (&*self.model, parts.1, parts.2), describe, |_| {
             let (found, walks);
@@ -275,6 +290,10 @@ impl<M: Checkable> Runner for Imported<M> {
             }
             fatal_action = found.panic.as_ref().and_then(|panic| panic.action.clone());
             has_boundary = matches!(found.end, End::Boundary(_));
+            let holding = (found.verdicts.iter())
+                .filter(|it| it.holds() && it.property.condition.is_liveness());
+            let runs = holding.filter_map(|it| Some((it.property.name, it.witness.as_ref()?)));
+            worst_runs.extend(runs.map(|(name, run)| (name, describe(&self.model, run))));
             (found, walks)
         });
         whole.note_states_max(settings.states_max);
@@ -294,10 +313,15 @@ impl<M: Checkable> Runner for Imported<M> {
         if let Some((timers, parameters)) = postponed.zip(report.parameters.as_object_mut()) {
             parameters.insert("postponed_timers".to_owned(), timers.into());
         }
+        let is_ordered = (self.phases.as_ref()).is_some_and(|it| (it.orders_links)(&self.model));
+        if let Some(parameters) = report.parameters.as_object_mut().filter(|_| is_ordered) {
+            parameters.insert("ordered_links".to_owned(), true.into());
+        }
         if let Some(facts) = ending.facts {
-            report.exhausted |= has_boundary;
-            self.explain(report, &[]);
-            self.explain_tuples(&mut whole, &facts);
+            let is_too_deep = matches!(ending.stopped, Some(Stop::Depth(_)));
+            report.exhausted |= has_boundary && !is_too_deep;
+            self.explain(report, if is_too_deep { &[NEEDS_DEPTH] } else { &[] });
+            self.explain_facts(&mut whole, &facts, worst_runs);
         } else if ending.stopped.is_some() {
             self.explain(report, &[NEEDS_DEPTH]);
         } else {
@@ -315,6 +339,7 @@ impl<M: Checkable> Runner for Imported<M> {
             };
             self.explain(report, why);
         }
+        self.suggest_durations(&mut whole.check);
         whole
     }
 

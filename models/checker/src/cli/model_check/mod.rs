@@ -26,6 +26,7 @@ mod choices;
 mod deadlock;
 mod explanations;
 mod imported;
+mod settling;
 mod symmetry;
 
 use choices::Flags;

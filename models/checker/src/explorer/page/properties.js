@@ -97,10 +97,11 @@ function verdictOf(place) {
   // A mutant may also violate other properties.
   const isExpected = verdict.holds === shouldHold(place) || (!verdict.holds && mutantProperty() >= 0);
   const surprise = isExpected ? "" : ", which is UNEXPECTED";
+  const found = verdict.holds && !wantsExample ? "the worst run" : run;
   return [
     ...witness,
     `Search verdict: ${outcome}${surprise}. `,
-    verdict.run ? findButton(place, step == null ? `open ${run}` : "open the search’s run") : `All ${count(verdict.states)} states were searched.`,
+    verdict.run ? findButton(place, step == null ? `open ${found}` : "open the search’s run") : `All ${count(verdict.states)} states were searched.`,
   ];
 }
 

@@ -72,7 +72,7 @@ function mutantFinding(search) {
   if (place < 0) return [];
   const [{ title }, verdict] = [page.subject.claims[place], search.verdicts[place]];
   const isViolated = page.run.states.some((state) => state.claims[place].standing === "violated");
-  if (verdict?.run || (verdict && isViolated)) return [];
+  if (verdict && (isViolated || (verdict.run && (!verdict.holds || isReachability(page.subject.claims[place]))))) return [];
   if (verdict?.holds) return [`This instance does not expose the bug: “${title}” holds.`];
   if (verdict) {
     const why = ` in none of its ${count(verdict.states)} states. No single run shows this, so there is no counterexample to open.`;

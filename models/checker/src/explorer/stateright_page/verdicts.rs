@@ -79,6 +79,9 @@ impl Verdicts<'_> {
         let note = match (property.expected, verdict.holds) {
             (false, false) => " (expected)",
             (false, true) => " (unexpected)",
+            (_, true) if verdict.run.is_some() && listed.expectation() == "Eventually" => {
+                " (worst run)"
+            }
             _ if verdict.run.is_none() && !self.search.exhausted => " within the bound",
             _ => "",
         };
@@ -137,22 +140,25 @@ impl Verdicts<'_> {
         }
     }
 
-    /// Marks the step after `before` if the cycle of a counterexample starts or ends with its state.
+    /// Marks the step after `before` if the cycle of a counterexample starts or ends with its state,
+    /// or if it misses a deadline.
     fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
         let run = listed.run()?;
         let path = [&[run.initial], &run.actions[..]].concat();
         let (&index, rest) = path.strip_prefix(before)?.split_first()?;
-        let mark = match (run.cycle? == before.len(), rest.is_empty()) {
-            (true, true) => "the run stays here forever",
-            (true, false) => "the cycle starts here",
-            (false, true) => "back at the start of the cycle",
-            (false, false) => return None,
+        let is_late = listed.expectation() == "Eventually" && !listed.1?.holds;
+        let mark = match (run.cycle.map(|it| it == before.len()), rest.is_empty()) {
+            (Some(true), true) => "⟳ the run stays here forever",
+            (Some(true), false) => "⟳ the cycle starts here",
+            (Some(false), true) => "⟳ back at the start of the cycle",
+            (None, true) if is_late => "⚠ the deadline has passed",
+            _ => return None,
         };
         let step = steps.get_mut(index)?;
         let action =
             (step["action"].as_str()).map_or_else(|| format!("Init {index}"), str::to_owned);
         let title = self.titles.title(listed.0.name);
-        step["action"] = format!("{action} ⟳ {mark}, violating “{title}”").into();
+        step["action"] = format!("{action} {mark}, violating “{title}”").into();
         if rest.is_empty() {
             step["svg"] = self
                 .exhibit

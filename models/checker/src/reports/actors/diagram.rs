@@ -1,9 +1,12 @@
 //! The sequence diagram of a run of an `ActorModel`.
 
+use std::time::Duration;
+
 use super::reading::{Action, Envelope, Network, ReadRun, State, actor_name};
 use crate::reports::sequence::{
     Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
 };
+use crate::reports::times::milliseconds;
 
 /// A message in flight.
 struct Sending {
@@ -43,7 +46,7 @@ pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
         if run.cycle == Some(taken) {
             builder.begin_beat(taken).turning_point = Some(TurningPoint::Cycle);
         }
-        builder.step(taken + 1, before, action, next);
+        builder.step((taken + 1, run.times[taken]), before, action, next);
     }
     if run.cycle == Some(run.steps.len()) {
         builder.begin_beat(run.steps.len()).turning_point = Some(TurningPoint::DeadEnd);
@@ -80,9 +83,16 @@ impl Builder<'_> {
         ends.find(|id| self.has_lane(*id)).unwrap_or(0)
     }
 
-    fn step(&mut self, number: usize, before: &State, action: &Action, next: &State) {
+    fn step(
+        &mut self,
+        (number, time): (usize, Option<Duration>),
+        before: &State,
+        action: &Action,
+        next: &State,
+    ) {
         let (lane, mark, text) = match action {
             Action::Stabilise(..) => return self.stabilise(number, next),
+            Action::Wait => return,
             Action::Deliver(sent) => (sent.to, Some(Mark::Delivery), sent.message.to_string()),
             Action::Drop(lost) => {
                 let text = format!("{} ⇢ {}", lost.message, actor_name(self.names, lost.to));
@@ -96,6 +106,10 @@ impl Builder<'_> {
                 Some(Mark::Delivery),
                 format!("chooses {option} for {key}"),
             ),
+        };
+        let text = match time {
+            Some(time) => format!("{text} at {}", milliseconds(time)),
+            None => text,
         };
         let beat = self.begin_beat(number);
         (beat.lane, beat.mark) = (Some(lane), mark);
@@ -130,7 +144,7 @@ impl Builder<'_> {
                     outage.to = Some(now);
                 }
             }
-            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) => {}
+            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) | Action::Wait => {}
         }
         self.send(before.sent(action, next));
     }

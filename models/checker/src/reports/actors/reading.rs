@@ -4,9 +4,11 @@
 //! so brackets and quotation marks in an actor's own `Debug` output cannot confuse it.
 
 use std::fmt::{self, Debug, Display};
+use std::time::Duration;
 
 use stateright::Model;
 
+use crate::properties::validate::steps;
 use crate::properties::{Checkable, Run};
 use crate::reports::words::words;
 
@@ -15,6 +17,10 @@ use crate::reports::words::words;
 pub struct Text(String);
 
 impl Text {
+    pub fn read(value: &dyn Debug) -> Self {
+        Self::of(&pretty(value))
+    }
+
     fn of(pretty: &str) -> Self {
         let mut text = String::new();
         for line in pretty.lines().map(str::trim) {
@@ -63,6 +69,9 @@ pub enum Network {
 pub struct Actor {
     pub state: Text,
     pub timers: Vec<Text>,
+    /// If the timers have durations and the system has stabilised: each timer with its earliest and
+    /// its latest time.
+    pub expiries: Vec<(Text, [Duration; 2])>,
     /// The pending random choices, each with its key and its options.
     pub choices: Vec<Text>,
     pub storage: Option<Text>,
@@ -90,8 +99,11 @@ pub enum Action {
     Recover(usize),
     /// The actor, the key and the chosen option.
     Choose(usize, Text, Text),
-    /// The actors that stay down, and whether the messages in flight are lost.
-    Stabilise(Vec<usize>, bool),
+    /// The actors that stay down, whether the messages in flight are lost, and the property whose
+    /// client starts.
+    Stabilise(Vec<usize>, bool, Option<&'static str>),
+    /// Time passes.
+    Wait,
 }
 
 impl Action {
@@ -120,7 +132,7 @@ impl Action {
             | Self::Crash(id)
             | Self::Recover(id)
             | Self::Choose(id, ..) => Some(id),
-            Self::Drop(_) | Self::Stabilise(..) => None,
+            Self::Drop(_) | Self::Stabilise(..) | Self::Wait => None,
         }
     }
 }
@@ -149,6 +161,7 @@ impl State {
                 .map(|text| Text::of(text))
                 .unwrap_or_default(),
             timers: members(&timers[id]),
+            expiries: Vec::new(),
             choices: members(&choices[id]),
             storage: (storages[id] != "None").then(|| Text::of(&parts(&storages[id]).join(",\n"))),
             is_crashed: crashed == "true",
@@ -312,25 +325,32 @@ fn link(entry: &str) -> Vec<Envelope> {
 
 /// Finds the states and actions of the `ActorModel` in those of a model.
 pub(super) struct Reader<M: Model> {
-    pub state: fn(&M::State) -> State,
+    pub state: fn(&M, &M::State) -> State,
     pub action: fn(&M::Action) -> Action,
+    /// The time of an action from stabilisation, if time passes in it.
+    pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
+    pub is_overdue: fn(&M, &M::State, &str) -> bool,
 }
 
 /// A run whose states and actions have been read.
 pub(super) struct ReadRun {
     pub initial: State,
     pub steps: Vec<(Action, State)>,
+    /// By step.
+    pub times: Vec<Option<Duration>>,
     pub cycle: Option<usize>,
 }
 
 impl ReadRun {
-    pub fn of<M: Checkable>(run: &Run<M>, reader: &Reader<M>) -> Self {
+    pub fn of<M: Checkable>(model: &M, run: &Run<M>, reader: &Reader<M>) -> Self {
+        let times = steps(run).map(|(state, action, _)| (reader.time)(model, state, action));
         let steps = run.steps.iter();
         Self {
-            initial: (reader.state)(&run.initial),
+            initial: (reader.state)(model, &run.initial),
             steps: steps
-                .map(|(action, next)| ((reader.action)(action), (reader.state)(next)))
+                .map(|(action, next)| ((reader.action)(action), (reader.state)(model, next)))
                 .collect(),
+            times: times.collect(),
             cycle: run.cycle,
         }
     }

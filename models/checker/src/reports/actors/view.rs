@@ -1,6 +1,8 @@
 //! Shows an `ActorModel` to people: a card for each actor, the messages in flight, and steps as
 //! sentences.
 
+use std::time::Duration;
+
 use itertools::Itertools;
 use stateright::{Model, Path};
 
@@ -12,6 +14,7 @@ use crate::reports::report::{RunReport, StepReport};
 use crate::reports::shown::{
     ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
 };
+use crate::reports::times::milliseconds;
 use crate::search::actors::{CheckableActor, History, PartialSynchrony, PhasedAction};
 
 /// Shows the states and runs of an `ActorModel`.
@@ -41,15 +44,22 @@ impl<M: Checkable> ActorView<M> {
                 names: given.iter().cloned().chain(others).collect(),
             },
             reader: Reader {
-                state: |state| State::read(state),
+                state: |_, state| State::read(state),
                 action: |action| Action::read(action),
+                time: |_, _, _| None,
+                is_overdue: |_, _, _| false,
             },
         }
     }
 
     /// A counterexample for a report.
-    pub fn describe(&self, run: &Run<M>) -> RunReport {
-        self.narrator.report(&ReadRun::of(run, &self.reader))
+    pub fn describe(&self, model: &M, run: &Run<M>) -> RunReport {
+        self.narrator.report(&ReadRun::of(model, run, &self.reader))
+    }
+
+    /// The actors' names by id, and then any names of further ids.
+    pub fn names(&self) -> &[String] {
+        &self.narrator.names
     }
 
     /// An action as a sentence.
@@ -65,33 +75,59 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
         Self {
             narrator: ActorView::new(model.actor_model(), given).narrator,
             reader: Reader {
-                state: |state| {
+                state: |model, state| {
                     let mut read = State::read(&state.actors);
                     read.history.take_if(|_| !state.has_history);
+                    for (id, timer, times) in model.expiries(state) {
+                        let actor = &mut read.actors[usize::from(id)];
+                        actor.expiries.push((Text::read(timer), times));
+                    }
                     read
                 },
                 action: |action| match action {
-                    PhasedAction::Actors(action) => Action::read(action),
+                    PhasedAction::Actors(action) | PhasedAction::Timed { action, .. } => {
+                        Action::read(action)
+                    }
                     PhasedAction::Stabilise {
                         down,
                         loses_messages,
+                        client,
                     } => Action::Stabilise(
                         down.iter().copied().map_into().collect(),
                         *loses_messages,
+                        *client,
                     ),
+                    PhasedAction::Wait(_) => Action::Wait,
                 },
+                time: PartialSynchrony::time_of,
+                is_overdue: PartialSynchrony::is_overdue,
             },
         }
     }
 }
 
+/// The times at which a timer may expire.
+fn expiry([earliest, latest]: [Duration; 2]) -> String {
+    match earliest == latest {
+        true => format!("at {}", milliseconds(latest)),
+        false => format!(
+            "from {} to {}",
+            milliseconds(earliest),
+            milliseconds(latest)
+        ),
+    }
+}
+
 impl Narrator {
     fn report(&self, run: &ReadRun) -> RunReport {
-        let steps = run.transitions().map(|(before, action, next)| StepReport {
-            action: self.sentence(action),
-            events: self.effects(before, action, next),
-            state: self.lines(next),
-        });
+        let steps = run
+            .transitions()
+            .zip(&run.times)
+            .map(|((before, action, next), time)| StepReport {
+                action: self.timed_sentence(action, *time),
+                events: self.effects(before, action, next),
+                state: self.lines(next),
+            });
         RunReport {
             initial: self.lines(&run.initial),
             steps: steps.collect(),
@@ -101,6 +137,14 @@ impl Narrator {
 
     fn name(&self, id: usize) -> String {
         actor_name(&self.names, id)
+    }
+
+    fn timed_sentence(&self, action: &Action, time: Option<Duration>) -> String {
+        match (time.map(milliseconds), action) {
+            (Some(time), Action::Wait) => format!("time passes until {time}"),
+            (Some(time), _) => format!("at {time}, {}", self.sentence(action)),
+            (None, _) => self.sentence(action),
+        }
     }
 
     fn sentence(&self, action: &Action) -> String {
@@ -120,12 +164,14 @@ impl Narrator {
             Action::Crash(id) => format!("{} crashes", name(id)),
             Action::Recover(id) => format!("{} recovers", name(id)),
             Action::Choose(id, key, option) => format!("{} chooses {option} for {key}", name(id)),
-            Action::Stabilise(down, loses_messages) => {
+            Action::Wait => "time passes".to_owned(),
+            Action::Stabilise(down, loses_messages, client) => {
                 let lost = loses_messages.then(|| "all messages in flight are lost".to_owned());
                 let down = down.iter().map(|id| format!("{} stays down", name(id)));
                 std::iter::once("the system stabilises".to_owned())
                     .chain(lost)
                     .chain(down)
+                    .chain(client.map(|it| format!("the client of “{it}” starts")))
                     .join("; ")
             }
         }
@@ -150,8 +196,19 @@ impl Narrator {
         for Envelope { to, message, .. } in before.sent(action, next) {
             effects.push(format!("{name} sends {message} to {}", self.name(to)));
         }
+        for (timer, times) in &new.expiries {
+            if !(old.expiries.iter()).any(|it| it.0 == *timer && it.1[1] == times[1]) {
+                effects.push(format!(
+                    "{name} sets the timer {timer} to expire {}",
+                    expiry(*times)
+                ));
+            }
+        }
+        let has_expiry = |timer: &Text| new.expiries.iter().any(|it| it.0 == *timer);
         for (verb, one, other) in [("sets", new, old), ("cancels", old, new)] {
-            for timer in one.timers.iter().filter(|it| !other.timers.contains(it)) {
+            for timer in
+                (one.timers.iter()).filter(|it| !other.timers.contains(it) && !has_expiry(it))
+            {
                 if !new.is_crashed && *action != Action::Timeout(id, timer.clone()) {
                     effects.push(format!("{name} {verb} the timer {timer}"));
                 }
@@ -191,7 +248,9 @@ impl Narrator {
         scene.messages.extend(state.in_flight.iter().map(in_flight));
         for (id, actor) in state.actors.iter().enumerate() {
             let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
-            scene.timers.extend(actor.timers.iter().map(fires));
+            // A card says when a timer with a duration can fire.
+            let timers = actor.timers.iter().filter(|_| actor.expiries.is_empty());
+            scene.timers.extend(timers.map(fires));
         }
         scene
     }
@@ -246,15 +305,17 @@ fn card(name: String, actor: &Actor) -> Panel {
         belief = vec![actor.state.to_string()];
         panel = panel.with(Fact::new("", Value::of(&actor.state)));
     }
-    for (name, values) in [
-        ("timers", &actor.timers),
-        ("random choices", &actor.choices),
-    ] {
+    let timers =
+        actor.timers.iter().map(
+            |timer| match actor.expiries.iter().find(|it| it.0 == *timer) {
+                Some((_, times)) => format!("{timer} {}", expiry(*times)),
+                None => timer.to_string(),
+            },
+        );
+    let choices = actor.choices.iter().map(Text::to_string).collect_vec();
+    for (name, values) in [("timers", timers.collect()), ("random choices", choices)] {
         if !values.is_empty() {
-            panel = panel.with(Fact::new(
-                name,
-                values.iter().map(Text::to_string).collect_vec(),
-            ));
+            panel = panel.with(Fact::new(name, values));
         }
     }
     if let Some(storage) = &actor.storage {
@@ -267,18 +328,19 @@ fn card(name: String, actor: &Actor) -> Panel {
 }
 
 impl<M: Checkable> Shows<M> for ActorView<M> {
-    fn state(&self, _: &M, state: &M::State) -> Vec<Panel> {
-        self.narrator.panels(&(self.reader.state)(state))
+    fn state(&self, model: &M, state: &M::State) -> Vec<Panel> {
+        self.narrator.panels(&(self.reader.state)(model, state))
     }
 
-    fn action(&self, _: &M, _: &M::State, action: &M::Action) -> ShownAction {
+    fn action(&self, model: &M, state: &M::State, action: &M::Action) -> ShownAction {
+        let time = (self.reader.time)(model, state, action);
         let action = (self.reader.action)(action);
         ShownAction {
-            words: self.narrator.sentence(&action),
+            words: self.narrator.timed_sentence(&action, time),
             process: action.actor(),
             kind: match action {
                 Action::Deliver(_) => ActionKind::Delivery,
-                Action::Timeout(..) => ActionKind::Timer,
+                Action::Timeout(..) | Action::Wait => ActionKind::Timer,
                 Action::Drop(_) | Action::Crash(_) | Action::Recover(_) | Action::Stabilise(..) => {
                     ActionKind::Fault
                 }
@@ -291,13 +353,17 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
         let Some(next) = model.next_state(state, action.clone()) else {
             return Vec::new();
         };
-        let [before, next] = [state, &next].map(self.reader.state);
+        let [before, next] = [state, &next].map(|it| (self.reader.state)(model, it));
         self.narrator
             .effects(&before, &(self.reader.action)(action), &next)
     }
 
-    fn scene(&self, _: &M, state: &M::State) -> Option<Scene> {
-        Some(self.narrator.scene_of(&(self.reader.state)(state)))
+    fn scene(&self, model: &M, state: &M::State) -> Option<Scene> {
+        Some(self.narrator.scene_of(&(self.reader.state)(model, state)))
+    }
+
+    fn is_overdue(&self, model: &M, state: &M::State, property: &str) -> bool {
+        (self.reader.is_overdue)(model, state, property)
     }
 
     fn intervention(&self, _: &M, action: &M::Action) -> Option<Intervention> {
@@ -306,13 +372,13 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             Action::Drop(envelope) => Some(Intervention::Drop(in_flight(&envelope))),
             Action::Crash(_) => Some(Intervention::Crash),
             Action::Recover(_) => Some(Intervention::Recover),
-            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) => None,
+            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) | Action::Wait => None,
         }
     }
 
-    fn diagram(&self, _: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
-        let run =
-            Some(ReadRun::of(run, &self.reader)).filter(|it| !it.initial.actors.is_empty())?;
+    fn diagram(&self, model: &M, run: &Run<M>, width: u16, colours: Colours) -> Option<String> {
+        let run = Some(ReadRun::of(model, run, &self.reader))
+            .filter(|it| !it.initial.actors.is_empty())?;
         Some(sequence(&self.narrator.names, &run).draw(width, colours))
     }
 }

@@ -57,6 +57,12 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         None
     }
 
+    /// Whether the run to a state has missed the deadline of the property with this name.
+    #[doc(hidden)]
+    fn is_overdue(&self, _model: &M, _state: &M::State, _property: &str) -> bool {
+        false
+    }
+
     /// A sequence diagram of a run, as SVG, about as wide as given, in pixels.
     fn diagram(&self, _model: &M, _run: &Run<M>, _width: u16, _colours: Colours) -> Option<String> {
         None

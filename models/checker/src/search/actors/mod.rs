@@ -13,6 +13,7 @@ use crate::properties::{Condition, Exploration, Parts, Property};
 
 mod network;
 mod parts;
+mod span;
 mod stepper;
 mod synchrony;
 mod table;
@@ -22,7 +23,9 @@ mod typed;
 use parts::Tables;
 pub use parts::{CheckableActor, History};
 use stepper::ActorStepper;
-pub use synchrony::{DELIVERIES_END, Liveness, PartialSynchrony, Phased, PhasedAction, Running};
+pub use synchrony::{
+    DELIVERIES_END, Durations, Liveness, PartialSynchrony, Phased, PhasedAction, Running,
+};
 
 /// Has the counts and verdicts of [`explore_model`].
 pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(

@@ -11,6 +11,7 @@ use stateright::actor::{
 };
 
 use super::network::{HISTORY, Kind, LAST_DELIVERED, LOCALS, NONE};
+use super::span::Span;
 use super::table::{Id, Mirror, Table};
 
 /// An actor that [`actors`](crate::actors) accepts. The bounds are those of Stateright's own
@@ -53,6 +54,8 @@ pub struct Local<A: Actor> {
     pub is_crashed: bool,
     pub choices: RandomChoices<A::Random>,
     pub storage: Option<A::Storage>,
+    /// The range of each timer, in their order. It is empty unless the timers have durations.
+    pub spans: Vec<(A::Timer, Span)>,
 }
 
 impl<A: Actor> Local<A> {
@@ -64,6 +67,7 @@ impl<A: Actor> Local<A> {
             is_crashed: state.crashed[actor],
             choices: state.random_choices[actor].clone(),
             storage: state.actor_storages[actor].clone(),
+            spans: Vec::new(),
         }
     }
 

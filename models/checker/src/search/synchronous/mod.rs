@@ -12,7 +12,7 @@
 
 pub mod cascades;
 mod cycles;
-mod tarjan;
+pub(crate) mod tarjan;
 
 use cycles::Part;
 pub use cycles::Trace;
@@ -20,7 +20,7 @@ pub use tarjan::{Class, Edge, Node};
 use tarjan::{Component, Digraph, Tarjan};
 
 /// A longer run without a repeated state suggests that the graph is infinite.
-const DEPTH_MAX: usize = 20_000;
+pub(crate) const DEPTH_MAX: usize = 20_000;
 
 /// One bit for each property.
 pub type Mask = u64;

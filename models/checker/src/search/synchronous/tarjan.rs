@@ -2,6 +2,8 @@
 
 use std::convert::Infallible;
 
+use derive_where::derive_where;
+
 /// Nodes are numbered densely from 0.
 pub type Node = u32;
 
@@ -41,15 +43,26 @@ pub struct Class {
     pub permutes: bool,
 }
 
-pub trait Digraph {
+/// An edge of any kind.
+pub trait Target {
+    fn to(&self) -> Node;
+}
+
+impl Target for Edge {
+    fn to(&self) -> Node {
+        self.to
+    }
+}
+
+pub trait Digraph<E = Edge> {
     /// A reason to abandon the search.
     type Stop;
 
     /// Appends the edges of a node, which is `depth` edges from the root.
-    fn edges(&mut self, node: Node, depth: usize, edges: &mut Vec<Edge>) -> Result<(), Self::Stop>;
+    fn edges(&mut self, node: Node, depth: usize, edges: &mut Vec<E>) -> Result<(), Self::Stop>;
 
     /// Receives each component after all that it leads to.
-    fn component(&mut self, component: &Component<'_>);
+    fn component(&mut self, component: &Component<'_, E>);
 }
 
 const UNVISITED: u32 = u32::MAX;
@@ -66,23 +79,24 @@ struct Frame {
     edges: std::ops::Range<usize>,
 }
 
-#[derive(Debug, Default)]
-pub struct Tarjan {
+#[derive(Debug)]
+#[derive_where(Default)]
+pub struct Tarjan<E = Edge> {
     /// By node: its position on the stack, if it is there.
     positions: Vec<u32>,
     /// The nodes whose component is unfinished, each with the position of its first edge.
     stack: Vec<(Node, usize)>,
-    edges: Vec<Edge>,
+    edges: Vec<E>,
     way: Vec<Frame>,
 }
 
 /// A finished component. Its members are indexed from 0, which is where the search entered it.
-pub struct Component<'a> {
-    search: &'a Tarjan,
+pub struct Component<'a, E = Edge> {
+    search: &'a Tarjan<E>,
     first: usize,
 }
 
-impl Component<'_> {
+impl<E: Target> Component<'_, E> {
     pub fn size(&self) -> usize {
         self.search.stack.len() - self.first
     }
@@ -91,7 +105,7 @@ impl Component<'_> {
         self.search.stack[self.first + member].0
     }
 
-    pub fn edges(&self, member: usize) -> &[Edge] {
+    pub fn edges(&self, member: usize) -> &[E] {
         let Tarjan { stack, edges, .. } = self.search;
         let end = stack.get(self.first + member + 1);
         &edges[stack[self.first + member].1..end.map_or(edges.len(), |next| next.1)]
@@ -104,7 +118,7 @@ impl Component<'_> {
     }
 
     pub fn has_cycle(&self) -> bool {
-        self.size() > 1 || self.edges(0).iter().any(|edge| edge.to == self.node(0))
+        self.size() > 1 || self.edges(0).iter().any(|edge| edge.to() == self.node(0))
     }
 
     /// The nodes from the root on, without the first member.
@@ -113,17 +127,17 @@ impl Component<'_> {
     }
 }
 
-impl Tarjan {
+impl<E: Target> Tarjan<E> {
     /// Finds the components that `root` reaches, and that no earlier call has found. After an error,
     /// only [`way`](Self::way) may be called.
-    pub fn visit<G: Digraph>(&mut self, root: Node, graph: &mut G) -> Result<(), G::Stop> {
+    pub fn visit<G: Digraph<E>>(&mut self, root: Node, graph: &mut G) -> Result<(), G::Stop> {
         if self.position(root) == UNVISITED {
             self.enter(root, graph)?;
         }
         while let Some(frame) = self.way.last_mut() {
             let reached = match frame.edges.next() {
                 None => self.leave(graph),
-                Some(edge) => match (self.edges[edge].to, self.position(self.edges[edge].to)) {
+                Some(edge) => match (self.edges[edge].to(), self.position(self.edges[edge].to())) {
                     (node, UNVISITED) => self.enter(node, graph).map(|()| usize::MAX)?,
                     (_, position) => position as usize,
                 },
@@ -145,7 +159,7 @@ impl Tarjan {
         *self.positions.get(node as usize).unwrap_or(&UNVISITED)
     }
 
-    fn enter<G: Digraph>(&mut self, node: Node, graph: &mut G) -> Result<(), G::Stop> {
+    fn enter<G: Digraph<E>>(&mut self, node: Node, graph: &mut G) -> Result<(), G::Stop> {
         let (position, first) = (self.stack.len(), self.edges.len());
         graph.edges(node, self.way.len(), &mut self.edges)?;
         if self.positions.len() <= node as usize {
@@ -162,7 +176,7 @@ impl Tarjan {
     }
 
     /// Returns the lowest position that the current node reaches.
-    fn leave(&mut self, graph: &mut impl Digraph) -> usize {
+    fn leave(&mut self, graph: &mut impl Digraph<E>) -> usize {
         let frame = self.way.pop().expect("there is a current node");
         let first = frame.position;
         if frame.lowest == first {

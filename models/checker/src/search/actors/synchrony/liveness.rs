@@ -2,15 +2,17 @@
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
+use std::time::Duration;
 
 use derive_where::derive_where;
 use itertools::Itertools;
-use stateright::actor::{Actor, Id};
+use stateright::actor::{Actor, Envelope, Id};
 
 /// The actors that are up, each with its state.
 pub type Running<'a, A> = [(Id, &'a <A as Actor>::State)];
 
 type OnRunning<A> = Arc<dyn Fn(&Running<'_, A>) -> bool + Send + Sync>;
+type Envelopes<M> = Arc<dyn Fn() -> Vec<Envelope<M>> + Send + Sync>;
 
 /// A property of the runs that stabilise: see [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
 ///
@@ -25,6 +27,9 @@ pub struct Liveness<A: Actor> {
     /// The sorted sets of actors that may stay down. The first is empty.
     pub(in crate::search::actors) down: Vec<Vec<Id>>,
     pub(in crate::search::actors) expected: bool,
+    pub(in crate::search::actors) deadline: Option<Duration>,
+    /// The interval and the envelopes.
+    pub(in crate::search::actors) client: Option<(Duration, Envelopes<A::Msg>)>,
 }
 
 impl<A: Actor> Liveness<A> {
@@ -39,6 +44,8 @@ impl<A: Actor> Liveness<A> {
             goal: Arc::new(goal),
             down: vec![Vec::new()],
             expected: true,
+            deadline: None,
+            client: None,
         }
     }
 
@@ -70,6 +77,38 @@ impl<A: Actor> Liveness<A> {
             .collect_vec();
         let sets = (1..=count).flat_map(|size| actors.iter().copied().combinations(size));
         self.down.extend(sets);
+        self
+    }
+
+    /// Also checks the runs in which exactly these actors stay down together.
+    pub fn tolerating_together(mut self, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self {
+        let set = actors.into_iter().map(Into::into).sorted().dedup();
+        self.down.push(set.collect());
+        self
+    }
+
+    /// Sets a deadline, counted from stabilisation or from a later trigger. A run in which the goal is
+    /// due but false after it is a finite counterexample, even if the run never repeats a state. This
+    /// needs [`with_durations`](crate::ModelCheck::with_durations).
+    pub fn within(mut self, deadline: Duration) -> Self {
+        self.deadline = Some(deadline);
+        self
+    }
+
+    /// Gives the runs of this property a client, so that the goal can require new work. The client
+    /// first sends these envelopes at most `interval` after stabilisation, and then again at that
+    /// interval. Each envelope waits until the messages that the previous one has caused are delivered.
+    /// This needs [`with_durations`](crate::ModelCheck::with_durations).
+    pub fn with_client(
+        mut self,
+        interval: Duration,
+        envelopes: impl IntoIterator<Item = Envelope<A::Msg>>,
+    ) -> Self
+    where
+        A::Msg: Send + Sync + 'static,
+    {
+        let envelopes = Vec::from_iter(envelopes);
+        self.client = Some((interval, Arc::new(move || envelopes.clone())));
         self
     }
 

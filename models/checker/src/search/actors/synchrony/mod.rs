@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 use std::sync::Arc;
+use std::time::Duration;
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -15,12 +16,18 @@ use stateright::{Model, Path};
 
 use super::parts::{Action, CheckableActor, History};
 
+mod clocks;
 mod liveness;
 mod properties;
+mod stopwatch;
+mod timed;
 
+use clocks::Clocks;
+pub use clocks::Durations;
 pub use liveness::{Liveness, Running};
 pub use properties::DELIVERIES_END;
 use properties::Obligation;
+pub use timed::waits;
 
 type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
 type IsSpent<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool + Send + Sync>;
@@ -38,7 +45,11 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub(crate) postponed: Option<(&'static str, OnValue<A::Timer>)>,
     pub(crate) is_due: Option<IsDue<A>>,
     pub(crate) is_spent: Option<IsSpent<A>>,
+    /// `None` if the timers take turns.
+    pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
+    /// By liveness property: the index of its obligation, if it is a *leads to*.
+    obligation_of: Vec<Option<usize>>,
     obligations: Vec<Obligation<A, C, H>>,
     /// Whether a liveness property may read the history. If none does, it ends at stabilisation.
     extends_history: bool,
@@ -60,6 +71,10 @@ pub struct Phased<S, T> {
     fired: BTreeSet<(Id, T)>,
     /// For each obligation: whether it was triggered, and its goal has not followed.
     pending: Vec<bool>,
+    /// The name of the property whose client runs.
+    client: Option<&'static str>,
+    /// `None` if the timers take turns.
+    pub(super) clocks: Option<Box<Clocks<T>>>,
 }
 
 impl<S, T> Phased<S, T> {
@@ -82,7 +97,20 @@ pub enum PhasedAction<T> {
         down: Vec<Id>,
         /// Whether all messages in flight are lost. Otherwise each is delivered once.
         loses_messages: bool,
+        /// The name of the property whose [client](Liveness::with_client) starts now.
+        client: Option<&'static str>,
     },
+    /// After stabilisation, if the timers have durations: time passes, and then a timer fires or a
+    /// client's envelope arrives.
+    #[non_exhaustive]
+    Timed {
+        /// The time that passes.
+        after: Duration,
+        /// The timeout or the delivery.
+        action: T,
+    },
+    /// Time passes without a timeout.
+    Wait(Duration),
 }
 
 pub(super) type State<A, H> = Phased<ActorModelState<A, H>, <A as Actor>::Timer>;
@@ -115,7 +143,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             postponed: None,
             is_due: None,
             is_spent: None,
+            durations: None,
             liveness: Vec::new(),
+            obligation_of: Vec::new(),
             obligations: Vec::new(),
             extends_history: false,
             stabilises: false,
@@ -135,6 +165,14 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Self {
             stabilises: self.stabilises && has_liveness,
             omits_drops: hides_network && !is_ordered,
+            ..self.clone()
+        }
+    }
+
+    /// The same model, whose runs stabilise only if that is wanted.
+    pub(super) fn stabilising(&self, stabilises: bool) -> Self {
+        Self {
+            stabilises: self.stabilises && stabilises,
             ..self.clone()
         }
     }
@@ -172,19 +210,25 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             has_history: true,
             fired: BTreeSet::new(),
             pending: Vec::new(),
+            client: None,
+            clocks: None,
         }
     }
 
     fn stabilisations(&self, state: &State<A, H>, actions: &mut Vec<PhasedAction<Action<A>>>) {
         let down = crashed(&state.actors);
-        let is_tolerated =
-            down.is_empty() || self.liveness.iter().any(|it| it.down.contains(&down));
+        let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
+        let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
+        // The model's own liveness properties have no client, and tolerate no crash.
+        let own = (self.extends_history && down.is_empty()).then_some(None);
+        let clients = own.into_iter().chain(clients);
         let may_lose = self.is_lossy() && state.actors.network.len() > 0;
-        for loses_messages in [false, true] {
-            if self.stabilises && is_tolerated && (may_lose || !loses_messages) {
+        for client in clients.unique().filter(|_| self.stabilises) {
+            for loses_messages in [false, true].into_iter().filter(|it| may_lose || !it) {
                 actions.push(PhasedAction::Stabilise {
                     down: down.clone(),
                     loses_messages,
+                    client,
                 });
             }
         }
@@ -237,8 +281,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         next
     }
 
-    fn stable_step(&self, state: &State<A, H>, action: Action<A>) -> Option<ActorModelState<A, H>> {
-        let step = |action| self.model.next_state(&state.actors, action);
+    fn stable_step(
+        &self,
+        actors: &ActorModelState<A, H>,
+        has_history: bool,
+        action: Action<A>,
+    ) -> Option<ActorModelState<A, H>> {
+        let step = |action| self.actor_step(actors, action);
         // The `ActorModel` leaves a message in flight if its receiver ignores it.
         let mut next = step(action.clone()).or_else(|| match action {
             ActorModelAction::Deliver { src, dst, msg } => {
@@ -246,10 +295,26 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             }
             _ => None,
         })?;
-        if !state.has_history {
-            next.history.clone_from(&state.actors.history);
+        if !has_history {
+            next.history.clone_from(&actors.history);
         }
         Some(next)
+    }
+
+    /// A step of the `ActorModel` in which no time passes.
+    fn untimed_step(
+        &self,
+        state: &State<A, H>,
+        action: Action<A>,
+    ) -> Option<ActorModelState<A, H>> {
+        if state.is_stable {
+            return self.stable_step(&state.actors, state.has_history, action);
+        }
+        let mut next = self.actor_step(&state.actors, action)?;
+        if let Network::UnorderedDuplicating(_, last_delivered) = &mut next.network {
+            *last_delivered = None;
+        }
+        Some(next).filter(|next| self.is_within(next))
     }
 
     /// Drops the messages whose receiver is down, or is no actor.
@@ -284,12 +349,17 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         let phased = within.map(|actors| {
             let mut state = Self::unstable(actors);
             state.pending = self.pending(None, &state);
+            let clocks = || Box::new(self.initial_clocks(&state.actors));
+            state.clocks = self.durations.is_some().then(clocks);
             state
         });
         phased.collect()
     }
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        if let Some(clocks) = Self::idle_clocks(state) {
+            return actions.extend(self.timed_actions(state, clocks));
+        }
         if state.is_stable {
             return actions.extend(
                 self.stable_actions(state)
@@ -316,26 +386,41 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
     }
 
     fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
-        let mut fired = state.fired.clone();
-        let (actors, is_stable) = match action {
-            PhasedAction::Stabilise { loses_messages, .. } => {
-                (Self::stabilised(&state.actors, loses_messages), true)
+        let (mut fired, mut clocks) = (state.fired.clone(), state.clocks.clone());
+        let (mut is_stable, mut client) = (state.is_stable, state.client);
+        let actors = match action {
+            PhasedAction::Stabilise {
+                loses_messages,
+                client: own,
+                ..
+            } => {
+                (is_stable, client) = (true, own);
+                (clocks.iter_mut()).for_each(|it| self.stabilise_clocks(it, state, client));
+                Self::stabilised(&state.actors, loses_messages)
             }
-            PhasedAction::Actors(action) if state.is_stable => {
-                // A timer fires again only after all that are due, and so begins the next round.
-                if let ActorModelAction::Timeout(id, timer) = &action
-                    && !fired.insert((*id, timer.clone()))
-                {
-                    fired = BTreeSet::from([(*id, timer.clone())]);
+            PhasedAction::Actors(action) => match &mut clocks {
+                Some(clocks) => {
+                    let next = self.untimed_step(state, action.clone())?;
+                    self.note_timers(clocks, (&state.actors, &action, &next));
+                    next
                 }
-                (self.stable_step(state, action)?, true)
+                None => {
+                    // A timer fires again only after all that are due, and so begins the next round.
+                    if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
+                        && !fired.insert((*id, timer.clone()))
+                    {
+                        fired = BTreeSet::from([(*id, timer.clone())]);
+                    }
+                    self.untimed_step(state, action)?
+                }
+            },
+            PhasedAction::Timed { after, action } => {
+                self.pass(clocks.as_mut()?, after)?;
+                self.fire(state, clocks.as_mut()?, action)?
             }
-            PhasedAction::Actors(action) => {
-                let mut next = self.model.next_state(&state.actors, action)?;
-                if let Network::UnorderedDuplicating(_, last_delivered) = &mut next.network {
-                    *last_delivered = None;
-                }
-                (Some(next).filter(|next| self.is_within(next))?, false)
+            PhasedAction::Wait(time) => {
+                self.pass(clocks.as_mut()?, time)?;
+                state.actors.clone()
             }
         };
         let mut next = Phased {
@@ -347,8 +432,11 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
             has_history: !is_stable || self.extends_history,
             fired,
             pending: Vec::new(),
+            client,
+            clocks,
         };
         next.pending = self.pending(Some(state), &next);
+        self.measure(state, &mut next);
         Some(next)
     }
 
@@ -356,7 +444,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
         let own = actions.into_iter().flatten().map(|action| match action {
             PhasedAction::Actors(action) => Some(action),
-            PhasedAction::Stabilise { .. } => None,
+            _ => None,
         });
         let (initial, own) = (
             states.into_iter().next()?.actors,
@@ -369,7 +457,10 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
     fn format_action(&self, action: &Self::Action) -> String {
         match action {
             PhasedAction::Actors(action) => self.model.format_action(action),
-            stabilise => format!("{stabilise:?}"),
+            PhasedAction::Timed { after, action } => {
+                format!("{} after {after:?}", self.model.format_action(action))
+            }
+            other => format!("{other:?}"),
         }
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use derive_where::derive_where;
 use stateright::actor::{ActorModel, ActorModelAction};
 
-use super::{Liveness, PartialSynchrony, PhasedAction, State, crashed, is_quiescent, running};
+use super::{Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::properties::{Condition, Fairness, OnState, Property};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::actors::parts::{Action, CheckableActor, History};
@@ -17,6 +17,9 @@ use crate::search::fingerprint::fingerprint;
 
 /// A property that every check of liveness has. Reports list it only if it is violated.
 pub const DELIVERIES_END: &str = "after stabilisation, deliveries end and the next timer can fire";
+
+const ROUNDS: &str =
+    "timeouts after stabilisation, in rounds and only while no message is in flight";
 
 /// One case of a *leads to*.
 #[derive_where(Clone)]
@@ -67,20 +70,33 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
             goal,
             down,
             expected,
+            deadline,
+            client,
         } = liveness.clone();
+        assert!(
+            self.durations.is_some() || deadline.is_none() && client.is_none(),
+            "{name:?} has a deadline or a client: call `ModelCheck::with_durations` before adding it"
+        );
         let (actors, crashes_max) = (self.model.actors.len(), self.model.max_crashes);
         if let Some(id) = down.iter().flatten().find(|id| usize::from(**id) >= actors) {
             panic!("{name:?} tolerates {id:?}, but the model has only {actors} actors");
+        }
+        let mut receivers = client.iter().flat_map(|it| it.1()).map(|it| it.dst);
+        if let Some(id) = receivers.find(|id| usize::from(*id) >= actors) {
+            panic!(
+                "the client of {name:?} sends to {id:?}, but the model has only {actors} actors"
+            );
         }
         let most = down.iter().map(Vec::len).max().unwrap_or(0);
         assert!(
             most <= crashes_max,
             "{name:?} needs max_crashes({most}), but the model has {crashes_max}"
         );
+        let index = self.liveness.len();
         self.liveness.push(liveness);
+        (self.obligation_of).push(trigger.is_some().then_some(self.obligations.len()));
         self.stabilises = true;
-        let applies: OnState<Self> =
-            Arc::new(move |_, state| state.is_stable && down.contains(&crashed(&state.actors)));
+        let applies: OnState<Self> = Arc::new(move |model, state| model.applies(state, index));
         let goal: OnState<Self> = Arc::new(move |_, state| goal(&running(state)));
         let condition = match trigger {
             None => Condition::eventually_always(move |model, state| {
@@ -104,8 +120,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))
         };
-        let applies: OnState<Self> =
-            Arc::new(|_, state| state.is_stable && !state.actors.crashed.contains(&true));
+        let applies: OnState<Self> = Arc::new(|_, state| {
+            state.is_stable && state.client.is_none() && !state.actors.crashed.contains(&true)
+        });
         let if_it_applies = |goal| -> OnState<Self> {
             let (goal, applies) = (on_state(goal), Arc::clone(&applies));
             Arc::new(move |model, state| !applies(model, state) || goal(model, state))
@@ -179,12 +196,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                         .then(|| class(identity().fingerprint))
                 },
             ),
-            Fairness::weak(
-                "timeouts after stabilisation, in rounds and only while no message is in flight",
-                |_, action: &Action<A>| {
-                    matches!(action, ActorModelAction::Timeout(..)).then_some(0)
-                },
-            ),
+            Fairness::weak(ROUNDS, |_, action: &Action<A>| {
+                matches!(action, ActorModelAction::Timeout(..)).then_some(0)
+            }),
             Fairness::weak(
                 "each pending random choice",
                 move |_, action: &Action<A>| match action {
@@ -204,10 +218,21 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
             strength,
             class: Arc::new(move |model: &Self, action| match action {
                 PhasedAction::Actors(action) => class(&*model.model, action),
-                PhasedAction::Stabilise { .. } => None,
+                _ => None,
             }),
         };
         added.iter().cloned().chain(defaults).map(lifted).collect()
+    }
+
+    /// Replaces the rounds in the result of [`Self::fairness`]. The durations decide which timer
+    /// fires, so a run only must not stop.
+    pub(crate) fn let_time_pass(fairness: &mut [Fairness<Self>]) {
+        for it in fairness.iter_mut().filter(|it| it.name == ROUNDS) {
+            *it = Fairness::weak(
+                "the passing of time after stabilisation, while no message is in flight",
+                |_, action| matches!(action, PhasedAction::Timed { .. }).then_some(0),
+            );
+        }
     }
 }
 

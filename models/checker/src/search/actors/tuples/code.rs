@@ -1,13 +1,16 @@
 //! The model's own code behind ids, so that the searches are compiled once for all models.
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools;
 use stateright::Model;
-use stateright::actor::{self, ActorModelAction, ActorModelState, Envelope, Network};
+use stateright::actor::{self, ActorModelAction, ActorModelState, Envelope};
 
 use super::Declined;
 use crate::properties::{Condition, Property};
 use crate::search::actors::network::{HISTORY, Kind, LAST_DELIVERED, LOCALS, NONE};
 use crate::search::actors::parts::{Action, CheckableActor, History, Local, Mirrors, Tables};
+use crate::search::actors::span::Span;
 use crate::search::actors::synchrony::{PartialSynchrony, PhasedAction, State};
 use crate::search::actors::table::Id;
 use crate::search::actors::typed::Typed;
@@ -29,6 +32,8 @@ pub struct Outcome {
     pub local: Id,
     pub history: Id,
     pub sent: Vec<Id>,
+    /// If timers have durations: the sorted timeouts of those that it starts or restarts.
+    pub set: Vec<Id>,
 }
 
 /// What the liveness properties say about the running actors.
@@ -53,6 +58,14 @@ pub trait Code {
     fn is_within_bound(&self, local: Id) -> bool;
     fn is_spent(&self, local: Id, envelope: Id) -> bool;
     fn receiver(&self, envelope: Id) -> usize;
+    /// The sender and the receiver.
+    fn link(&self, envelope: Id) -> (usize, usize);
+    /// The actor of a timeout.
+    fn owner(&self, timeout: Id) -> usize;
+    /// The timeouts of a local state with their ranges, if timers have durations.
+    fn spans(&mut self, local: Id) -> Vec<(Id, Span)>;
+    /// Whether a step has set an unusable duration.
+    fn is_refused(&self) -> bool;
     /// Whether receiving or sending an envelope changes a history.
     fn is_recorded(&self, history: Id, envelope: Id, is_received: bool) -> bool;
     /// Those of the `open` properties of which a state is a witness; `None` outside the boundary.
@@ -79,21 +92,30 @@ pub struct TypedCode<'a, A: CheckableActor, C, H: History> {
     initial: Vec<Id>,
 }
 
+fn local_of<A: CheckableActor, H>(state: &State<A, H>, actor: usize) -> Local<A> {
+    let timers = state.clocks.iter().flat_map(|it| &it.timers);
+    let own = timers.filter(|((id, _), _)| usize::from(*id) == actor);
+    Local {
+        spans: (own.map(|((_, timer), clock)| (timer.clone(), clock.span))).collect(),
+        ..Local::of(&state.actors, actor)
+    }
+}
+
 impl<'a, A: CheckableActor, C, H: History> TypedCode<'a, A, C, H> {
     pub fn new(
         model: &'a PartialSynchrony<A, C, H>,
         properties: &'a [Property<PartialSynchrony<A, C, H>>],
         tables: &'a Tables<A, H>,
     ) -> Result<Self, Declined> {
-        if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
-            return Err(Declined::new("it needs a duplicating network"));
-        }
         let Some(state) = model.init_states().pop() else {
             return Err(Declined::new("the initial state is outside the boundary"));
         };
         let mut parts = Mirrors::new(tables, Kind::Duplicating, model.model.actors.len());
         let mut initial = parts.ids_of(&state.actors);
         initial[LAST_DELIVERED] = NONE;
+        for actor in 0..model.model.actors.len() {
+            initial[LOCALS + actor] = parts.locals.intern(local_of(&state, actor));
+        }
         Ok(Self {
             model,
             properties,
@@ -102,6 +124,21 @@ impl<'a, A: CheckableActor, C, H: History> TypedCode<'a, A, C, H> {
             parts,
             initial,
         })
+    }
+
+    /// The local states and the envelopes in flight. Each link's envelopes keep their order.
+    pub fn ids_of(&mut self, state: &State<A, H>) -> (Vec<Id>, Vec<Id>) {
+        let actors = 0..self.model.model.actors.len();
+        let locals = actors.map(|actor| self.parts.locals.intern(local_of(state, actor)));
+        (locals.collect(), self.parts.copies(&state.actors.network))
+    }
+
+    pub fn envelope(&mut self, envelope: Envelope<A::Msg>) -> Id {
+        self.parts.envelopes.intern(envelope)
+    }
+
+    fn timeout(&mut self, actor: usize, timer: A::Timer) -> Id {
+        (self.parts.actions).intern(ActorModelAction::Timeout(actor.into(), timer))
     }
 
     pub fn actions(&self, actor: usize, input: Input) -> Vec<Action<A>> {
@@ -133,7 +170,7 @@ impl<'a, A: CheckableActor, C, H: History> TypedCode<'a, A, C, H> {
         let (first, mut last) = (self.stepped.holding(&self.parts, tuple, envelope), None);
         for action in actions {
             let before = last.as_ref().unwrap_or(first);
-            let next = self.model.model.next_state(before, action.clone())?;
+            let next = self.model.actor_step(before, action.clone())?;
             visit(before, &action, &next);
             last = Some(next);
         }
@@ -164,9 +201,28 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
     }
 
     fn step(&mut self, tuple: &[Id], actor: usize, input: Input) -> Option<Outcome> {
-        let next = self.take(tuple, (actor, input), &mut |_, _, _| ())?;
+        let (model, mut set, mut fired) = (self.model, BTreeMap::new(), None);
+        let next = self.take(tuple, (actor, input), &mut |before, action, _| {
+            if model.durations.is_some() {
+                set = model.timers_set_by(before, action);
+                if let ActorModelAction::Timeout(_, timer) = action {
+                    fired = Some(timer.clone());
+                }
+            }
+        })?;
+        let mut local = Local::of(&next, actor);
+        if model.durations.is_some() {
+            let old = &self.parts.locals.get(tuple[LOCALS + actor]).spans;
+            let kept = |timer: &A::Timer| {
+                let mut kept = old.iter().filter(|it| Some(&it.0) != fired.as_ref());
+                kept.find(|it| it.0 == *timer).map(|it| it.1)
+            };
+            local.spans = model.pending_timers((&next, actor), &set, |span| span, kept);
+        }
+        let set = set.into_keys().map(|timer| self.timeout(actor, timer));
         Some(Outcome {
-            local: self.parts.locals.intern(Local::of(&next, actor)),
+            set: set.sorted().collect(),
+            local: self.parts.locals.intern(local),
             sent: self.parts.copies(&next.network),
             history: match next.history == *self.parts.histories.get(tuple[HISTORY]) {
                 true => tuple[HISTORY],
@@ -212,6 +268,28 @@ impl<A: CheckableActor, C, H: History> Code for TypedCode<'_, A, C, H> {
 
     fn receiver(&self, envelope: Id) -> usize {
         self.parts.envelopes.get(envelope).dst.into()
+    }
+
+    fn link(&self, envelope: Id) -> (usize, usize) {
+        let Envelope { src, dst, .. } = *self.parts.envelopes.get(envelope);
+        (src.into(), dst.into())
+    }
+
+    fn owner(&self, timeout: Id) -> usize {
+        match self.parts.actions.get(timeout) {
+            ActorModelAction::Timeout(id, _) => usize::from(*id),
+            _ => unreachable!("the id is that of a timeout"),
+        }
+    }
+
+    fn spans(&mut self, local: Id) -> Vec<(Id, Span)> {
+        let Local { actor, spans, .. } = self.parts.locals.get(local);
+        let (actor, spans) = (*actor, spans.clone().into_iter());
+        (spans.map(|(timer, span)| (self.timeout(actor, timer), span))).collect()
+    }
+
+    fn is_refused(&self) -> bool {
+        (self.model.durations.as_ref()).is_some_and(|it| it.refusal().is_some())
     }
 
     fn is_recorded(&self, history: Id, envelope: Id, is_received: bool) -> bool {

@@ -4,26 +4,33 @@
 //! | --- | --- |
 //! | `code` | calls the model, and gives ids to its values |
 //! | `prefix`, on `moves` and `bits` | finds every tuple before stabilisation |
-//! | `starts`, on `stable` and `lists` | searches the runs after stabilisation from each tuple |
+//! | `starts` | searches the runs after stabilisation from each tuple |
+//! | `stable` and `timed`, on `configurations` and `lists` | have those runs, with turns or with durations |
 //! | `search` | runs both, on one thread |
-//! | `replay` | turns their findings into runs of the model |
+//! | `full` | starts `timed` from every state, for the models that have no such reduction |
+//! | `replay`, `conclusions` | turn the `findings` into runs of the model, and into verdicts |
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use itertools::Itertools;
-use stateright::actor::ActorModel;
+use stateright::actor::{ActorModel, Network};
 
 use super::parts::{CheckableActor, History, Tables};
 use super::synchrony::{DELIVERIES_END, PartialSynchrony, PhasedAction};
-use crate::properties::validate::validate;
-use crate::properties::{Condition, End, Exploration, Memory, Parts, Property, Run, Verdict};
+use crate::properties::{
+    Condition, End, Exploration, Memory, Parts, Progress, Property, Run, Verdict,
+};
 use crate::search::Settings;
 use crate::search::explore::panic_message;
 use crate::search::synchronous::Mask;
 
 mod bits;
 mod code;
+mod conclusions;
+mod configurations;
+mod findings;
+mod full;
 mod lists;
 mod moves;
 mod prefix;
@@ -31,15 +38,17 @@ mod replay;
 mod search;
 mod stable;
 mod starts;
+mod timed;
 
 use code::TypedCode;
+use conclusions::Conclusions;
+pub use conclusions::{Facts, Measured, Settled};
+use configurations::Down;
+use findings::Method;
+pub use full::explore_timed;
 use prefix::Outline;
-use search::{Finding, Method, Plan};
-use stable::Down;
-
-const NEEDS_LOSS: &str = "A run from an empty network violates it, but could not be confirmed, \
-                          because this network is not lossy.";
-const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery forever.";
+use search::Plan;
+use timed::{Goal, Kind, Timed};
 
 /// Why a model needs the full search.
 #[derive(Debug)]
@@ -72,26 +81,6 @@ impl Scopes {
 pub struct Reduced<M: stateright::Model> {
     pub exploration: Exploration<M>,
     pub facts: Facts,
-}
-
-/// What an [`Exploration`] cannot express.
-#[derive(Clone, Debug, Default)]
-pub struct Facts {
-    pub tuples: usize,
-    pub settled: Vec<Settled>,
-    /// The liveness properties for which a condition fails, with the reason.
-    pub refused: Vec<(&'static str, String)>,
-}
-
-/// A liveness property that holds.
-#[derive(Clone, Debug)]
-pub struct Settled {
-    pub name: &'static str,
-    pub has_trigger: bool,
-    /// The most timeouts while the goal is due, if that number has a limit.
-    pub timeouts: Option<u16>,
-    /// The most actors that stay down.
-    pub down_max: usize,
 }
 
 fn method<A: CheckableActor, C, H: History>(
@@ -178,84 +167,92 @@ fn plan<A: CheckableActor, C, H: History>(
     })
 }
 
+/// The selected liveness properties of a model with durations.
+fn goals<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    code: &mut TypedCode<'_, A, C, H>,
+    methods: &[(Method, bool)],
+) -> Vec<Goal> {
+    let durations = model.durations();
+    let is_ordered = matches!(model.model.init_network, Network::Ordered(_));
+    let selected = methods
+        .iter()
+        .filter_map(|&(method, ends_search)| match method {
+            Method::Liveness(property) => Some((property, &model.liveness[property], ends_search)),
+            _ => None,
+        });
+    let goals = selected.map(|(property, liveness, ends_search)| Goal {
+        property,
+        kind: match liveness.trigger {
+            Some(_) => Kind::LeadsTo,
+            None => Kind::EventuallyAlways,
+        },
+        expected: liveness.expected,
+        ends_search,
+        deadline: (liveness.deadline).map(|it| durations.ticks(it).min(1 << 62) as i64),
+        client: (model.client_of(property))
+            .map(|(span, all)| (span, all.into_iter().map(|it| code.envelope(it)).collect())),
+        is_ordered: [is_ordered, is_ordered || durations.orders_links],
+    });
+    goals.collect()
+}
+
 fn reduce<A: CheckableActor, C, H: History>(
-    parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
+    parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
     settings: &Settings<'_>,
 ) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
     let (tables, plan) = (Tables::default(), plan(parts, scopes, settings)?);
-    let mut code = TypedCode::new(model, properties, &tables)?;
-    let searched = search::search(&mut code, plan, settings)?;
-    let is_exhausted = matches!(searched.end, End::Exhausted | End::Boundary(_));
-    let (mut facts, mut verdicts) = (Facts::default(), Vec::new());
-    for (property, finding) in properties.iter().zip(searched.findings) {
-        let mut verdict = Verdict::new(property.clone(), None, false);
-        let run_of = |script| replay::run_of(model, &code, &script);
-        match finding {
-            Finding::Absent(timeouts) => {
-                verdict = Verdict::new(property.clone(), None, is_exhausted);
-                let liveness = model.liveness.iter().find(|it| it.name == property.name);
-                if let Some(liveness) = liveness.filter(|_| is_exhausted) {
-                    verdict.is_vacuous = timeouts.is_none();
-                    facts.settled.extend(timeouts.map(|most| Settled {
-                        name: property.name,
-                        has_trigger: liveness.trigger.is_some(),
-                        timeouts: (most < u16::MAX).then_some(most),
-                        down_max: liveness.down.iter().map(Vec::len).max().unwrap_or(0),
-                    }));
-                }
-            }
-            Finding::Refused(why, script) => {
-                verdict.witness = script.and_then(run_of);
-                facts.refused.push((property.name, why));
-            }
-            Finding::Witness(script) => {
-                let run = run_of(script).map(|run| first_witness(model, property, run));
-                match run.map(|run| (validate(model, property, fairness, &run), run)) {
-                    Some((Ok(()), run)) => {
-                        verdict = Verdict::new(property.clone(), Some(run), true)
-                    }
-                    _ if !model.is_lossy() && property.condition.is_liveness() => {
-                        facts.refused.push((property.name, NEEDS_LOSS.to_owned()));
-                    }
-                    Some((_, run)) if run.cycle.is_some() => {
-                        facts.refused.push((property.name, UNFAIR.to_owned()))
-                    }
-                    _ => {
-                        return Err(Declined(format!(
-                            "the run for '{}' cannot be replayed",
-                            property.name
-                        )));
-                    }
-                }
-            }
-        }
-        verdicts.push(verdict);
+    if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
+        return Err(Declined::new("it needs a duplicating network"));
     }
-    facts.tuples = searched.tuples;
+    let mut code = TypedCode::new(model, properties, &tables)?;
+    let timed =
+        (model.durations.is_some()).then(|| Timed::new(goals(model, &mut code, &plan.properties)));
+    let searched = search::search(&mut code, (plan, timed), settings)?;
+    let mut conclusions = Conclusions {
+        parts,
+        is_exhausted: matches!(searched.end, End::Exhausted | End::Boundary(_)),
+        facts: Facts {
+            tuples: Some(searched.tuples),
+            ..Facts::default()
+        },
+    };
+    let verdicts = properties
+        .iter()
+        .zip(searched.findings)
+        .map(|(property, finding)| {
+            conclusions.verdict(
+                property,
+                finding.map(|it| replay::run_of(model, &code, &it)),
+            )
+        });
+    let mut verdicts: Vec<_> = verdicts.try_collect()?;
+    conclusions.apply_refusal(&mut verdicts);
     let exploration = Exploration {
         progress: searched.progress,
         end: searched.end,
         verdicts,
+        ..blank()
+    };
+    Ok(Reduced {
+        exploration,
+        facts: conclusions.facts,
+    })
+}
+
+/// The result of an exhaustive search without states or properties.
+fn blank<M: stateright::Model>() -> Exploration<M> {
+    Exploration {
+        progress: Progress::default(),
+        end: End::Exhausted,
+        verdicts: Vec::new(),
         steps: 0,
         classes: 0,
         memory: Memory::default(),
         fingerprint_bits: 128,
         panic: None,
-    };
-    Ok(Reduced { exploration, facts })
-}
-
-/// Ends a run with the first step that violates a property of steps, because a restart is two steps.
-fn first_witness<M: stateright::Model>(
-    model: &M,
-    property: &Property<M>,
-    mut run: Run<M>,
-) -> Run<M> {
-    let shows = |(from, action, to)| property.condition.is_shown_by_step(model, from, action, to);
-    let first = crate::properties::validate::steps(&run).position(shows);
-    run.steps.truncate(first.map_or(usize::MAX, |at| at + 1));
-    run
+    }
 }
 
 /// Checks a model by subsumption, and its liveness from every tuple.

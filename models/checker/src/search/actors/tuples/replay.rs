@@ -10,7 +10,8 @@ use super::prefix::{Prefix, Tuple};
 use crate::properties::Run;
 use crate::search::actors::network::{HISTORY, LOCALS};
 use crate::search::actors::parts::{Action, CheckableActor, History};
-use crate::search::actors::synchrony::{PartialSynchrony, PhasedAction};
+use crate::search::actors::span::Ticks;
+use crate::search::actors::synchrony::{PartialSynchrony, PhasedAction, waits};
 use crate::search::actors::table::Id;
 use crate::search::subsumption::{NO_PARENT, Number};
 
@@ -20,12 +21,26 @@ pub type Event = (usize, Input);
 /// Whether a shorter run may end in the first tuple, if the longer one ends in the second.
 type IsWanted<'a> = dyn Fn(&mut dyn Code, &[Id], &[Id]) -> bool + 'a;
 
+/// A step after stabilisation. A timeout with a duration and a client's envelope have the time that
+/// passes before them.
+pub type Move = (Option<Ticks>, Event);
+
+/// A state before stabilisation, and the index of a way in which it stabilises.
+pub type Origin = (Number, usize);
+
 /// A run on ids.
-#[derive(Default)]
 pub struct Script {
     pub prefix: Vec<Event>,
-    /// If the run stabilises: the actors that stay down, and the steps from then on.
-    pub stable: Option<(Vec<usize>, Vec<Event>)>,
+    pub stable: Option<Stabilised>,
+}
+
+/// The part of a run from stabilisation on.
+pub struct Stabilised {
+    /// The actors that stay down.
+    pub down: Vec<usize>,
+    /// The index of the liveness property whose client runs.
+    pub client: Option<usize>,
+    pub steps: Vec<Move>,
     /// The number of those steps before the cycle.
     pub cycle: Option<usize>,
 }
@@ -123,6 +138,18 @@ impl Prefix {
         events.extend(last);
         events
     }
+
+    /// A run that stabilises in the tuple of a state, or in one with the same running actors.
+    pub fn script(&mut self, code: &mut dyn Code, number: Number, stable: Stabilised) -> Script {
+        let has_same_start = |_: &mut dyn Code, tuple: &[Id], target: &[Id]| {
+            let mut pairs = locals(tuple).iter().zip(locals(target)).enumerate();
+            pairs.all(|(actor, (own, other))| own == other || stable.down.contains(&actor))
+        };
+        Script {
+            prefix: self.shortened(code, (number, None), &has_same_start),
+            stable: Some(stable),
+        }
+    }
 }
 
 /// Appends a step, if the model offers it.
@@ -145,7 +172,7 @@ fn take<A: CheckableActor, C, H: History>(
 fn stabilise<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     run: &mut Run<PartialSynchrony<A, C, H>>,
-    down: &[usize],
+    Stabilised { down, client, .. }: &Stabilised,
 ) -> Option<()> {
     for actor in down {
         take(
@@ -157,6 +184,7 @@ fn stabilise<A: CheckableActor, C, H: History>(
     let stabilise = PhasedAction::Stabilise {
         down: down.iter().map(|actor| (*actor).into()).collect(),
         loses_messages: model.is_lossy() && run.last().actors.network.len() > 0,
+        client: client.map(|property| model.liveness[property].name),
     };
     take(model, run, stabilise)?;
     let mut left: Vec<_> = run
@@ -176,34 +204,87 @@ fn stabilise<A: CheckableActor, C, H: History>(
     })
 }
 
+/// Appends a timeout or a client's delivery after so many ticks, with waits if it needs them.
+fn take_timed<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    run: &mut Run<PartialSynchrony<A, C, H>>,
+    (mut ticks, action): (Ticks, Action<A>),
+) -> Option<()> {
+    let duration = |ticks: Ticks| model.durations().duration(ticks.into());
+    loop {
+        let (after, action) = (duration(ticks), action.clone());
+        if take(model, run, PhasedAction::Timed { after, action }).is_some() {
+            return Some(());
+        }
+        let wait = waits(ticks).last()?;
+        take(model, run, PhasedAction::Wait(duration(wait)))?;
+        ticks -= wait;
+    }
+}
+
+fn follow<A: CheckableActor, C, H: History>(
+    (model, code): (&PartialSynchrony<A, C, H>, &TypedCode<'_, A, C, H>),
+    run: &mut Run<PartialSynchrony<A, C, H>>,
+    moves: &[Move],
+) -> Option<()> {
+    for &(delay, (actor, input)) in moves {
+        for action in code.actions(actor, input) {
+            match delay {
+                Some(ticks) => take_timed(model, run, (ticks, action))?,
+                None => take(model, run, PhasedAction::Actors(action))?,
+            }
+        }
+    }
+    Some(())
+}
+
+/// Continues a run that has just stabilised. `None` if the model has no such run.
+pub fn continued<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    code: &TypedCode<'_, A, C, H>,
+    mut run: Run<PartialSynchrony<A, C, H>>,
+    Stabilised { steps, cycle, .. }: &Stabilised,
+) -> Option<Run<PartialSynchrony<A, C, H>>> {
+    let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
+    follow((model, code), &mut run, stem)?;
+    // The first lap may meet the obligation of another property, or change the kind of network.
+    for _ in 0..3 * usize::from(cycle.is_some()) {
+        let (first, mut lap) = (run.last().clone(), lap.to_vec());
+        run.cycle = Some(run.steps.len());
+        // Fairness would demand another timeout, because it ignores a step from a state to itself.
+        let is_other = |(action, next): &(_, _)| {
+            matches!(action, PhasedAction::Timed { .. }) && *next != first
+        };
+        if let [(Some(ticks @ 1..), _)] = &mut lap[..]
+            && model.next_steps(&first).iter().any(is_other)
+        {
+            take(
+                model,
+                &mut run,
+                PhasedAction::Wait(model.durations().resolution),
+            )?;
+            *ticks -= 1;
+        }
+        follow((model, code), &mut run, &lap)?;
+        if *run.last() == first {
+            break;
+        }
+    }
+    Some(run)
+}
+
 /// `None` if the model has no such run.
 pub fn run_of<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     code: &TypedCode<'_, A, C, H>,
     script: &Script,
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
-    let follow = |run: &mut Run<_>, events: &[Event]| {
-        let mut actions = events
-            .iter()
-            .flat_map(|(actor, input)| code.actions(*actor, *input));
-        actions.try_for_each(|action| take(model, run, PhasedAction::Actors(action)))
-    };
     let mut run = Run::of(model.init_states().pop()?);
-    follow(&mut run, &script.prefix)?;
-    let Some((down, events)) = &script.stable else {
+    let prefix: Vec<Move> = script.prefix.iter().map(|event| (None, *event)).collect();
+    follow((model, code), &mut run, &prefix)?;
+    let Some(stable) = &script.stable else {
         return Some(run);
     };
-    stabilise(model, &mut run, down)?;
-    let (stem, cycle) = events.split_at(script.cycle.unwrap_or(events.len()));
-    follow(&mut run, stem)?;
-    // The first lap may meet the obligation of another property.
-    for _ in 0..2 * usize::from(script.cycle.is_some()) {
-        let first = run.last().clone();
-        run.cycle = Some(run.steps.len());
-        follow(&mut run, cycle)?;
-        if *run.last() == first {
-            break;
-        }
-    }
-    Some(run)
+    stabilise(model, &mut run, stable)?;
+    continued(model, code, run, stable)
 }

@@ -2,28 +2,19 @@
 
 use super::Declined;
 use super::code::{Code, locals};
+use super::configurations::{Configurations, Down};
+use super::findings::{Finding, GROWS, Method, Within};
 use super::prefix::{Outline, Prefix, Witness};
-use super::replay::Script;
-use super::stable::Down;
+use super::replay::{Origin, Script, Stabilised};
 use super::starts::Starts;
+use super::timed::{Context, Timed};
 use crate::properties::{End, Progress};
 use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::{Mask, Stop};
 
-const GROWS: &str = "After stabilisation, this run keeps reaching new states:";
 const DROPS_OBLIGATION: &str = "A step makes the trigger false before the goal is true. The state must \
                                 show the obligation, also after a crash.";
-
-/// How a property is decided.
-#[derive(Clone, Copy, Eq, PartialEq)]
-pub enum Method {
-    States,
-    Steps,
-    /// The index of the property among the model's liveness properties.
-    Liveness(usize),
-    Cascades,
-}
 
 pub struct Plan {
     /// For each property: its method, and whether its witness ends the search.
@@ -36,28 +27,19 @@ pub struct Plan {
     pub liveness: (usize, Mask),
 }
 
-/// The result for a property.
-pub enum Finding {
-    /// A run to an example or a counterexample.
-    Witness(Script),
-    /// The search has found no witness. A liveness property has the most timeouts until its goal.
-    Absent(Option<u16>),
-    /// A condition of the method fails. The run may show why.
-    Refused(String, Option<Script>),
-}
-
 pub struct Searched {
     pub end: End,
     pub progress: Progress,
     pub tuples: usize,
-    pub findings: Vec<Finding>,
+    pub findings: Vec<Finding<Script>>,
 }
 
 fn has_witness(prefix: &Prefix, starts: &Starts<'_, '_>, index: usize, method: Method) -> bool {
-    match method {
-        Method::States | Method::Steps => prefix.witnesses[index].is_some(),
-        Method::Liveness(own) => starts.origins[own].is_some(),
-        Method::Cascades => starts.cascade_origin.is_some(),
+    match (method, &starts.timed) {
+        (Method::States | Method::Steps, _) => prefix.witnesses[index].is_some(),
+        (_, Some(timed)) => timed.has_witness(method),
+        (Method::Liveness(own), None) => starts.turns.origins[own].is_some(),
+        (Method::Cascades, None) => starts.turns.cascade_origin.is_some(),
     }
 }
 
@@ -73,18 +55,13 @@ fn progress(prefix: &Prefix) -> Progress {
 
 pub fn search(
     code: &mut dyn Code,
-    plan: Plan,
+    (plan, timed): (Plan, Option<Timed>),
     settings: &Settings<'_>,
 ) -> Result<Searched, Declined> {
     let (limits, mut reports) = (Monitor::start(settings), Monitor::start(settings));
     let mut prefix = Prefix::new(code, plan.outline);
-    let mut starts = Starts::new(
-        &limits,
-        &prefix.initial.0,
-        plan.downs,
-        plan.liveness.0,
-        plan.liveness.1,
-    );
+    let configurations = Configurations::new(plan.downs, prefix.initial.0.to_vec());
+    let mut starts = Starts::new(&limits, configurations, plan.liveness, timed);
     prefix.begin(code, &mut starts)?;
     let mut refutable = plan.refutable;
     let end = loop {
@@ -106,7 +83,9 @@ pub fn search(
             break End::Found;
         }
         let batch = prefix.queue.batch(&prefix.kept);
-        let is_cut_short = matches!(starts.stopped, Some((Stop::Limit, ..)));
+        let is_cut_short = matches!(starts.turns.stopped, Some((Stop::Limit, ..)))
+            || (starts.timed.as_ref())
+                .is_some_and(|it| it.has_reached_limit() && !code.is_refused());
         match limits.limit(prefix.kept.states(), 0) {
             end if is_cut_short => break end.unwrap_or(End::Memory),
             _ if batch.is_empty() && prefix.outside.is_empty() => break End::Exhausted,
@@ -122,14 +101,18 @@ pub fn search(
     };
     let mut progress = progress(&prefix);
     let mut refusal = None;
-    if matches!(end, End::Exhausted | End::Boundary(_)) {
+    let is_complete = matches!(end, End::Exhausted | End::Boundary(_));
+    if is_complete {
         progress.frontier = 0;
         refusal = starts.failed_condition(code, &prefix);
         prefix.moves.check_spent(code, &prefix.initial.0)?;
     }
     let findings = (plan.properties.iter().enumerate()).map(|(index, (method, _))| match *method {
         Method::States | Method::Steps => of_safety(code, &mut prefix, index),
-        method => of_liveness(code, &mut prefix, &mut starts, method, &refusal),
+        method => {
+            let finding = of_liveness(code, &mut starts, (method, is_complete), &refusal);
+            finding.map(|((number, _), stable)| prefix.script(code, number, stable))
+        }
     });
     let findings = findings.collect();
     progress.elapsed = limits.elapsed();
@@ -144,7 +127,7 @@ pub fn search(
     })
 }
 
-fn of_safety(code: &mut dyn Code, prefix: &mut Prefix, index: usize) -> Finding {
+fn of_safety(code: &mut dyn Code, prefix: &mut Prefix, index: usize) -> Finding<Script> {
     let Some(Witness(number, last)) = prefix.witnesses[index] else {
         return Finding::Absent(None);
     };
@@ -155,46 +138,58 @@ fn of_safety(code: &mut dyn Code, prefix: &mut Prefix, index: usize) -> Finding 
     });
     Finding::Witness(Script {
         prefix: events,
-        ..Script::default()
+        stable: None,
     })
+}
+
+fn of_turns(
+    code: &mut dyn Code,
+    starts: &mut Starts<'_, '_>,
+    method: Method,
+) -> Finding<(Origin, Stabilised)> {
+    let (turns, found) = (&starts.turns, &starts.turns.search.found);
+    let (violation, wait) = match method {
+        Method::Liveness(own) => {
+            let finding = &found.properties[own];
+            (
+                turns.origins[own].zip(finding.violation.clone()),
+                finding.wait,
+            )
+        }
+        _ => (turns.cascade_origin.zip(found.cascade.clone()), None),
+    };
+    let finding = match (violation, turns.stopped.clone()) {
+        (Some(run), _) => Finding::Witness(run),
+        (_, Some((Stop::Grows, trace, origin))) => {
+            Finding::Open(GROWS.to_owned(), Some((origin, trace)))
+        }
+        _ => Finding::Absent(wait.map(|it| Within::Timeouts(it.timeouts))),
+    };
+    finding.map(|(origin, trace)| (origin, starts.stabilised(code, origin.1, &trace)))
 }
 
 fn of_liveness(
     code: &mut dyn Code,
-    prefix: &mut Prefix,
     starts: &mut Starts<'_, '_>,
-    method: Method,
+    (method, is_complete): (Method, bool),
     refusal: &Option<String>,
-) -> Finding {
-    let found = &starts.search.found;
-    let (violation, timeouts, is_dropped) = match method {
-        Method::Liveness(own) => {
-            let (finding, is_dropped) = (
-                &found.properties[own],
-                starts.stable.dropped >> own & 1 == 1,
-            );
-            (
-                starts.origins[own].zip(finding.violation.clone()),
-                finding.wait.map(|wait| wait.timeouts),
-                is_dropped,
-            )
+) -> Finding<(Origin, Stabilised)> {
+    let finding = match &mut starts.timed {
+        Some(timed) => {
+            let mut context = Context {
+                configurations: &mut starts.configurations,
+                code,
+                monitor: starts.monitor,
+            };
+            timed.finding(&mut context, method, is_complete)
         }
-        _ => (
-            starts.cascade_origin.zip(found.cascade.clone()),
-            None,
-            false,
-        ),
+        None => of_turns(code, starts, method),
     };
-    match (violation, starts.stopped.clone(), refusal) {
-        (Some((origin, trace)), ..) => {
-            Finding::Witness(starts.script(code, prefix, origin, &trace))
-        }
-        (_, Some((Stop::Grows, trace, origin)), _) => Finding::Refused(
-            GROWS.to_owned(),
-            Some(starts.script(code, prefix, origin, &trace)),
-        ),
-        (.., Some(why)) => Finding::Refused(why.clone(), None),
-        _ if is_dropped => Finding::Refused(DROPS_OBLIGATION.to_owned(), None),
-        _ => Finding::Absent(timeouts),
+    let is_dropped =
+        matches!(method, Method::Liveness(own) if starts.configurations.dropped >> own & 1 == 1);
+    match (finding, refusal) {
+        (Finding::Absent(_), Some(why)) => Finding::Refused(why.clone()),
+        (Finding::Absent(_), None) if is_dropped => Finding::Refused(DROPS_OBLIGATION.to_owned()),
+        (finding, _) => finding,
     }
 }

@@ -1,9 +1,11 @@
 //! Searches the runs after stabilisation from each tuple, and checks the conditions of that method.
 
 use super::code::{Code, Input, locals};
+use super::configurations::{Configuration, Configurations};
 use super::prefix::{Observer, Prefix};
-use super::replay::Script;
-use super::stable::{Down, Stable, Stepping};
+use super::replay::{Origin, Stabilised};
+use super::stable::{Stable, Stepping};
+use super::timed::{Context, Start, Timed};
 use crate::search::actors::table::Id;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::Number;
@@ -13,38 +15,46 @@ use crate::search::synchronous::{Mask, Stop, SynchronousSearch, Trace};
 /// A run that never repeats a state is shown with so many steps after stabilisation.
 const SHOWN_STEPS: usize = 40;
 
-/// A state before stabilisation, and the index of the actors that stay down.
-type Origin = (Number, usize);
-
 pub struct Starts<'a, 'b> {
-    monitor: &'a Monitor<'b>,
-    pub stable: Stable,
-    pub search: SynchronousSearch,
+    pub monitor: &'a Monitor<'b>,
+    pub configurations: Configurations,
+    /// If the timers have durations, it replaces `turns`.
+    pub timed: Option<Timed>,
+    pub turns: Turns,
     leads_to: Mask,
+    /// The local states of all tuples, one after another.
+    tuples: Vec<Id>,
+}
+
+/// The search in which timers take turns. An origin has the index of the actors that stay down.
+pub struct Turns {
+    stable: Stable,
+    pub search: SynchronousSearch,
     /// By property: where its violation starts.
     pub origins: Vec<Option<Origin>>,
     pub cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,
-    /// The local states of all tuples, one after another.
-    tuples: Vec<Id>,
 }
 
 impl<'a, 'b> Starts<'a, 'b> {
     pub fn new(
         monitor: &'a Monitor<'b>,
-        initial: &[Id],
-        downs: Vec<Down>,
-        count: usize,
-        leads_to: Mask,
+        configurations: Configurations,
+        (count, leads_to): (usize, Mask),
+        timed: Option<Timed>,
     ) -> Self {
         Self {
             monitor,
+            configurations,
+            timed,
+            turns: Turns {
+                stable: Stable::default(),
+                search: SynchronousSearch::new(count, leads_to),
+                origins: vec![None; count],
+                cascade_origin: None,
+                stopped: None,
+            },
             leads_to,
-            stable: Stable::new(downs, initial.to_vec()),
-            search: SynchronousSearch::new(count, leads_to),
-            origins: vec![None; count],
-            cascade_origin: None,
-            stopped: None,
             tuples: Vec::new(),
         }
     }
@@ -67,86 +77,95 @@ impl<'a, 'b> Starts<'a, 'b> {
         ))
     }
 
-    pub fn script(
-        &mut self,
-        code: &mut dyn Code,
-        prefix: &mut Prefix,
-        (number, down): Origin,
-        trace: &Trace,
-    ) -> Script {
-        let down = self.stable.downs[down].actors.clone();
-        let has_same_start = |_: &mut dyn Code, tuple: &[Id], target: &[Id]| {
-            let mut pairs = locals(tuple).iter().zip(locals(target)).enumerate();
-            pairs.all(|(actor, (own, other))| own == other || down.contains(&actor))
+    /// The steps of a trace of `turns`.
+    pub fn stabilised(&mut self, code: &mut dyn Code, down: usize, trace: &Trace) -> Stabilised {
+        let mut stepping = Stepping {
+            stable: &mut self.turns.stable,
+            configurations: &mut self.configurations,
+            code,
+            monitor: self.monitor,
         };
-        let prefix = prefix.shortened(code, (number, None), &has_same_start);
         let steps = trace
             .states
             .windows(2)
             .take(trace.cycle.map_or(SHOWN_STEPS, |_| usize::MAX));
-        let events = steps.map(|step| {
+        let steps = steps.map(|step| {
             let mut found = None;
-            self.stable.successors(code, step[0], |event, to| {
+            stepping.successors(step[0], |event, to| {
                 found = found.or((to == step[1]).then_some(event))
             });
-            found.expect("the search has taken this step")
+            (None, found.expect("the search has taken this step"))
         });
-        Script {
-            prefix,
-            stable: Some((down, events.collect())),
+        Stabilised {
+            steps: steps.collect(),
+            down: self.configurations.downs[down].actors.clone(),
+            client: None,
             cycle: trace.cycle,
         }
+    }
+
+    fn take_turns(&mut self, code: &mut dyn Code, configuration: Configuration, origin: Origin) {
+        let turns = &mut self.turns;
+        let start = turns.stable.start(configuration);
+        let mut stepping = Stepping {
+            stable: &mut turns.stable,
+            configurations: &mut self.configurations,
+            code,
+            monitor: self.monitor,
+        };
+        let visited = turns.search.visit(start, &mut stepping);
+        turns.stopped = visited.err().map(|(stop, trace)| (stop, trace, origin));
+        let found = &turns.search.found;
+        for (index, finding) in found.properties.iter().enumerate() {
+            if finding.violation.is_some() {
+                turns.origins[index].get_or_insert(origin);
+            }
+        }
+        turns.cascade_origin = (turns.cascade_origin).or(found.cascade.as_ref().map(|_| origin));
     }
 }
 
 impl Observer for Starts<'_, '_> {
     fn step(&mut self, code: &mut dyn Code, from: &[Id], input: Input, to: &[Id]) {
+        let all = &mut self.configurations;
         // It may also follow stabilisation, when some actors no longer count as running.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
-        for down in 0..if may_be_in_flight {
-            self.stable.downs.len()
-        } else {
-            1
-        } {
-            if self.stable.downs[down].properties & self.leads_to != 0 {
-                let [from, to] =
-                    [from, to].map(|it| self.stable.configuration(code, down, locals(it)));
-                self.stable.note_step(from, to);
+        for down in 0..if may_be_in_flight { all.downs.len() } else { 1 } {
+            if all.downs[down].properties & self.leads_to != 0 {
+                let [from, to] = [from, to].map(|it| all.of(code, down, locals(it)));
+                all.note_step(from, to);
             }
         }
     }
 
     fn tuple(&mut self, code: &mut dyn Code, tuple: &[Id], number: Number) {
-        for down in 0..self.stable.downs.len() {
-            if self.stopped.is_some() || self.stable.downs[down].properties == 0 {
+        for down in 0..self.configurations.downs.len() {
+            let properties = self.configurations.downs[down].properties;
+            if self.turns.stopped.is_some() || properties == 0 {
                 continue;
             }
             if down == 0 {
                 self.tuples.extend_from_slice(locals(tuple));
             }
-            let [all, up] =
-                [0, down].map(|down| self.stable.configuration(code, down, locals(tuple)));
-            self.stable.note_step(all, up);
-            let start = self.stable.start(up);
-            let (stable, monitor, origin) = (&mut self.stable, self.monitor, (number, down));
-            let visited = self.search.visit(
-                start,
-                &mut Stepping {
-                    stable,
-                    code,
-                    monitor,
-                },
-            );
-            self.stopped = visited.err().map(|(stop, trace)| (stop, trace, origin));
-            let found = &self.search.found;
-            for (index, finding) in found.properties.iter().enumerate() {
-                if finding.violation.is_some() {
-                    self.origins[index].get_or_insert(origin);
-                }
-            }
-            self.cascade_origin = self
-                .cascade_origin
-                .or(found.cascade.as_ref().map(|_| origin));
+            let [all, up] = [0, down].map(|down| self.configurations.of(code, down, locals(tuple)));
+            self.configurations.note_step(all, up);
+            let Some(timed) = &mut self.timed else {
+                self.take_turns(code, up, (number, down));
+                continue;
+            };
+            let start = Start {
+                origin: (number, down),
+                configuration: up,
+                network: Vec::new(),
+                properties,
+                open: 0,
+            };
+            let mut context = Context {
+                configurations: &mut self.configurations,
+                code,
+                monitor: self.monitor,
+            };
+            timed.visit(&mut context, &start);
         }
     }
 }

@@ -6,11 +6,17 @@ use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
-use crate::adapter::Tamper;
+use crate::adapter::{Retime, Tamper};
+
 use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
+
+mod timers;
+
+const DECIDES: &str = "a proposed value leads to a decision";
+const SETTLES: &str = "all running servers commit one leader's log";
 
 /// A planted bug.
 #[derive(Debug)]
@@ -22,14 +28,30 @@ pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
     pub summary: &'static str,
     /// The property that it violates.
     pub breaks: &'static str,
+    /// Whether it needs the nodes' options. `--mutant` then implies `--deployed`.
+    pub is_deployed: bool,
     /// The code with the bug.
     pub code: Code<P, R>,
 }
 
 impl<P: Protocol, R: ?Sized> Code<P, R> {
     fn with_rules(rules: &'static R) -> Self {
-        let tamper = |_: &mut _, _: &mut _| ();
-        Self { rules, tamper }
+        Self {
+            rules,
+            tamper: |_, _| (),
+            retime: |_, _, _, _| (),
+        }
+    }
+
+    fn retiming(retime: Retime<P>) -> Self
+    where
+        Self: Default,
+    {
+        Self::default().with_retime(retime)
+    }
+
+    fn with_retime(self, retime: Retime<P>) -> Self {
+        Self { retime, ..self }
     }
 
     fn tampering(tamper: Tamper<P>) -> Self
@@ -52,8 +74,16 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
             name,
             summary,
             breaks,
+            is_deployed: false,
             code: self,
         }
+    }
+}
+
+impl<P: Protocol, R: ?Sized> Mutant<P, R> {
+    fn deployed(mut self) -> Self {
+        self.is_deployed = true;
+        self
     }
 }
 
@@ -101,7 +131,7 @@ fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {
 
 /// The mutants of two-phase commit.
 pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
-    vec![
+    let mut all = vec![
         with_rule!(
             tpc::Rules,
             fn in_doubt(&self, _: usize) -> Option<Decision> {
@@ -156,14 +186,15 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             "the coordinator forgets",
             "the coordinator sends its commit only once",
         ),
-    ]
+    ];
+    all.extend(timers::two_phase_commit());
+    all
 }
 
 /// The mutants of Paxos.
 pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
     use paxos::{Ballot, Message, Quorums};
-    const DECIDES: &str = "a proposed value leads to a decision";
-    vec![
+    let mut all = vec![
         with_rule!(
             paxos::Rules,
             fn adopts(&self, _: Option<Ballot>, _: Ballot, _: usize) -> bool {
@@ -212,13 +243,14 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             DECIDES,
             "a quorum needs every acceptor",
         ),
-    ]
+    ];
+    all.extend(timers::paxos());
+    all
 }
 
 /// The mutants of Raft.
 pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
-    const SETTLES: &str = "all running servers commit one leader's log";
-    vec![
+    let mut all = vec![
         with_rule!(
             raft::Rules,
             fn may_vote(
@@ -311,12 +343,14 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             SETTLES,
             "a leader commits only the entries that every server has",
         ),
-    ]
+    ];
+    all.extend(timers::raft());
+    all
 }
 
 /// The mutants of Multi-Paxos.
 pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
-    vec![
+    let mut all = vec![
         with_rule!(
             multi_paxos::Rules,
             fn is_quorum(&self, phase: paxos::Phase, count: usize, servers: usize) -> bool {
@@ -347,10 +381,42 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
                 promised == ballot
             }
         )
+        .with_retime(timers::any_accept_restarts_election)
         .named(
             "needs-prepare",
-            "all running servers commit one leader's log",
-            "an acceptor that has missed Prepare never follows the leader",
+            SETTLES,
+            "an acceptor that has missed Prepare never follows the leader, and never campaigns against it",
         ),
-    ]
+        with_rule!(
+            multi_paxos::Rules,
+            fn adopts(&self, held: u64, offered: u64) -> bool {
+                held == 0 || offered < held
+            }
+        )
+        .named(
+            "adopts-the-lowest-vote",
+            "one value in each slot",
+            "a new leader adopts the vote of the lowest ballot",
+        ),
+        Code::<MultiPaxos, _>::tampering(|_, input| {
+            if let Input::Receive { message, .. } = input
+                && let multi_paxos::Message::Promise { votes, .. } = message
+                && let Some(ballot) = votes.last_term()
+            {
+                let (origin, command) = (None, 2);
+                *votes = Batch::new(
+                    ballot,
+                    vec![Entry::Command { origin, command }; votes.len()],
+                )
+                .into();
+            }
+        })
+        .named(
+            "adopts-another-command",
+            "only proposed values",
+            "a new leader adopts a command that the client has not submitted yet",
+        ),
+    ];
+    all.extend(timers::multi_paxos());
+    all
 }

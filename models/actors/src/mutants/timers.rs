@@ -1,0 +1,238 @@
+//! Planted bugs that only durations, deadlines or new work expose.
+
+use std::time::Duration;
+
+use quorate::protocol::{Input, PerProcess, ProcessId, Protocol};
+use quorate::replicated_log::{Index, Progress, Register, Sending, Timer};
+use quorate::two_phase_commit as tpc;
+use quorate::{multi_paxos, paxos, raft};
+
+use super::{Code, DECIDES, Mutant, SETTLES};
+use crate::adapter::{Ranges, Timers};
+use crate::multi_paxos::MultiPaxos;
+use crate::paxos::Paxos;
+use crate::raft::Raft;
+use crate::two_phase_commit::TwoPhaseCommit;
+
+const APPLIES: &str = "all running servers apply a new command";
+
+/// Multiplies the ranges of the timers that `is_it` selects.
+fn stretch<P: Protocol>(
+    timers: &mut Timers<P>,
+    factor: u32,
+    is_it: impl Fn(&P::Timer, Duration) -> bool,
+) {
+    for (timer, range) in timers {
+        if let Some(range) = range.as_mut().filter(|it| is_it(timer, *it.start())) {
+            *range = *range.start() * factor..=*range.end() * factor;
+        }
+    }
+}
+
+/// Lets a leader's heartbeat take seven times as long: 350 ms by default. The same timer is a
+/// follower's minimum election timeout, which stays.
+fn slow_heartbeat<P: Protocol<Timer = Timer>>(
+    _: &P::State,
+    _: &Input<P>,
+    timers: &mut Timers<P>,
+    range: &Ranges<'_, P>,
+) {
+    let election = *range(&Timer::Election).start();
+    stretch::<P>(timers, 7, |timer, least| {
+        *timer == Timer::Heartbeat && least < election
+    });
+}
+
+/// Keeps each message in its follower's window, whatever the follower acknowledges.
+fn leak(progress: &mut PerProcess<Progress<Register>>) {
+    for follower in (0..).map(ProcessId).take(progress.iter().len()) {
+        if let Sending::Pipeline { in_flight } = &mut progress[follower].sending {
+            in_flight
+                .iter_mut()
+                .for_each(|(last, _)| *last = Index::MAX);
+        }
+    }
+}
+
+/// Lets an Accept restart a follower's election timer, even if the follower refuses it.
+pub fn any_accept_restarts_election(
+    server: &multi_paxos::State<Register>,
+    input: &Input<MultiPaxos>,
+    timers: &mut Timers<MultiPaxos>,
+    range: &Ranges<'_, MultiPaxos>,
+) {
+    if let Input::Receive {
+        message: multi_paxos::Message::Accept { ballot, .. },
+        ..
+    } = input
+        && *ballot > server.promised
+        && !matches!(server.role, multi_paxos::Role::Leader(_))
+    {
+        timers.push((Timer::Election, Some(range(&Timer::Election))));
+    }
+}
+
+pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
+    vec![
+        Code::<TwoPhaseCommit, _>::retiming(|_, input, timers, range| {
+            if let Input::Receive {
+                message: tpc::Message::Inquire { transaction, .. },
+                ..
+            } = *input
+            {
+                let timer = tpc::Timer::Deadline(transaction);
+                timers.push((timer.clone(), Some(range(&timer))));
+            }
+        })
+        .named(
+            "inquiry-restarts-deadline",
+            "nobody stays in doubt",
+            "each inquiry restarts the coordinator's deadline",
+        ),
+    ]
+}
+
+pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
+    vec![
+        Code::<Paxos, _>::retiming(|_, _, timers, _| {
+            stretch::<Paxos>(timers, 10, |timer, _| *timer == paxos::Timer::Campaign);
+        })
+        .named(
+            "long-back-off",
+            DECIDES,
+            "a rejected proposer waits ten times as long as its settings say",
+        ),
+        Code::<Paxos, _>::retiming(|_, input, timers, _| {
+            if let Input::Receive {
+                message: paxos::Message::Rejected { .. },
+                ..
+            } = input
+            {
+                timers.retain(|(timer, range)| *timer != paxos::Timer::Campaign || range.is_none());
+            }
+        })
+        .named(
+            "gives-up-when-rejected",
+            "one running proposer is enough",
+            "a rejected proposer sets no timer, and relies on its rival",
+        ),
+    ]
+}
+
+pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+    use raft::Message::{AppendEntries, RequestPreVote, RequestVote};
+    use raft::Role::Leader;
+    vec![
+        Code::<Raft, _>::retiming(|server, input, timers, _| {
+            if matches!(
+                input,
+                Input::Receive {
+                    message: AppendEntries { .. },
+                    ..
+                }
+            ) && !matches!(server.role, Leader(_))
+            {
+                timers.retain(|(timer, _)| *timer != Timer::Election);
+            }
+        })
+        .named(
+            "no-timer-reset",
+            SETTLES,
+            "a follower does not restart its election timer when it hears from the leader",
+        ),
+        Code::<Raft, _>::retiming(|server, input, timers, range| {
+            if matches!(
+                input,
+                Input::Receive {
+                    message: RequestVote { .. } | RequestPreVote { .. },
+                    ..
+                }
+            ) && !matches!(server.role, Leader(_))
+            {
+                timers.push((Timer::Election, Some(range(&Timer::Election))));
+            }
+        })
+        .named(
+            "refusal-resets-timer",
+            SETTLES,
+            "a server restarts its election timer when it refuses a vote",
+        ),
+        Code::<Raft, _>::retiming(slow_heartbeat::<Raft>).named(
+            "slow-heartbeat",
+            SETTLES,
+            "the heartbeat is slower than the election timeout",
+        ),
+        Code::<Raft, _>::tampering(|server, _| {
+            if let Leader(leader) = &mut server.role {
+                leak(&mut leader.progress);
+            }
+        })
+        .named(
+            "leaks-window",
+            APPLIES,
+            "a leader never frees a slot of a follower's window",
+        ),
+    ]
+}
+
+pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+    use multi_paxos::Message::{
+        Accept, Prepare, PrepareHolding, RequestPreVote, RequestPreVoteHolding,
+    };
+    use multi_paxos::Role::Leader;
+    vec![
+        Code::<MultiPaxos, _>::retiming(|server, input, timers, _| {
+            if matches!(
+                input,
+                Input::Receive {
+                    message: Accept { .. },
+                    ..
+                }
+            ) && !matches!(server.role, Leader(_))
+            {
+                timers.retain(|(timer, _)| *timer != Timer::Election);
+            }
+        })
+        .named(
+            "no-timer-reset",
+            SETTLES,
+            "a follower does not restart its election timer when it hears from the leader",
+        ),
+        Code::<MultiPaxos, _>::retiming(|server, input, timers, range| {
+            if matches!(
+                input,
+                Input::Receive {
+                    message: Prepare { .. }
+                        | PrepareHolding { .. }
+                        | RequestPreVote { .. }
+                        | RequestPreVoteHolding { .. },
+                    ..
+                }
+            ) && !matches!(server.role, Leader(_))
+            {
+                timers.push((Timer::Election, Some(range(&Timer::Election))));
+            }
+        })
+        .named(
+            "refusal-resets-timer",
+            SETTLES,
+            "a server restarts its election timer when it refuses a ballot or a pre-vote",
+        )
+        .deployed(),
+        Code::<MultiPaxos, _>::retiming(slow_heartbeat::<MultiPaxos>).named(
+            "slow-heartbeat",
+            SETTLES,
+            "the heartbeat is slower than the election timeout",
+        ),
+        Code::<MultiPaxos, _>::tampering(|server, _| {
+            if let Leader(leader) = &mut server.role {
+                leak(&mut leader.progress);
+            }
+        })
+        .named(
+            "leaks-window",
+            APPLIES,
+            "a leader never frees a slot of a follower's window",
+        ),
+    ]
+}

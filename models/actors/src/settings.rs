@@ -1,0 +1,90 @@
+//! The nodes' settings, as flags with the same names and defaults. They also accept values that a node
+//! refuses.
+
+use std::time::Duration;
+
+use clap::Args;
+use quorate::timing::{CommitTimeouts, LogTimeouts, PaxosTimeouts};
+use serde::Serialize;
+
+/// The interval at which a client repeats a command after stabilisation.
+pub(crate) const CLIENT_RETRY: Duration = Duration::from_millis(200);
+
+fn in_milliseconds(duration: Duration) -> u32 {
+    u32::try_from(duration.as_millis()).expect("the defaults are short")
+}
+
+fn milliseconds(count: u32) -> Duration {
+    Duration::from_millis(count.into())
+}
+
+/// The settings of Raft and Multi-Paxos.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct LogSettings {
+    /// Use the nodes' options: Pre-Vote, CheckQuorum, stickiness and the minimum timeout
+    #[arg(long)]
+    pub deployed: bool,
+    /// The time between a leader's heartbeats
+    #[arg(long, value_name = "MS", default_value_t = in_milliseconds(LogTimeouts::default().heartbeat))]
+    pub heartbeat_milliseconds: u32,
+    /// The minimum election timeout; the longest is half as long again
+    #[arg(long, value_name = "MS", default_value_t = in_milliseconds(LogTimeouts::default().election))]
+    pub election_milliseconds: u32,
+}
+
+impl LogSettings {
+    pub(crate) fn timeouts(self) -> LogTimeouts {
+        let mut timeouts = LogTimeouts::default();
+        timeouts.heartbeat = milliseconds(self.heartbeat_milliseconds);
+        timeouts.election = milliseconds(self.election_milliseconds);
+        timeouts
+    }
+
+    /// The checker's tick. The longest election timeout may end in half a millisecond.
+    pub(crate) fn resolution(self) -> Duration {
+        milliseconds(1) / (1 + self.election_milliseconds % 2)
+    }
+}
+
+/// The settings of Paxos.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct PaxosSettings {
+    /// The least wait of a rejected proposer; the longest is twice that, and both double with each round
+    #[arg(long, value_name = "MS", default_value_t = in_milliseconds(PaxosTimeouts::default().campaign))]
+    pub campaign_milliseconds: u32,
+    /// The time after which a process repeats a message
+    #[arg(long, value_name = "MS", default_value_t = in_milliseconds(PaxosTimeouts::default().resend))]
+    pub resend_milliseconds: u32,
+}
+
+impl PaxosSettings {
+    pub(crate) fn timeouts(self) -> PaxosTimeouts {
+        let mut timeouts = PaxosTimeouts::default();
+        timeouts.campaign = milliseconds(self.campaign_milliseconds);
+        timeouts.resend = milliseconds(self.resend_milliseconds);
+        timeouts
+    }
+}
+
+/// The settings of two-phase commit.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct CommitSettings {
+    /// The time for a transaction's work, and again for its votes
+    #[arg(long, value_name = "MS", default_value_t = in_milliseconds(CommitTimeouts::default().deadline))]
+    pub deadline_milliseconds: u32,
+    /// The time after which a process repeats a message
+    #[arg(long, value_name = "MS", default_value_t = in_milliseconds(CommitTimeouts::default().resend))]
+    pub resend_milliseconds: u32,
+}
+
+impl CommitSettings {
+    pub(crate) fn timeouts(self) -> CommitTimeouts {
+        let mut timeouts = CommitTimeouts::default();
+        timeouts.deadline = milliseconds(self.deadline_milliseconds);
+        timeouts.resend = milliseconds(self.resend_milliseconds);
+        timeouts
+    }
+}

@@ -1,0 +1,54 @@
+//! The times that a check with durations reports.
+
+use std::time::Duration;
+
+use serde::{Serialize, Serializer};
+
+use super::run::RunReport;
+
+/// The longest time for which any run waits for the goal of a liveness property that holds. It counts
+/// from stabilisation, or from a later trigger. JSON has both times in milliseconds.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct WorstCase {
+    /// The name of the property.
+    pub property: &'static str,
+    /// `None` if a run can stay in the goal for any time before it leaves the goal once more.
+    #[serde(rename = "milliseconds", serialize_with = "in_milliseconds")]
+    pub time: Option<Duration>,
+    /// The limit that [`Liveness::within`](crate::Liveness::within) has set.
+    #[serde(rename = "deadline_milliseconds", serialize_with = "in_milliseconds")]
+    pub deadline: Option<Duration>,
+    /// A run that takes this time.
+    #[serde(skip)]
+    pub run: Option<RunReport>,
+}
+
+fn in_milliseconds<S: Serializer>(time: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
+    time.map(|it| it.as_nanos() as f64 / 1e6).serialize(to)
+}
+
+/// A time such as "1,150 ms" or "0.5 ms".
+pub(crate) fn milliseconds(time: Duration) -> String {
+    let mut whole = time.as_millis().to_string();
+    for at in (1..whole.len()).rev().skip(2).step_by(3) {
+        whole.insert(at, ',');
+    }
+    let fraction = format!(".{:06}", time.subsec_nanos() % 1_000_000);
+    let fraction = fraction.trim_end_matches('0').trim_end_matches('.');
+    format!("{whole}{fraction} ms")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_has_grouped_digits_and_no_trailing_zeros() {
+        let times = [0, 500, 900_000, 1_150_000, 1_234_567_010].map(Duration::from_micros);
+        assert_eq!(
+            times.map(milliseconds),
+            ["0 ms", "0.5 ms", "900 ms", "1,150 ms", "1,234,567.01 ms"]
+        );
+    }
+}

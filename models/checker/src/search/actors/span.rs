@@ -1,0 +1,25 @@
+//! The range of a timer.
+
+/// A time, as a multiple of the model's resolution.
+pub type Ticks = u32;
+
+/// The least and the most ticks until a timer expires. Both are included.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub struct Span {
+    pub least: Ticks,
+    pub most: Ticks,
+}
+
+impl Span {
+    /// The time that a timer may have left at stabilisation.
+    pub fn begun(self) -> Self {
+        Self { least: 0, ..self }
+    }
+
+    pub fn after(self, ticks: Ticks) -> Self {
+        Self {
+            least: self.least.saturating_sub(ticks),
+            most: self.most - ticks,
+        }
+    }
+}

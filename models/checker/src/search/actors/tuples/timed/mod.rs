@@ -1,0 +1,243 @@
+//! Liveness with the timers' durations. It has the runs of [`PartialSynchrony`](crate::PartialSynchrony)
+//! after stabilisation, without the history. `docs/reductions.md` describes the method.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `exchanges` | the deliveries between two timeouts |
+//! | `zones` | which timer can fire next, and how late |
+//! | `graph` | combines both for one property |
+//! | `judge` | finds violations and the worst case in that graph |
+//! | `schedule` | gives times to a run |
+
+use super::configurations::Configuration;
+use super::findings::{Finding, GROWS, Method, Within};
+use super::replay::{Origin, Stabilised};
+use crate::search::actors::table::Id;
+use crate::search::synchronous::{Mask, Node};
+
+mod exchanges;
+mod graph;
+mod judge;
+mod schedule;
+mod zones;
+
+pub use exchanges::Context;
+pub use graph::{Goal, Kind};
+use graph::{Graph, Shared, Walker};
+use judge::{Ending, NEVER, Results, Steps, UNBOUNDED};
+
+const CASCADE: &str = "Time stands still in a run whose deliveries never end.";
+const NO_WORST_RUN: &str =
+    "The search of its worst run contradicts the search without free timers.";
+const TOO_LONG: &str = "A path misses the deadline, but has too many timeouts to be confirmed. Try a shorter deadline.";
+const NO_TIMES: &str = "A path violates it, but no run with times was found for that path.";
+
+/// A way in which the system stabilises.
+#[derive(Clone)]
+pub struct Start {
+    pub origin: Origin,
+    pub configuration: Configuration,
+    /// The envelopes in flight.
+    pub network: Vec<Id>,
+    /// The properties that cover it, and those of them with an open obligation.
+    pub properties: Mask,
+    pub open: Mask,
+}
+
+/// The search of one property. Its graph omits free timers, so each run that is shown comes from a
+/// second search of its start with all timers.
+struct Property {
+    graph: Graph,
+    results: Results,
+    /// The longest time so far.
+    worst: Option<(i64, Start)>,
+    ending: Option<(Ending, Start)>,
+}
+
+pub struct Timed {
+    shared: Shared,
+    properties: Vec<Property>,
+    /// Whether a violation has ended the whole search.
+    is_over: bool,
+}
+
+fn script(
+    context: &Context<'_, '_>,
+    goal: &Goal,
+    (steps, cycle): Steps,
+    start: &Start,
+) -> (Origin, Stabilised) {
+    let stabilised = Stabilised {
+        down: context.configurations.down(start.configuration).to_vec(),
+        client: goal.client.as_ref().map(|_| goal.property),
+        steps,
+        cycle,
+    };
+    (start.origin, stabilised)
+}
+
+/// Calls a search with the node of a start.
+fn from_start<T>(
+    (graph, shared, context): (&mut Graph, &mut Shared, &mut Context<'_, '_>),
+    start: &Start,
+    search: impl FnOnce(Walker<'_, '_, '_>, Node) -> T,
+) -> T {
+    let is_open = start.open >> graph.goal.property & 1 == 1;
+    let mut walker = Walker {
+        graph,
+        shared,
+        context,
+    };
+    let node = walker.start(start.configuration, &start.network, is_open);
+    search(walker, node)
+}
+
+impl Property {
+    fn new(goal: Goal, omits_timers: bool) -> Self {
+        Self {
+            graph: Graph::new(goal, omits_timers),
+            results: Results::default(),
+            worst: None,
+            ending: None,
+        }
+    }
+
+    fn visit(&mut self, shared: &mut Shared, context: &mut Context<'_, '_>, start: &Start) {
+        let search =
+            |walker: Walker<'_, '_, '_>, node| judge::visit(walker, &mut self.results, node);
+        match from_start((&mut self.graph, shared, context), start, search) {
+            Ok((time, _)) if time > self.worst.as_ref().map_or(NEVER, |it| it.0) => {
+                self.worst = Some((time, start.clone()));
+            }
+            Ok(_) => {}
+            Err(Ending::Unshown) => {
+                *self = Self::new(self.graph.goal.clone(), false);
+                self.visit(shared, context, start);
+                self.ending.get_or_insert((Ending::Unshown, start.clone()));
+            }
+            Err(ending) => self.ending = Some((ending, start.clone())),
+        }
+    }
+
+    fn is_violated(&self) -> bool {
+        matches!(self.ending, Some((Ending::Violated(Some(_)), _)))
+    }
+}
+
+impl Timed {
+    pub fn new(goals: Vec<Goal>) -> Self {
+        Self {
+            shared: Shared::default(),
+            properties: goals
+                .into_iter()
+                .map(|it| Property::new(it, true))
+                .collect(),
+            is_over: false,
+        }
+    }
+
+    /// Judges all runs from a start, for each property whose search has not ended.
+    pub fn visit(&mut self, context: &mut Context<'_, '_>, start: &Start) {
+        let mut places = 0..;
+        while let Some(it) = places.next().and_then(|at| self.properties.get_mut(at)) {
+            let is_covered = start.properties >> it.graph.goal.property & 1 == 1;
+            if it.ending.is_some() || !is_covered || self.is_over || context.code.is_refused() {
+                continue;
+            }
+            it.visit(&mut self.shared, context, start);
+            self.is_over = it.is_violated() && it.graph.goal.ends_search;
+            // The check can still pass, so the deliveries must end in this property's other runs too.
+            if it.is_violated() && !it.graph.goal.expected {
+                let goal = Goal {
+                    kind: Kind::DeliveriesEnd,
+                    deadline: None,
+                    ..it.graph.goal.clone()
+                };
+                self.properties.push(Property::new(goal, true));
+            }
+        }
+    }
+
+    fn endings(&self) -> impl Iterator<Item = (&Property, &(Ending, Start))> {
+        (self.properties.iter()).filter_map(|it| Some((it, it.ending.as_ref()?)))
+    }
+
+    /// Whether a limit has ended a search. An unusable duration ends them too.
+    pub fn has_reached_limit(&self) -> bool {
+        self.endings().any(|(_, it)| matches!(it.0, Ending::Limit))
+    }
+
+    /// The run that violates a property, if one was found.
+    fn witness(&self, method: Method) -> Option<(&Property, &Steps, &Start)> {
+        self.endings()
+            .find_map(|(it, (ending, start))| match ending {
+                Ending::Violated(Some(steps))
+                    if method == Method::Liveness(it.graph.goal.property) =>
+                {
+                    Some((it, steps, start))
+                }
+                Ending::Cascade(steps) if method == Method::Cascades => Some((it, steps, start)),
+                _ => None,
+            })
+    }
+
+    pub fn has_witness(&self, method: Method) -> bool {
+        self.witness(method).is_some()
+    }
+
+    /// The finding for a property. `is_complete` says that all starts were visited.
+    pub fn finding(
+        &mut self,
+        context: &mut Context<'_, '_>,
+        method: Method,
+        is_complete: bool,
+    ) -> Finding<(Origin, Stabilised)> {
+        if context.code.is_refused() {
+            return Finding::Absent(None);
+        }
+        if let Some((it, steps, start)) = self.witness(method) {
+            return Finding::Witness(script(context, &it.graph.goal, steps.clone(), start));
+        }
+        let is_own = |it: &&mut Property| match it.graph.goal.kind {
+            Kind::DeliveriesEnd => method == Method::Cascades && it.ending.is_some(),
+            _ => method == Method::Liveness(it.graph.goal.property),
+        };
+        let Some(it) = self.properties.iter_mut().find(is_own) else {
+            return Finding::Absent(None);
+        };
+        let within = match (&it.ending, &it.worst) {
+            (Some((Ending::Grows(steps), start)), _) => {
+                return Finding::Open(
+                    GROWS.to_owned(),
+                    Some(script(context, &it.graph.goal, steps.clone(), start)),
+                );
+            }
+            (Some((Ending::Violated(_) | Ending::Unshown, _)), _) => {
+                return Finding::Open(NO_TIMES.to_owned(), None);
+            }
+            (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
+            (Some((Ending::TooLong, _)), _) => return Finding::Open(TOO_LONG.to_owned(), None),
+            _ if !is_complete => None,
+            // Each obligation is met in the exchange that opens it, unless there is none.
+            (_, None) => {
+                let was_due = self.shared.exchanges.due >> it.graph.goal.property & 1 == 1;
+                was_due.then_some(Within::Ticks(Some(0), None))
+            }
+            (_, Some((UNBOUNDED, _))) => Some(Within::Ticks(None, None)),
+            (_, Some((time, start))) => {
+                let graph = &mut Graph::new(it.graph.goal.clone(), false);
+                match from_start((graph, &mut self.shared, context), start, judge::worst_run) {
+                    Ok(steps) => {
+                        let run = script(context, &graph.goal, steps, start);
+                        Some(Within::Ticks(Some(*time as u64), Some(run)))
+                    }
+                    Err(Ending::Limit | Ending::TooLong) => {
+                        Some(Within::Ticks(Some(*time as u64), None))
+                    }
+                    Err(_) => return Finding::Open(NO_WORST_RUN.to_owned(), None),
+                }
+            }
+        };
+        Finding::Absent(within)
+    }
+}
