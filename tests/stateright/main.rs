@@ -12,6 +12,7 @@ mod durations_random;
 mod exact;
 mod fairness;
 mod integer_clocks;
+mod keyed;
 mod paxos;
 mod pitfalls;
 mod program;

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | check an `ActorModel` | [`actors`] |
 //! | check its [`Liveness`] once faults end | [`ModelCheck::partial_synchrony`] |
+//! | use another library's type as a state or a message | [`Keyed`] |
 //! | give any model a command line and the Explorer | [`main`] |
 //! | check a model in a test | [`assert_properties`] |
 //! | add a [`Property`] or a [`Fairness`] assumption, symmetry or limits | [`ModelCheck`] |
@@ -97,10 +98,11 @@
 //! | [`stateright`] | the version of Stateright that this crate uses |
 
 // The layers, from the bottom up, are `properties`, `search`, `reports`, `families`, `explorer` and
-// `cli`. Each imports only from those below it.
+// `cli`. Each imports only from those below it. `keyed` is independent of them.
 pub mod cli;
 pub mod explorer;
 mod families;
+mod keyed;
 mod properties;
 mod reports;
 mod search;
@@ -109,6 +111,7 @@ pub use stateright;
 
 pub use cli::model_check::{ModelCheck, actors, assert_properties, main};
 pub use families::{check, instances};
+pub use keyed::Keyed;
 pub use properties::validate::validate;
 pub use properties::{
     Answer, Checkable, Claimed, ClassOf, Condition, End, Exploration, Fairness, Memory, OnCase,
