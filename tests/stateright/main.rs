@@ -13,6 +13,7 @@ mod exact;
 mod fairness;
 mod integer_clocks;
 mod keyed;
+mod noraft;
 mod paxos;
 mod pitfalls;
 mod program;
