@@ -2,10 +2,12 @@
 
 use std::process::Command;
 
+use quorate_actors::mutants::Code;
+use quorate_actors::paxos;
 use serde_json::{Value, json};
 
 use crate::assert_contains;
-use crate::program::{Running, get, run};
+use crate::program::{Running, get, output_of_test, run, with_captured_output};
 
 const ELECTION: &str = env!("CARGO_BIN_EXE_election");
 
@@ -116,4 +118,50 @@ fn staterights_explorer_shows_the_models_name_and_its_diagram() {
         &get(&format!("{url}/.states/0")),
         &["node 0's timer Campaign fires", "<svg"],
     );
+}
+
+#[test]
+fn an_undecided_search_offers_only_the_commands_that_can_help() {
+    let offers = |arguments: &str| {
+        let (status, text) = election(&format!("check {arguments}"));
+        assert_eq!(status, 3, "{text}");
+        ["--depth", "simulate"].map(|command| text.contains(command))
+    };
+    assert_eq!(offers("--stop-at-states 3"), [true, true]);
+    assert_eq!(offers("--stop-at-states 1"), [false, true]);
+    assert_eq!(offers("--stop-at-states 3 --property ends"), [false, false]);
+}
+
+#[test]
+fn a_search_by_subsumption_stops_at_the_limit_on_states() {
+    with_captured_output(|| {
+        let check = paxos::check(paxos::Size::default(), Code::default());
+        let status = check.main_with_args(["paxos", "check", "--stop-at-states", "50"]);
+        assert_eq!(status, 3.into());
+    });
+}
+
+#[test]
+fn a_search_of_actors_by_subsumption_is_offered_neither_merging_nor_a_depth_bound() {
+    let test = "command_line::a_search_by_subsumption_stops_at_the_limit_on_states";
+    let text = output_of_test(test);
+    assert_contains(&text, &["tuples", "Raise the limit"]);
+    assert!(
+        !text.contains("--depth") && !text.contains("merging"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_tip_on_the_flag_stateright_names_the_explorer_and_the_engine() {
+    let (status, text) = election("check --stateright");
+    assert!(status == 2 && !text.contains("similar argument"), "{text}");
+    assert_contains(&text, &["explore --stateright", "--engine stateright-bfs"]);
+}
+
+#[test]
+fn a_cycle_without_faults_gets_no_advice_on_crashes_and_losses() {
+    let (_, text) = election("check");
+    assert_contains(&text, &["`ModelCheck::with_strong_fairness`"]);
+    assert!(!text.contains("partial_synchrony"), "{text}");
 }

@@ -261,3 +261,15 @@ fn a_panic_at_the_start_of_an_actor_is_reported() {
     assert_eq!(report.outcome(), Outcome::NotAsExpected);
     assert_contains(&report.panic.unwrap().message, &["poisoned at once"]);
 }
+
+#[test]
+fn a_run_that_stutters_shows_its_last_state_once_and_gets_no_advice_on_fairness() {
+    let model = greeting(ORDERED, &[(1, HELLO)]).property(Eventually, "goal", |_, _| false);
+    let message = panic_of(|| ModelCheck::new(model).assert_properties());
+    assert_contains(
+        &message,
+        &["stutters forever", "The goal is never reached."],
+    );
+    assert_eq!(message.matches("on disk: hello").count(), 1, "{message}");
+    assert!(!message.contains("`ModelCheck::"), "{message}");
+}

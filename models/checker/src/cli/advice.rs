@@ -15,7 +15,7 @@ use crate::families::instances::DEFAULT;
 use crate::families::request::Report;
 use crate::properties::{End, Progress};
 use crate::reports::ending::Stop;
-use crate::reports::report::Engine;
+use crate::reports::report::{Engine, PropertyReport, is_liveness};
 use crate::search::Settings;
 use crate::search::memory_limit::MemoryLimit;
 
@@ -60,15 +60,26 @@ impl Undecided<'_> {
         if let Some(limit) = limit.filter(|_| report.stop == Some(Stop::Search(End::Memory))) {
             paragraph(&format!("This process may use only {limit}."));
         }
+        let for_safety = |commands: Vec<String>| match self.is_safety_open() {
+            true => commands,
+            false => Vec::new(),
+        };
+        let (reduced, walks) = (for_safety(self.reduced()), for_safety(vec![self.walks()]));
         let choices = [
             ("Raise the limit", Vec::from_iter(self.with_higher_limit())),
-            ("Reduce the states, for safety only", self.reduced()),
+            ("Reduce the states, for safety only", reduced),
             ("Lower a bound", self.smaller()),
-            ("Take random walks, which prove nothing", vec![self.walks()]),
+            ("Take random walks, which prove nothing", walks),
         ];
         for (heading, commands) in choices.iter().filter(|(_, all)| !all.is_empty()) {
             print(&format!("{heading}:\n  {}", commands.join("\n  ")));
         }
+    }
+
+    /// Whether a property of states or steps is undecided.
+    fn is_safety_open(&self) -> bool {
+        let is_safety = |it: &&PropertyReport| it.kind != "reduction" && !is_liveness(it.kind);
+        (self.report.properties.iter().filter(is_safety)).any(|it| it.holds.is_none())
     }
 
     fn given(&self) -> FlagList {
@@ -143,21 +154,34 @@ impl Undecided<'_> {
             .map(|(flag, value)| format!("{flag} {value}"));
         let symmetric = (!symmetry.iter().all(is_on)).then(|| self.changed(&{ flags }.join(" ")));
         let search = match report.tuples() {
-            Some(_) => (!report.is_merged()).then_some("--search merging"),
-            None => self.allows_subsumption().then_some("--search subsumption"),
+            Some(_) => (!report.is_merged() && self.allows_merging()).then_some("--search merging"),
+            None => {
+                (self.allows_subsumption(&Settings::default())).then_some("--search subsumption")
+            }
         };
         let search = search.map(|flag| self.command("check", &self.given(), flag));
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    fn allows_subsumption(&self) -> bool {
+    /// Only a protocol in Quorate's own environment has that search. An `ActorModel` ignores it.
+    fn allows_merging(&self) -> bool {
+        let fixed = self.planned.entry.fixed_instance();
+        let settings = Settings {
+            properties: Some(&[]),
+            ..Settings::default()
+        };
+        fixed.is_none_or(|it| it.listed.instance != self.planned.instance)
+            && self.allows_subsumption(&settings)
+    }
+
+    fn allows_subsumption(&self, settings: &Settings<'_>) -> bool {
         let entry = self.planned.entry;
         let mut listed = entry.instances().into_iter();
         let own = listed.find(|it| it.instance == self.planned.instance);
         let flags = FlagList::of_text(&own.map(|it| it.flags).unwrap_or_default());
         let model = entry.model_with(&flags.with(&self.given()).words().join(" "));
         self.report.engine == Engine::Quorate
-            && model.is_ok_and(|model| model.allows_subsumption(&Settings::default()))
+            && model.is_ok_and(|model| model.allows_subsumption(settings))
     }
 
     /// Lowers one number at a time. Those that exceed the default instance's come first.
@@ -187,10 +211,13 @@ impl Undecided<'_> {
             .collect_vec();
         let flags = entry.flags(Command::new(entry.name()));
         if flags.get_arguments().any(|it| it.get_id() == "depth") {
-            lowered = vec![format!(
-                "--depth {}",
-                self.report.states.depth.saturating_sub(2)
-            )];
+            // A depth bound cannot prove liveness, and it turns subsumption off.
+            let depth = self.report.states.depth.saturating_sub(2);
+            let applies = depth > 0
+                && self.is_safety_open()
+                && self.report.engine == Engine::Quorate
+                && self.report.tuples().is_none();
+            lowered = Vec::from_iter(applies.then(|| format!("--depth {depth}")));
         }
         let valid = lowered.iter().filter_map(|flag| self.changed(flag));
         valid.take(BOUNDS_MAX).collect()

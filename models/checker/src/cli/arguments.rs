@@ -312,18 +312,27 @@ pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<
     )))
 }
 
-/// Keeps the parser from suggesting `--deep`, which takes hours, for an unknown flag.
-pub fn without_deep_tip(mut error: clap::Error) -> clap::Error {
-    let is = |error: &clap::Error, kind, flag: &str| {
-        error.get(kind) == Some(&ContextValue::String(flag.to_owned()))
+/// Replaces the parser's misleading tips on an unknown flag. One is `--deep`, which takes hours.
+pub fn with_better_tip(mut error: clap::Error) -> clap::Error {
+    let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
+    let tip = match () {
+        () if is(ContextKind::InvalidArg, "--depth") => Some(
+            "this command has no bound on depth: lower a parameter of the model, or limit the \
+             search with '--time'",
+        ),
+        () if is(ContextKind::InvalidArg, "--stateright") => Some(
+            "Stateright's Explorer is 'explore --stateright', and its search is \
+             'check --engine stateright-bfs'",
+        ),
+        () => None,
     };
-    if is(&error, ContextKind::SuggestedArg, "--deep") {
+    if is(ContextKind::SuggestedArg, "--deep")
+        || tip.is_some() && error.get(ContextKind::SuggestedArg).is_some()
+    {
         error.remove(ContextKind::SuggestedArg);
         error.remove(ContextKind::Usage);
     }
-    if is(&error, ContextKind::InvalidArg, "--depth") {
-        let tip = "this command has no bound on depth: lower a parameter of the model, or limit \
-                   the search with '--time'";
+    if let Some(tip) = tip {
         error.insert(
             ContextKind::Suggested,
             ContextValue::StyledStrs(vec![tip.into()]),

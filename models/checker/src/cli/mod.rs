@@ -68,7 +68,7 @@ impl CommandLine {
         let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
         // Wrong usage that the parser finds itself ends with exit code 2 here.
         let matches = syntax::command(self).try_get_matches_from(arguments);
-        let matches = matches.unwrap_or_else(|error| arguments::without_deep_tip(error).exit());
+        let matches = matches.unwrap_or_else(|error| arguments::with_better_tip(error).exit());
         let outcome = match matches.subcommand_name() {
             Some(syntax::COMPLETIONS) if !self.adds(syntax::COMPLETIONS) => {
                 completions::run(self, &program, &matches)

@@ -7,7 +7,7 @@ use stateright::Model;
 
 use super::run::RunReport;
 pub use super::run::listed;
-use crate::properties::{Condition, Run};
+use crate::properties::{Condition, Property, Run};
 
 /// The heading of the messages in flight, in a state's lines.
 const NETWORK: &str = "network ";
@@ -25,11 +25,11 @@ fn without_network(state: &[String]) -> impl Iterator<Item = &[String]> {
 /// parts of the final state it reads.
 pub(super) fn of<M: Model>(
     model: &M,
-    condition: &Condition<M>,
+    property: &Property<M>,
     run: &Run<M>,
     report: &RunReport,
 ) -> Vec<String> {
-    let states = run.states().collect_vec();
+    let (condition, states) = (&property.condition, run.states().collect_vec());
     let is_goal = |at: usize, case| condition.is_goal(model, states[at], case);
     let begins = run.cycle.unwrap_or_default();
     let sentence = match condition {
@@ -54,7 +54,11 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    of_cycle(&sentence, report, begins)
+    // The run of an unexpected violation is printed with its final state, which says the same.
+    match property.expected && begins >= report.steps.len() {
+        true => vec![format!("{sentence}.")],
+        false => of_cycle(&sentence, report, begins),
+    }
 }
 
 /// The parts that stay the same in the cycle.

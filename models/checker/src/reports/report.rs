@@ -424,7 +424,7 @@ where
             to_bound.map(|run| [vec![TO_BOUND.to_owned()], describe(model, run).actions()]);
         let counterexample = run.map(|run| describe(model, run));
         let facts = run.zip(counterexample.as_ref());
-        let facts = facts.map(|(run, it)| facts::of(model, &verdict.property.condition, run, it));
+        let facts = facts.map(|(run, it)| facts::of(model, &verdict.property, run, it));
         PropertyReport {
             name: verdict.property.name,
             kind: verdict.property.condition.kind(),

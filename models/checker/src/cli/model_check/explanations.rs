@@ -43,16 +43,23 @@ impl<M: Checkable> Imported<M> {
         let advice =
             |remedy| format!("If the real system cannot run like this, assume more with {remedy}.");
         let mut note = vec![format!("Fairness assumed: {assumed}.")];
-        note.push(advice(match (&self.actors, self.default_strength) {
+        let unexpected = report.properties.iter().filter(|it| it.expected);
+        let runs = unexpected.filter_map(|it| it.counterexample.as_ref());
+        let cycles = runs.filter_map(|run| run.steps.get(run.cycle?..));
+        let repeated = cycles.flatten().collect_vec();
+        let remedy = match (&self.actors, self.default_strength) {
             _ if self.phases.is_some() => return Vec::new(),
+            // Every action but a fault is already fair, so no assumption ends the stuttering.
+            (Some(_), Some(_)) if repeated.is_empty() => return note,
             (Some(_), Some(Strength::Strong)) => "`ModelCheck::fairness`",
             (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
             (None, _) if actors::has_actor_actions::<M>() => {
                 "`ModelCheck::actor_state`, which makes the wrapped actors fair"
             }
             (None, _) => "`ModelCheck::fairness`",
-        }));
-        if actors::is_actor_model::<M>() {
+        };
+        note.push(advice(remedy));
+        if actors::is_actor_model::<M>() && repeated.into_iter().any(actors::is_fault) {
             note.push(
                 "If crashes and losses eventually end, call `ModelCheck::partial_synchrony`."
                     .to_owned(),

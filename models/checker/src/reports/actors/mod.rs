@@ -16,7 +16,7 @@ mod reading;
 mod view;
 
 pub use fairness::Actors;
-pub use view::ActorView;
+pub use view::{ActorView, is_fault};
 
 /// Whether a model has the states and actions of an `ActorModel`. A wrapper around one may have too.
 pub fn is_actor_model<M: Model>() -> bool {

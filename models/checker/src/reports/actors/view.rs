@@ -106,6 +106,11 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     }
 }
 
+/// Whether a step without a time is a crash or a loss.
+pub fn is_fault(step: &StepReport) -> bool {
+    step.action.starts_with("the network loses ") || step.action.ends_with(" crashes")
+}
+
 /// The times at which a timer may expire.
 fn expiry([earliest, latest]: [Duration; 2]) -> String {
     match earliest == latest {
