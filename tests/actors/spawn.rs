@@ -1,7 +1,16 @@
 //! The actors over UDP.
 
+use std::borrow::Cow;
+use std::collections::VecDeque;
 use std::net::UdpSocket;
 use std::time::{Duration, Instant};
+
+use quorate::protocol::{DiskState, Protocol};
+use quorate::replicated_log::{Proposal, Register, Request, Timer};
+use quorate_actors::adapter::{Message, MessageOf, Node};
+use quorate_actors::mutants::Code;
+use quorate_actors::{multi_paxos, raft};
+use stateright::actor::{Actor, Command, Id, Out};
 
 use crate::{Running, SCRATCH, run};
 
@@ -89,4 +98,95 @@ fn a_port_in_use_and_a_damaged_file_are_named() {
         status == 2 && text.contains(".storage is damaged"),
         "{text}"
     );
+}
+
+/// The longest payload of UDP over IPv4, in bytes.
+const DATAGRAM_MAX: usize = 65_507;
+
+/// Servers on a network that loses the messages that do not fit into a datagram.
+struct Servers<'a, P: Protocol + Clone> {
+    nodes: &'a [Node<P>],
+    states: Vec<Cow<'a, P::State>>,
+    disks: Vec<Option<P::Durable>>,
+}
+
+impl<'a, P: Protocol + Clone> Servers<'a, P> {
+    fn start(nodes: &'a [Node<P>], disks: Vec<Option<P::Durable>>) -> Self {
+        let start = |at: usize| nodes[at].on_start(at.into(), &disks[at], &mut Out::new());
+        let states = (0..nodes.len()).map(start).map(Cow::Owned).collect();
+        Self {
+            nodes,
+            states,
+            disks,
+        }
+    }
+
+    fn fire(&mut self, at: usize, timer: &P::Timer) {
+        let mut out = Out::new();
+        self.nodes[at].on_timeout(at.into(), &mut self.states[at], timer, &mut out);
+        self.settle(at, out);
+    }
+
+    fn receive(&mut self, from: usize, to: usize, message: MessageOf<P>) -> Out<Node<P>> {
+        let mut out = Out::new();
+        self.nodes[to].on_msg(
+            to.into(),
+            &mut self.states[to],
+            Id::from(from),
+            message,
+            &mut out,
+        );
+        out
+    }
+
+    /// Performs a server's commands, and all that follow from them.
+    fn settle(&mut self, at: usize, out: Out<Node<P>>) {
+        let mut pending = VecDeque::from([(at, out)]);
+        while let Some((from, out)) = pending.pop_front() {
+            for command in out {
+                match command {
+                    Command::Save(disk) => self.disks[from] = Some(disk),
+                    Command::Send(to, message @ Message::Peer(_))
+                        if serde_json::to_vec(&message).unwrap().len() <= DATAGRAM_MAX =>
+                    {
+                        pending.push_back((to.into(), self.receive(from, to.into(), message)));
+                    }
+                    _ => {}
+                }
+            }
+        }
+    }
+}
+
+/// Fills a log, and restarts the servers, the last one without its records. `candidate` campaigns.
+fn assert_catches_up<P>(nodes: &[Node<P>], candidate: usize)
+where
+    P: Protocol<Timer = Timer, Request = Request<Register>> + Clone,
+{
+    let mut servers = Servers::start(nodes, vec![None; 3]);
+    servers.fire(0, &Timer::Election);
+    let (origin, command) = (None, 7);
+    for _ in 0..3 {
+        let request = Request::Propose(vec![Proposal::Command { origin, command }; 1000]);
+        let out = servers.receive(3, 0, Message::Request(request));
+        servers.settle(0, out);
+    }
+    servers.disks[2] = None;
+    let mut servers = Servers::start(nodes, servers.disks);
+    servers.fire(candidate, &Timer::Election);
+    servers.fire(candidate, &Timer::Heartbeat);
+    let records = serde_json::to_string(&servers.disks[2].clone().unwrap().records()).unwrap();
+    assert_eq!(records.matches(r#""command":7"#).count(), 3000);
+}
+
+#[test]
+fn multi_paxos_restarts_with_a_log_that_is_longer_than_a_datagram() {
+    let model = multi_paxos::model(multi_paxos::Size::default(), Code::default());
+    assert_catches_up(&model.actors, 2);
+}
+
+#[test]
+fn a_raft_follower_catches_up_with_a_log_that_is_longer_than_a_datagram() {
+    let model = raft::model(raft::Size::default(), Code::default());
+    assert_catches_up(&model.actors, 0);
 }

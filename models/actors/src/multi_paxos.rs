@@ -106,6 +106,7 @@ pub fn model(
     // Slots that are never freed then block the next command.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
+        message_bytes_max: crate::spawn::MESSAGE_BYTES_MAX,
         ..Limits::default()
     };
     let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);

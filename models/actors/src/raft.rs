@@ -105,6 +105,7 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
     // A slot that is never freed then blocks the next command.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
+        message_bytes_max: crate::spawn::MESSAGE_BYTES_MAX,
         ..Limits::default()
     };
     let mut protocol =
