@@ -52,4 +52,10 @@
 
   // A long list of properties must not push the actions off the screen.
   document.querySelector("h3 + ul")?.setAttribute("style", "max-height: 32vh; overflow-y: auto");
+
+  // The path begins with "Pre-init" and "Init", which are not steps. The diagram counts only steps.
+  document.querySelector("ol.path-list")?.setAttribute("start", "-1");
+  const style = document.createElement("style");
+  style.textContent = ".path-list > li:nth-child(-n + 2) { list-style-type: none }";
+  document.head.append(style);
 }
