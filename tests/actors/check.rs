@@ -230,3 +230,61 @@ fn the_readme_has_the_output_of_the_default_run() {
     let output = output.lines().take_while(|line| *line != "```");
     assert_eq!(Vec::from_iter(printed), Vec::from_iter(output));
 }
+
+/// The names of the verdicts, apart from those on reductions.
+fn checked(arguments: &str) -> (i32, Vec<String>) {
+    let (status, report) = report(arguments);
+    let own = properties(&report).filter(|it| it["kind"] != "reduction");
+    let names = own.map(|it| it["name"].as_str().unwrap().to_owned());
+    (status, names.collect())
+}
+
+#[test]
+fn safety_alone_ignores_a_violation_of_liveness() {
+    let raft = "check raft --servers 2 --terms 1 --commands 0 --heartbeat-milliseconds 350";
+    assert_eq!(run(raft).0, 1);
+    let (status, text) = run(&format!("{raft} --safety --threads 1"));
+    assert!(status == 0 && text.contains("✓ safety"), "{text}");
+    assert!(
+        text.contains("Liveness was not checked") && !text.contains(" liveness "),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_part_of_a_name_selects_a_property_and_overrides_that_of_a_mutant() {
+    let model = "2pc --participants 1";
+    let (status, names) = checked(&format!("{model} --property AGREE --property validity"));
+    assert_eq!((status, names.join(" ")), (0, "agreement validity".into()));
+    let (status, names) = checked(&format!(
+        "{model} --mutant never-resends --property agreement"
+    ));
+    assert_eq!((status, names.join(" ")), (0, "agreement".into()));
+}
+
+#[cfg(unix)]
+#[test]
+fn an_interrupted_check_reports_and_is_undecided() {
+    use std::io::{BufRead, BufReader, Read};
+    use std::process::{Command, Stdio};
+
+    let mut check = crate::command("check raft --terms 9");
+    check.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = check.spawn().unwrap();
+    let (mut output, mut text) = (BufReader::new(child.stdout.take().unwrap()), String::new());
+    // The heading is printed after the handler is installed.
+    output.read_line(&mut text).unwrap();
+    let kill = format!("kill -INT {}", child.id());
+    assert!(
+        Command::new("sh")
+            .args(["-c", &kill])
+            .status()
+            .unwrap()
+            .success()
+    );
+    output.read_to_string(&mut text).unwrap();
+    let end = child.wait_with_output().unwrap();
+    text += &String::from_utf8_lossy(&end.stderr);
+    assert_eq!(end.status.code(), Some(3), "{text}");
+    assert!(text.contains("Interrupted: 0 of 1 model decided"), "{text}");
+}

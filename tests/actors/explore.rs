@@ -7,18 +7,20 @@ use serde_json::Value;
 
 use crate::Running;
 
+fn get(url: &str, path: &str) -> String {
+    let address = url.trim_start_matches("http://").trim_end_matches('/');
+    let (mut connection, mut response) = (TcpStream::connect(address).unwrap(), String::new());
+    write!(connection, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
+    connection.read_to_string(&mut response).unwrap();
+    response.split_once("\r\n\r\n").unwrap().1.to_owned()
+}
+
 /// The status once the search has ended.
 fn final_status(arguments: &str) -> Value {
     let mut server = Running::start(&format!("explore {arguments} --address 127.0.0.1:0"));
     let url = server.line();
     loop {
-        let mut connection =
-            TcpStream::connect(url.trim_start_matches("http://").trim_end_matches('/')).unwrap();
-        write!(connection, "GET /.status HTTP/1.0\r\n\r\n").unwrap();
-        let mut response = String::new();
-        connection.read_to_string(&mut response).unwrap();
-        let status: Value =
-            serde_json::from_str(response.split_once("\r\n\r\n").unwrap().1).unwrap();
+        let status: Value = serde_json::from_str(&get(&url, "/.status")).unwrap();
         if status["is_running"] == false {
             return status;
         }
@@ -52,4 +54,22 @@ fn a_planted_liveness_bug_opens_its_run() {
         status["opens"].is_string() && status["opens"] == violated[2],
         "{status}"
     );
+}
+
+#[test]
+fn the_search_stops_at_the_time_limit() {
+    let status = final_status("raft --terms 9 --time 1");
+    let progress = status["recent_path"].as_str().unwrap();
+    assert!(
+        status["done"] == false && progress.contains("time"),
+        "{status}"
+    );
+}
+
+#[test]
+fn the_list_of_actions_skips_two_numbers_for_the_entries_that_are_not_steps() {
+    let mut server = Running::start("explore 2pc --participants 1 --address 127.0.0.1:0");
+    let url = server.line();
+    assert!(get(&url, "/").contains(r#"<ol class="path-list""#));
+    assert!(get(&url, "/app.js").contains(r#"("ol.path-list")?.setAttribute("start", "-1")"#));
 }

@@ -96,6 +96,13 @@ fn bad_arguments_are_refused_with_their_cause() {
         ("check raft --participants 2", "--participants"),
         ("check raft --mutant no-storage", "votes-twice"),
         ("check 2pc --worst-run --format json", "--worst-run needs"),
+        ("check 2pc --property blue", "\n  agreement"),
+        (
+            "check 2pc --safety --property blocks",
+            "no property 'blocks'",
+        ),
+        ("check paxos --stateright", "--engine stateright-bfs"),
+        ("check 2pc --threads 0", "--threads"),
         ("explore raft --mutant nothing", "unknown mutant"),
         ("explore raft --address nowhere", "nowhere"),
         ("spawn raft --port 65535", "no room for 3 processes"),
@@ -108,4 +115,34 @@ fn bad_arguments_are_refused_with_their_cause() {
         let (status, text) = run(arguments);
         assert!(status == 2 && text.contains(cause), "{arguments}: {text}");
     }
+}
+
+#[test]
+fn a_flag_without_an_effect_gets_a_note_and_is_not_in_the_help() {
+    for (command, flag) in [
+        ("mutants", "--time 1"),
+        ("explore raft --address nowhere", "--search full"),
+        ("spawn raft --port 65535", "--memory 1"),
+        ("spawn raft --port 65535", "--terms 1"),
+    ] {
+        let name = flag.split(' ').next().unwrap();
+        let text = run(&format!("{command} {flag}")).1;
+        assert!(
+            text.contains(&format!("note: {name} has no effect")),
+            "{text}"
+        );
+        assert!(!run(command).1.contains("note:"), "{command}");
+    }
+    let help = run("explore raft --help").1;
+    assert!(
+        help.contains("--time") && !help.contains("--engine"),
+        "{help}"
+    );
+}
+
+#[test]
+fn the_mutants_are_also_listed_as_json() {
+    let text = run("mutants --format json").1;
+    let first: Value = serde_json::from_str(text.lines().next().unwrap()).unwrap();
+    assert_eq!(first["model"], "two-phase-commit");
 }

@@ -1,16 +1,18 @@
 //! The command `check`, which prints a few lines for each model.
 
-use std::num::NonZeroU64;
+use std::num::{NonZeroU16, NonZeroU64};
 use std::time::Duration;
 
 use clap::Args;
 use console::style;
 use itertools::Itertools;
 use quorate_actors::catalogue::{INSTANCE, Model};
-use quorate_checker::cli::{Format, Watch, json, paragraph, print, search_line};
+use quorate_checker::cli::{
+    Format, Watch, interrupt, json, named_by, paragraph, print, search_line,
+};
 use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport, WorstCase};
 use quorate_checker::request::Report;
-use quorate_checker::{Progress, Settings};
+use quorate_checker::{Options, Progress, Settings};
 use serde::Serialize;
 
 /// The column at which the names of properties begin.
@@ -38,6 +40,15 @@ pub struct Search {
     /// `full` visits every state with its messages, and finishes only small sizes
     #[arg(long, global = true, default_value = "subsumption", value_parser = ["subsumption", "full"])]
     search: String,
+    /// Check only safety properties and witnesses
+    #[arg(long, global = true)]
+    safety: bool,
+    /// Check only this property: all or part of its name; may be repeated
+    #[arg(long, global = true, value_name = "NAME")]
+    property: Vec<String>,
+    /// Worker threads [default: the number of processors]
+    #[arg(long, global = true, value_name = "COUNT")]
+    threads: Option<NonZeroU16>,
     /// Stop each search after this time
     #[arg(long, global = true, value_name = "SECONDS")]
     time: Option<NonZeroU64>,
@@ -46,18 +57,78 @@ pub struct Search {
     memory: NonZeroU64,
     /// The form of the output
     #[arg(long, global = true, value_enum, default_value = "table")]
-    format: Format,
+    pub format: Format,
     /// Print the slowest run of each liveness property that holds
     #[arg(long, global = true)]
     worst_run: bool,
+}
+
+/// A model, and the names of the properties to check. `None` means all.
+type Selected<'a> = (&'a Model, Option<Vec<&'static str>>);
+
+impl Search {
+    /// The limits of a search.
+    pub fn options<'a>(&self) -> Options<'a> {
+        let (defaults, bytes) = (
+            Options::default(),
+            self.memory.get().saturating_mul(1 << 20),
+        );
+        Options {
+            threads: self.threads.map_or(defaults.threads, |it| it.get().into()),
+            memory_max: usize::try_from(bytes).unwrap_or(usize::MAX),
+            time_max: self.time.map(|it| Duration::from_secs(it.get())),
+            ..defaults
+        }
+    }
+
+    fn selects(&self) -> bool {
+        self.safety || !self.property.is_empty()
+    }
+
+    /// The properties that `--safety` and the engine allow.
+    fn checkable(&self, model: &Model) -> Result<Vec<&'static str>, String> {
+        let check = model.check().map_err(|error| error.0)?;
+        let all = check.exhibit(None).claims().into_iter();
+        let allowed = all.filter(|it| match self.engine {
+            Engine::Quorate => !self.safety || kind(it.kind) != "liveness",
+            _ => ["always", "sometimes"].contains(&it.kind),
+        });
+        Ok(allowed.map(|it| it.name).collect())
+    }
+
+    /// The models that have a selected property.
+    fn select<'a>(&self, models: &'a [Model]) -> Result<Vec<Selected<'a>>, String> {
+        if !self.selects() {
+            return Ok(models.iter().map(|model| (model, None)).collect());
+        }
+        let known: Vec<_> = models.iter().map(|it| self.checkable(it)).try_collect()?;
+        let all = known.iter().flatten().unique().map(|it| (*it, *it));
+        let (all, mut wanted) = (all.collect_vec(), Vec::new());
+        for text in &self.property {
+            wanted.extend(named_by(text, &all).ok_or_else(|| {
+                let names = all.iter().map(|it| it.0).join("\n  ");
+                format!(
+                    "this run has no property '{text}' to select; choose among these:\n  {names}"
+                )
+            })?);
+        }
+        let selected = models.iter().zip(known).filter_map(|(model, mut names)| {
+            names.retain(|name| self.property.is_empty() || wanted.contains(name));
+            (!names.is_empty()).then_some((model, Some(names)))
+        });
+        Ok(selected.collect())
+    }
 }
 
 pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
         return Err("--worst-run needs the default --format and --engine".to_owned());
     }
-    let mut outcome = Outcome::AsExpected;
-    for model in models {
+    let models = search.select(models)?;
+    interrupt::listen();
+    interrupt::begin("model", models.len());
+    let (mut outcome, mut has_stopped) = (Outcome::AsExpected, false);
+    for (model, properties) in models.iter().take_while(|_| !interrupt::is_set()) {
         let mutant = model.mutant().map_err(|error| error.0)?;
         if search.format == Format::Table {
             paragraph(&format!(
@@ -69,7 +140,9 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
                 .iter()
                 .for_each(|it| paragraph(&format!("  planted bug: {}", it.summary)));
         }
-        let report = check(model, search)?;
+        let report = check(model, properties.as_deref(), search)?;
+        interrupt::note(report.outcome());
+        has_stopped |= report.stopped.is_some();
         outcome = outcome.max(report.outcome());
         match search.format {
             Format::Json => json(&Line {
@@ -86,27 +159,46 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
             }
         }
     }
+    if interrupt::is_set() {
+        match search.format {
+            Format::Table => paragraph(&interrupt::sentence()),
+            Format::Json => eprintln!("{}", interrupt::sentence()),
+        }
+        return Ok(interrupt::outcome());
+    }
     if search.format == Format::Table {
-        paragraph(ASSUMPTIONS);
-        paragraph(
-            &match outcome {
-                Outcome::AsExpected => {
-                    style("Passed: every search was exhaustive, and no verdict was unexpected.")
-                        .green()
-                }
-                Outcome::NotAsExpected => style("FAILED: a verdict was unexpected.").red(),
-                Outcome::NotExhausted => {
-                    style("UNDECIDED: choose a smaller size, or raise --time or --memory.").yellow()
-                }
-            }
-            .to_string(),
-        );
+        print_conclusion(search, outcome, has_stopped);
     }
     Ok(outcome)
 }
 
-fn check(model: &Model, search: &Search) -> Result<Report, String> {
+fn print_conclusion(search: &Search, outcome: Outcome, has_stopped: bool) {
+    paragraph(ASSUMPTIONS);
+    match (search.safety, search.property.is_empty()) {
+        (_, false) => paragraph("Only the selected properties were checked."),
+        (true, true) => paragraph("Liveness was not checked."),
+        (false, true) => {}
+    }
+    let conclusion = match outcome {
+        Outcome::AsExpected => {
+            style("Passed: every search was exhaustive, and no verdict was unexpected.").green()
+        }
+        Outcome::NotAsExpected => style("FAILED: a verdict was unexpected.").red(),
+        Outcome::NotExhausted if has_stopped => {
+            style("UNDECIDED: choose a smaller size, or raise --time or --memory.").yellow()
+        }
+        Outcome::NotExhausted => style("UNDECIDED: the verdicts above say why.").yellow(),
+    };
+    paragraph(&conclusion.to_string());
+}
+
+fn check(
+    model: &Model,
+    properties: Option<&[&'static str]>,
+    search: &Search,
+) -> Result<Report, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
+    let mutant = mutant.filter(|_| properties.is_none());
     let check = model.check().map_err(|error| error.0)?;
     if let Some(mutant) = mutant.as_ref().filter(|_| search.engine != Engine::Quorate)
         && (check.exhibit(None).claims().iter())
@@ -119,15 +211,13 @@ fn check(model: &Model, search: &Search) -> Result<Report, String> {
     }
     let watch = Watch::start(model.names().command.to_owned());
     let progress = |progress: &Progress| watch.report(progress);
-    let mut settings = Settings::default();
+    let mut settings = Settings::from(search.options());
     settings.options.progress = Some(&progress);
-    settings.options.time_max = search.time.map(|it| Duration::from_secs(it.get()));
-    settings.options.memory_max =
-        usize::try_from(search.memory.get().saturating_mul(1 << 20)).unwrap_or(usize::MAX);
+    settings.options.interrupt = Some(&interrupt::FLAG);
     settings.fails_fast = true;
     // A mutant may violate other properties first.
     let target = mutant.map(|it| [it.breaks]);
-    settings.properties = target.as_ref().map(|it| &it[..]);
+    settings.properties = properties.or(target.as_ref().map(|it| &it[..]));
     if search.search == "full" {
         settings.search = quorate_checker::Search::Full;
     }
@@ -141,8 +231,8 @@ fn check(model: &Model, search: &Search) -> Result<Report, String> {
     Ok(report)
 }
 
-fn kind(property: &PropertyReport) -> &'static str {
-    match property.kind {
+fn kind(operator: &str) -> &'static str {
+    match operator {
         "always" | "every step" => "safety",
         "sometimes" | "some step" => "witness",
         "reduction" => "reduction",
@@ -176,7 +266,7 @@ fn print_report(model: &Model, report: &Report, is_alone: bool) {
             .properties
             .iter()
             .filter(is_shown)
-            .filter(|it| kind(it) == wanted)
+            .filter(|it| kind(it.kind) == wanted)
             .collect_vec();
         for alike in properties
             .chunk_by(|one, next| is_plain(one) && is_plain(next) && one.holds == next.holds)
@@ -226,14 +316,14 @@ fn print_verdict(
         Some(true) if property.vacuous => (style("?").red(), " (vacuous)"),
         Some(true) => (style("✓").red(), " (a violation was expected)"),
         Some(false) if is_expected => (style("✗"), " (expected)"),
-        Some(false) if kind(property) == "witness" => (style("✗").red(), " (unreachable)"),
+        Some(false) if kind(property.kind) == "witness" => (style("✗").red(), " (unreachable)"),
         Some(false) => (style("✗").red(), " (violated)"),
     };
     let text = format!("{names}{remark}");
     let mut lines = lines(&text);
     paragraph(&format!(
         "  {mark} {:<9} {}",
-        kind(property),
+        kind(property.kind),
         lines.next().unwrap_or_default()
     ));
     lines.for_each(|line| detail(&line));
@@ -253,7 +343,7 @@ fn print_verdict(
                 run.narrated()
             };
             // The final state already has the facts of an unexpected violation, but not its time.
-            let is_late = kind(property) == "liveness" && run.cycle.is_none();
+            let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX
             } else {

@@ -2,9 +2,12 @@
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::error::{ContextKind, ContextValue};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use quorate_actors::catalogue::{INSTANCE, Model};
-use quorate_checker::cli::{Table, print};
+use quorate_checker::Options;
+use quorate_checker::cli::{Format, Table, json, print};
 use quorate_checker::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use quorate_checker::report::Outcome;
 
@@ -62,7 +65,7 @@ fn name() -> &'static str {
     }
 }
 
-fn explore(model: &Model, address: &str) -> Result<Outcome, String> {
+fn explore(model: &Model, address: &str, limits: &Options<'_>) -> Result<Outcome, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
     let exhibit = model
         .check()
@@ -81,10 +84,13 @@ fn explore(model: &Model, address: &str) -> Result<Outcome, String> {
         summary: INSTANCE,
         mutant,
     };
-    site.serve_stateright(Opened { about, exhibit })
+    site.serve_stateright_within(Opened { about, exhibit }, limits)
 }
 
-fn list_mutants() {
+fn list_mutants(format: Format) {
+    if format == Format::Json {
+        return (Model::all().iter().flat_map(Model::mutants)).for_each(|it| json(&it));
+    }
     let mut table = Table::new(["model", "mutant", "bug"]);
     for model in Model::all() {
         for it in model.mutants() {
@@ -101,11 +107,71 @@ fn list_mutants() {
     ));
 }
 
+/// The flags of `check` that a command accepts, but does not use.
+fn unused_flags(command: &str) -> Vec<Arg> {
+    let is_used = |flag: &str| match command {
+        "explore" => ["threads", "time", "memory"].contains(&flag),
+        "mutants" => flag == "format",
+        "spawn" => false,
+        _ => true,
+    };
+    let root = Arguments::command();
+    let unused = root
+        .get_arguments()
+        .filter(|it| !is_used(it.get_id().as_str()));
+    unused.cloned().collect()
+}
+
+/// The parser. The help of a command omits the flags that it does not use.
+fn parser() -> clap::Command {
+    let root = Arguments::command().name(name()).bin_name(name());
+    root.mut_subcommands(|command| {
+        let unused = unused_flags(command.get_name());
+        command.args(unused.into_iter().map(|flag| flag.hide(true)))
+    })
+}
+
+/// Prints a note for each given flag that has no effect.
+fn note_unused_flags(matches: &ArgMatches) {
+    let Some((command, flags)) = matches.subcommand() else {
+        return;
+    };
+    let flags = flags.subcommand().map_or(flags, |(_, of_model)| of_model);
+    let unused = unused_flags(command);
+    let unused = unused.iter().map(|flag| flag.get_id().as_str());
+    // These restrict only a search.
+    let bounds = ["terms", "early_timers"].into_iter();
+    for id in unused.chain(bounds.filter(|_| command == "spawn")) {
+        if flags.ids().any(|it| it == id)
+            && flags.value_source(id) == Some(ValueSource::CommandLine)
+        {
+            eprintln!(
+                "note: --{} has no effect on '{command}'",
+                id.replace('_', "-")
+            );
+        }
+    }
+}
+
+/// Keeps the parser from suggesting `--search` for `--stateright`, a flag of `cargo models explore`.
+fn with_better_tip(mut error: clap::Error) -> clap::Error {
+    if error.get(ContextKind::InvalidArg) == Some(&ContextValue::String("--stateright".into())) {
+        let tip =
+            "Stateright's Explorer is 'explore', and its search is 'check --engine stateright-bfs'";
+        error.remove(ContextKind::SuggestedArg);
+        error.remove(ContextKind::Usage);
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
+    }
+    error
+}
+
 fn main() -> ExitCode {
-    let matches = Arguments::command()
-        .name(name())
-        .bin_name(name())
-        .get_matches();
+    let matches = parser().try_get_matches();
+    let matches = matches.unwrap_or_else(|error| with_better_tip(error).exit());
+    note_unused_flags(&matches);
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let outcome = match arguments.command {
         None => check::run(&Model::all(), &arguments.search),
@@ -117,12 +183,14 @@ fn main() -> ExitCode {
             model: Some(model),
             search,
         }) => check::run(&[model], &search),
-        Some(Command::Explore { model, address }) => explore(&model, &address),
+        Some(Command::Explore { model, address }) => {
+            explore(&model, &address, &arguments.search.options())
+        }
         Some(Command::Spawn { model, place }) => {
             spawn::run(&model, &place).map(|()| Outcome::AsExpected)
         }
         Some(Command::Mutants) => {
-            list_mutants();
+            list_mutants(arguments.search.format);
             Ok(Outcome::AsExpected)
         }
     };

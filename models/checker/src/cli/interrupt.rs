@@ -1,4 +1,6 @@
 //! Ctrl-C: it stops the searches, which still report, and ends the program within a second.
+//!
+//! This module is public for `quorate-actors`, and may change in any release.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -22,7 +22,8 @@ mod completions;
 mod coverage;
 mod explore;
 mod export;
-mod interrupt;
+#[doc(hidden)]
+pub mod interrupt;
 mod json;
 mod lanes;
 mod layout;
@@ -57,7 +58,7 @@ pub use output::tables;
 use plan::Plan;
 use session::Session;
 #[doc(hidden)]
-pub use {output::search_line, progress::Watch};
+pub use {output::search_line, plan::named_by, progress::Watch};
 
 const WRONG_USAGE: u8 = 2;
 

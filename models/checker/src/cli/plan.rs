@@ -227,7 +227,7 @@ const LISTED_MAX: usize = 40;
 
 /// The names of the properties whose name or title is `text`, or else contains it.
 /// Case is ignored.
-pub fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, UsageError> {
+pub fn named_by(text: &str, known: &[NameAndTitle]) -> Option<Vec<&'static str>> {
     let wanted = text.trim().to_lowercase();
     let names = |is_match: &dyn Fn(String, String) -> bool| {
         let known = known.iter();
@@ -241,7 +241,12 @@ pub fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>,
             !wanted.is_empty() && (name.contains(&wanted) || title.contains(&wanted))
         })
     };
-    exact.or_else(partial).ok_or_else(|| {
+    exact.or_else(partial)
+}
+
+/// Like [`named_by`], with an error that lists the choices.
+pub fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, UsageError> {
+    named_by(text, known).ok_or_else(|| {
         let hint = match known.len() {
             ..=LISTED_MAX => {
                 let titles = known.iter().map(|(_, title)| title).join("\n  ");

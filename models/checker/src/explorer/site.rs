@@ -9,6 +9,8 @@ use super::hosts::Hosts;
 use super::server::{Front, Server, ServerSettings};
 use crate::families::entry::Entry;
 use crate::reports::opened::Opened;
+use crate::search::Options;
+use crate::search::limits::Limits;
 
 /// An address at which an Explorer serves. It is taken from the moment that the value exists.
 pub struct Site {
@@ -75,8 +77,19 @@ impl Site {
     /// Serves Stateright's own Explorer of a model until the process ends. The first request starts
     /// Quorate's search, which supplies the verdicts.
     pub fn serve_stateright(self, model: Opened) -> ! {
+        self.serve_stateright_within(model, &Options::default())
+    }
+
+    /// Like [`serve_stateright`](Self::serve_stateright), with these limits on threads, memory and time.
+    #[doc(hidden)]
+    pub fn serve_stateright_within(self, model: Opened, options: &Options<'_>) -> ! {
         let settings = ServerSettings {
             front: Front::Stateright,
+            limits: Limits {
+                threads: options.threads,
+                memory_max: options.memory_max,
+                time_max: options.time_max,
+            },
             ..ServerSettings::default()
         };
         self.serve_with(model, &[], settings)
