@@ -9,6 +9,7 @@ mod builder;
 mod command_line;
 mod durations;
 mod durations_random;
+mod early_stop;
 mod exact;
 mod fairness;
 mod integer_clocks;

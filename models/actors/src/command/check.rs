@@ -180,6 +180,9 @@ fn print_conclusion(search: &Search, outcome: Outcome, has_stopped: bool) {
         (false, true) => {}
     }
     let conclusion = match outcome {
+        Outcome::AsExpected if has_stopped => {
+            style("Passed: every property was decided, and no verdict was unexpected.").green()
+        }
         Outcome::AsExpected => {
             style("Passed: every search was exhaustive, and no verdict was unexpected.").green()
         }

@@ -9,6 +9,7 @@ use super::settling;
 use crate::families::request::Report;
 use crate::properties::{Checkable, DETERMINISTIC, SYMMETRIC, Strength};
 use crate::reports::actors;
+use crate::reports::ending::Stop;
 use crate::reports::report::{CheckReport, PropertyReport, RunReport, WorstCase, is_liveness};
 use crate::search::actors::tuples::Facts;
 
@@ -173,6 +174,12 @@ impl<M: Checkable> Imported<M> {
             return;
         };
         report.note_subsumption(tuples, false);
+        // The model has replayed a run for every verdict, so none depends on the reduction.
+        if report.stop == Some(Stop::Decided)
+            && let Some(subsumed) = report.check.properties.last_mut()
+        {
+            subsumed.holds = Some(true);
+        }
         if self.scopes.is_declared {
             let subsumed = report
                 .properties
