@@ -61,17 +61,25 @@ async fn offers_faults(page: &Page) -> Result {
     browser.see("check all properties").await
 }
 
+fn term_in(text: &str) -> u64 {
+    let (_, number) = text.split_once("term ").expect(text);
+    number.trim_end_matches(':').parse().expect(text)
+}
+
 async fn makes_progress(page: &Page) -> Result {
     let browser = &page.browser;
     browser.resize(1440, 900, Scheme::Light).await?;
     page.show("?model=raft&--servers=5&play=free").await?;
     page.play_until_committed(6).await?;
     let leader = page.text("#cluster .role2 b").await?;
+    let its_term = term_in(&page.text("#cluster .role2 span").await?);
     browser.click(&format!("{leader} crashes")).await?;
     browser.wait_for("//*[@class='process down acted']").await?;
     let entries = browser.count("#logs thead .index").await?;
     page.play_until_committed(entries + 3).await?;
-    assert!(browser.count("#logs .entry:not(.term1)").await? > 0);
+    // Colours repeat, so only the text tells terms apart.
+    let committed = browser.texts("#logs .committed b").await?;
+    assert!(committed.iter().any(|it| term_in(it) > its_term));
     assert_eq!(page.text("#violated").await?, "");
 
     // The address holds the whole run, although the page holds only a window of it.
