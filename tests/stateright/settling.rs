@@ -5,7 +5,7 @@ use quorate::protocol::ProcessId;
 use quorate_checker::report::{Outcome, PropertyReport, RunReport};
 use quorate_checker::request::Report;
 use quorate_checker::{Condition, Search};
-use quorate_system::scoped::running_eventually_always;
+use quorate_system::scoped::{All, pairs, processes, running_eventually_always};
 use quorate_system::{
     Disk, Environment, FullLinks, NetworkKind, ProtocolCheck, ProtocolState, Settling,
 };
@@ -243,6 +243,101 @@ fn a_bound_on_timers_ends_at_stabilisation_and_safety_is_judged_within_it() {
     };
     assert_eq!(assert_holds(&up_to(3)), (3, 0));
     assert!(assert_violated(&up_to(4)).is_empty());
+}
+
+const INVARIANT: &str = "invariant";
+
+fn below(limit: u16) -> Condition<Model> {
+    processes(All, move |it| value(it) < Some(limit))
+}
+
+/// Timers count to 5, but only to 2 before stabilisation.
+fn counting(roles: &[u8], invariant: Condition<Model>) -> Case {
+    let rules: Vec<_> = (0..5).map(|it| (0, it, TICK, &[Increment][..])).collect();
+    let mut case = Case::new(roles, &rules).with(INVARIANT, invariant);
+    case.client.bound = Some(2);
+    case.with(GOAL, all_reach(5))
+}
+
+/// The number of steps after stabilisation in the counterexample of the invariant.
+#[track_caller]
+fn steps_to_violation(report: &Report) -> usize {
+    let verdict = property(&report.check, INVARIANT);
+    assert_eq!(verdict.holds, Some(false), "{verdict:?}");
+    let steps = &verdict.counterexample.as_ref().unwrap().steps;
+    let stabilises = (steps.iter().rev()).position(|it| it.action.contains("stabilis"));
+    stabilises.unwrap()
+}
+
+#[test]
+fn an_invariant_of_processes_is_violated_beyond_the_bound_after_stabilisation() {
+    let are_close = pairs(All, |one, other| {
+        (value(one).zip(value(other))).is_none_or(|(one, other)| one.abs_diff(other) < 3)
+    });
+    for invariant in [below(3), are_close] {
+        let case = counting(&[0, 0], invariant);
+        for (case, search) in [
+            (case.clone(), Search::Subsumption),
+            (case.clone(), Search::Merging),
+            (case.clone(), Search::Full),
+            (case.symmetric(), Search::Subsumption),
+        ] {
+            let report = case.check(search);
+            assert!(steps_to_violation(&report) > 0);
+            assert_eq!(property(&report.check, GOAL).holds, Some(true));
+        }
+    }
+}
+
+#[test]
+fn an_invariant_of_processes_is_evaluated_while_messages_are_in_flight() {
+    let answered: &[Rule<'_>] = &[
+        (0, 0, TICK, &[Become(2)]),
+        (0, 2, TICK, &[Become(9), Send(1, 0)]),
+        (1, 0, Message(0), &[Reply(1)]),
+        (0, 9, Message(1), &[Become(1)]),
+    ];
+    let repeated: &[Rule<'_>] = &[
+        (0, 0, TICK, &[Become(2)]),
+        (0, 2, TICK, &[Become(1), Send(1, 0), Send(1, 0)]),
+        (1, 0, Message(0), &[Become(9)]),
+        (1, 9, Message(0), &[Become(1)]),
+    ];
+    for (rules, steps) in [(answered, 2), (repeated, 3)] {
+        for goal in [first_keeps(1), keeps(0, 1)] {
+            let mut case = pair(rules, goal).with(INVARIANT, below(9));
+            case.client.bound = Some(1);
+            assert_eq!(steps_to_violation(&from_tuples(&case)), steps);
+        }
+    }
+}
+
+#[test]
+fn an_invariant_is_not_evaluated_on_a_process_that_stays_down() {
+    let mut case = counting(&[0, 0], processes(All, |it| it.is_up()));
+    case.settling = case.settling.tolerating(1, [FIRST]);
+    for search in [Search::Subsumption, Search::Full] {
+        assert_eq!(case.check(search).outcome(), Outcome::AsExpected);
+    }
+}
+
+#[test]
+fn a_verdict_says_if_it_leaves_out_states_after_stabilisation() {
+    let reason = |case: Case| {
+        let report = from_tuples(&case);
+        let verdict = property(&report.check, INVARIANT);
+        assert_eq!(verdict.holds, Some(true));
+        verdict.reason.concat()
+    };
+    assert_eq!(reason(counting(&[0], below(6))), "");
+    let of_pairs = reason(counting(&[0, 0], pairs(All, |_, _| true)));
+    assert_contains(&of_pairs, &["whenever no message is in flight"]);
+    let opaque = counting(&[0], Condition::always(|_, state| !has(state, 0, 3)));
+    let mut without_goal = counting(&[0], below(3));
+    without_goal.properties.pop();
+    for case in [opaque, without_goal] {
+        assert_eq!(reason(case), "Checked only before stabilisation.");
+    }
 }
 
 #[test]

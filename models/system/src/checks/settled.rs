@@ -1,13 +1,14 @@
 //! The findings of a search from every tuple as verdicts, each violation validated on the system.
 
-use quorate_checker::quotient::Quotient;
+use quorate_checker::quotient::{Quotient, SAME_STEPS};
 use quorate_checker::report::PropertyReport;
 use quorate_checker::request::Report;
 use quorate_checker::settled::Settled;
 use quorate_checker::{Answer, Condition, Verdict, validate};
 
 use crate::environment::Campaigns;
-use crate::ids::model::{IdModel, Parts, lifted};
+use crate::ids::model::{IdModel, Kind, Parts, Subject, lifted, outlines};
+use crate::ids::scope::Reads;
 use crate::ids::subsumption::Mode;
 use crate::ids::subsumption::liveness::{Finding, Liveness};
 use crate::ids::tables::Tables;
@@ -21,6 +22,12 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
+/// With merging, this reason asks for an exact search.
+pub(super) const UNCONFIRMED_INVARIANT: &str =
+    "The search found a violation after stabilisation, but a replay does not confirm it.";
+const ONLY_BEFORE: &str = "Checked only before stabilisation.";
+const WHEN_QUIESCENT: &str =
+    "Checked before stabilisation, and after it whenever no message is in flight.";
 
 /// What a report says beyond the verdicts.
 #[derive(Default)]
@@ -29,9 +36,14 @@ pub(super) struct Notes {
     /// The undecided properties, each with the reason.
     refused: Vec<(&'static str, String)>,
     endless: Option<PropertyReport>,
+    /// See [`Liveness::evaluated`].
+    pub evaluated: Vec<usize>,
+    /// See [`Liveness::skips_pairs`].
+    pub skips_pairs: bool,
 }
 
-/// Adds the verdicts of the liveness properties, which come after all others.
+/// Adds the verdicts of the liveness properties, which come after all others. Revises those of the
+/// invariants that are violated only after stabilisation.
 pub(super) fn add_verdicts<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     liveness: &Liveness<'_>,
@@ -42,6 +54,31 @@ pub(super) fn add_verdicts<'a>(
     let tables = subject.system().tables;
     // Fairness and cases refer to single processes, so a run is validated without symmetry.
     let unreduced = &Quotient::new(model.model, |_, state| state.clone());
+    (notes.evaluated, notes.skips_pairs) = (liveness.evaluated.clone(), liveness.skips_pairs());
+    for (&index, run) in &liveness.violations {
+        let verdict = &mut verdicts[index];
+        if verdict.witness.is_some() {
+            continue;
+        }
+        let run = run.clone().filter(|run| {
+            validate(
+                unreduced,
+                &verdict.property,
+                &[],
+                &lifted(unreduced, run.clone()),
+            )
+            .is_ok()
+        });
+        verdict.answer = match run {
+            Some(_) => Answer::Fails,
+            None => {
+                let name = verdict.property.name;
+                notes.refused.push((name, UNCONFIRMED_INVARIANT.to_owned()));
+                Answer::Undecided
+            }
+        };
+        verdict.witness = run.map(|run| lifted(model, run));
+    }
     for (index, property) in properties.iter().enumerate().skip(verdicts.len()) {
         let mut verdict = Verdict {
             property: property.clone(),
@@ -112,6 +149,33 @@ pub(super) fn add_verdicts<'a>(
         verdicts.push(verdict);
     }
     notes
+}
+
+/// Qualifies each invariant of a settling system that holds, unless it was also `evaluated` in
+/// all states after stabilisation.
+pub(super) fn note_coverage(
+    subject: &dyn Subject,
+    evaluated: &[usize],
+    skips_pairs: bool,
+    report: &mut Report,
+) {
+    if subject.system().tables.settles.is_none() {
+        return;
+    }
+    for (index, outline) in outlines(subject).enumerate() {
+        let line = match outline.kind {
+            _ if outline.name == SAME_STEPS => continue,
+            Kind::Always if !evaluated.contains(&index) => ONLY_BEFORE,
+            Kind::Always if skips_pairs && outline.goal.reads == Reads::EachPair => WHEN_QUIESCENT,
+            _ => continue,
+        };
+        // A reason would replace the explanation of an unexpected verdict.
+        let holding = (report.check.properties.iter_mut())
+            .filter(|it| it.holds == Some(true) && it.expected && !it.vacuous);
+        for verdict in holding.filter(|it| it.name == outline.name) {
+            verdict.reason.push(line.to_owned());
+        }
+    }
 }
 
 /// The most processes that stay down, and all assumptions as clauses.

@@ -14,10 +14,11 @@ use quorate_checker::report::{Engine, PropertyReport, RunReport};
 use quorate_checker::request::{Report, Request, run, run_model, walk_or};
 use quorate_checker::{Claimed, Options, Run, Search, Settings};
 
-use super::facts;
 use super::subject::{Searchable, Typed, explore_ids};
 use super::subsumed::{self, Notes};
-use crate::ids::model::{IdModel, Subject, claimed, describe_turns, outlines};
+use super::{facts, settled};
+use crate::ids::invariants::Invariants;
+use crate::ids::model::{IdModel, Reduction, Subject, claimed, describe_turns, outlines};
 use crate::ids::signs::are_shown_together;
 use crate::ids::subsumption::Mode;
 use crate::ids::subsumption::admission::{Declined, admit};
@@ -175,6 +176,15 @@ fn run_on_ids<'a>(
             )];
         }
     }
+    let subject = model.model.0;
+    let (evaluated, skips_pairs) = match &notes {
+        Some(Notes { liveness, .. }) => (liveness.evaluated.clone(), liveness.skips_pairs),
+        None if settles && subject.reduction() == Reduction::None => {
+            (Invariants::new(subject, parts.1.len()).open().into(), false)
+        }
+        None => (Vec::new(), false),
+    };
+    settled::note_coverage(subject, &evaluated, skips_pairs, &mut report);
     if let Some(Notes {
         tuples,
         shortened,
@@ -254,6 +264,7 @@ impl SystemModel {
         let tables = subject.system().tables;
         let mut report =
             tables.within_bounds(|| run_model(request, claimed(subject), describe, |_, _| ()));
+        settled::note_coverage(subject, &[], false, &mut report);
         let unchecked = &mut report.check.unchecked;
         if tables.forgetting.rules > 0 {
             unchecked.push(SPENT);
@@ -306,7 +317,8 @@ impl SystemModel {
     }
 
     /// Proves invariants by merging. An exact search on tables of its own decides the properties
-    /// that had a witness, or all of them if a reduction failed on the merged states.
+    /// that had a witness, or all of them if a reduction failed on the merged states. So it does if an
+    /// invariant failed after stabilisation, because only the search for liveness goes there.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
         if merged.tuples().is_none() || !merged.exhausted {
@@ -314,7 +326,11 @@ impl SystemModel {
         }
         let check = &mut merged.check;
         let is_reduction = |it: &PropertyReport| it.kind == KIND || it.name == SAME_STEPS;
-        if (check.properties.iter()).any(|it| is_reduction(it) && it.holds != Some(true)) {
+        let needs_all = |it: &PropertyReport| {
+            is_reduction(it) && it.holds != Some(true)
+                || it.reason == [settled::UNCONFIRMED_INVARIANT]
+        };
+        if check.properties.iter().any(needs_all) {
             return self.run_instance(request, Some(Mode::Exact));
         }
         let open = check.properties.iter().filter(|it| it.holds.is_none());

@@ -18,6 +18,7 @@ pub mod directory;
 pub mod index;
 pub mod inquiry;
 pub mod interned;
+pub mod invariants;
 pub mod judge;
 pub mod link;
 pub mod model;

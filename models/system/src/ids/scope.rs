@@ -35,6 +35,13 @@ pub enum Reads {
     SameSteps(Vec<usize>),
 }
 
+impl Reads {
+    /// Whether each argument consists of processes alone, so that the others can be left out.
+    pub fn is_of_processes(&self) -> bool {
+        matches!(self, Self::EachProcess | Self::EachPair)
+    }
+}
+
 /// What a predicate reads, and of which form of a state.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scope {

@@ -20,7 +20,8 @@ use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
 
 impl Tables {
-    /// Whether a state of a system that settles is past step 1. Safety is not judged there.
+    /// Whether a state of a system that settles is past step 1. Of the safety properties, only
+    /// [`Invariants`](super::invariants::Invariants) are evaluated there.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()

@@ -10,6 +10,7 @@ use quorate_checker::{
 
 use super::cache::Cache;
 use super::directory::Directory;
+use super::invariants::Invariants;
 use super::judge::{Judge, action_key};
 use super::model::{Canonicaliser, Class, IdModel, IdState, Reduction, Unreduced};
 use super::renumbering::Form;
@@ -33,6 +34,7 @@ pub fn search<'a>(
     let stepper = || IdStepper {
         skips_unstable_steps,
         judge: Judge::new(subject, properties.len(), settings.caches_properties),
+        invariants: Invariants::new(subject, properties.len()),
         directory: Directory::new(),
         steps: Steps {
             model: model.model,
@@ -52,6 +54,8 @@ pub fn search<'a>(
 /// A stored state is its ids, followed by those of its canonical form if there is a reduction.
 struct IdStepper<'a> {
     judge: Judge<'a>,
+    /// Replaces the judge after a system has settled.
+    invariants: Invariants<'a>,
     directory: Directory<'a>,
     steps: Steps<'a>,
     state_width: usize,
@@ -90,6 +94,7 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
 
     fn look_for(&mut self, properties: &[usize]) {
         self.judge.look_for(properties);
+        self.invariants.retain(|it| properties.contains(it));
     }
 
     fn propose(&mut self, state: Representative<IdState>) -> usize {
@@ -182,6 +187,8 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
         let has_same_steps = || self.steps.are_same_in(system, class);
         if !system.has_left_bounds(class.state) {
             (self.judge).state(system, class, parent, has_same_steps, witnessed);
+        } else if system.has_settled(class.state) {
+            self.invariants.check(class.state, None, witnessed);
         }
         frontier.extend_from_slice(stored);
     }

@@ -1,15 +1,17 @@
 //! [`settle`]: partial synchrony for a system with an unreliable network.
 
+use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use quorate_checker::{Claimed, Condition, Fairness, OnState, OnStep, Property, Strength};
+use stateright::Model;
 
 use super::scoped::map_functions;
 use super::{Application, System, SystemState};
 use crate::environment::{Disk, Environment, NetworkKind, Timers};
-use crate::ids::scope::{address, ask, scoped};
+use crate::ids::scope::{Reply, address, ask, scoped};
 use crate::ids::tables::Settles;
 use crate::processes::Action;
 
@@ -94,8 +96,12 @@ impl Environment {
 /// Lets a system stabilise at any moment, and judges its liveness properties by the runs that do.
 ///
 /// After stabilisation there are no faults, no duplicates and no new requests. Timers are accurate,
-/// and [`Application::permits`] and [`Application::withholds`] no longer bound them. Safety is judged
-/// before stabilisation, as without this call. This replaces the fairness assumptions.
+/// and [`Application::permits`] and [`Application::withholds`] no longer bound them. This replaces the
+/// fairness assumptions.
+///
+/// Safety is judged before stabilisation, as without this call. The search for liveness also
+/// evaluates the invariants of [`processes`](crate::scoped::processes) and
+/// [`pairs`](crate::scoped::pairs) after stabilisation, on the running processes.
 ///
 /// The search finds every state of the processes by subsumption, and follows the synchronous runs
 /// from each. It works with [`orbits`](crate::orbits). `docs/reductions.md` has the argument.
@@ -163,6 +169,7 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
 }
 
 /// A safety property without witnesses beyond the bounds, or a liveness property without a bound.
+/// An invariant of processes still applies to those that run after stabilisation.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -178,8 +185,27 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
         (system.tables).has_left_bounds(state.counters(), state.down())
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
+        let known = OnceLock::new();
+        // A predicate without a scope is evaluated when it is asked, so it gets an initial state.
+        let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
+            *known.get_or_init(|| {
+                let call = || {
+                    system
+                        .init_states()
+                        .first()
+                        .is_some_and(|it| holds(system, it))
+                };
+                let reply = ask(address(holds), &call);
+                matches!(reply, Reply::Scoped(scope) if scope.reads.is_of_processes())
+            })
+        };
         scoped!(
             |system: &System<P, A>, state: &SystemState<P, A>| match is_beyond(system, state) {
+                true if neutral && state.stable && is_of_processes(&holds, system) => {
+                    let mut running = state.without_network();
+                    running.processes.retain(|it| it.is_up());
+                    holds(system, &running)
+                }
                 true => neutral,
                 false => holds(system, state),
             },

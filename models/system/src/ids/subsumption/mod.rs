@@ -182,6 +182,7 @@ impl Search<'_> {
             kept,
             liveness,
             progress,
+            witnesses,
             ..
         } = &mut self.result;
         let Some(liveness) = liveness else {
@@ -199,7 +200,7 @@ impl Search<'_> {
         let is_enough = |index: usize| {
             self.mode == Mode::Exact && ends_search(self.settings, &self.outlines[index])
         };
-        liveness.advance(kept, &limit, &is_enough)
+        liveness.advance(kept, witnesses, &limit, &is_enough)
     }
 
     fn has_found_enough(&self) -> bool {
@@ -210,8 +211,8 @@ impl Search<'_> {
             ..
         } = &self.result;
         let is_found = |index: &usize| {
-            let mut findings = liveness.iter().flat_map(Liveness::findings);
-            witnesses[*index].is_some() || findings.any(|(found, _)| found == *index)
+            let mut found = liveness.iter().flat_map(Liveness::found);
+            witnesses[*index].is_some() || found.any(|found| found == *index)
         };
         let mut indexes = 0..witnesses.len();
         match self.mode {

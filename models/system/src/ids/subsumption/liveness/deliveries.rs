@@ -8,6 +8,7 @@ use smallvec::SmallVec;
 
 use super::goals::{Goals, Marks, Seen};
 use crate::ids::cache::{Cache, Key};
+use crate::ids::invariants::Invariants;
 use crate::ids::judge::{all_but_network, whole_key};
 use crate::ids::state::{Counters, State, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Input, Scratch};
@@ -74,6 +75,9 @@ pub struct Deliveries<'a> {
     pub has_seen_asymmetry: bool,
     pub scratch: Scratch,
     pub seen: Seen,
+    pub invariants: Invariants<'a>,
+    /// The indexes of the invariants that the visited states violate, until the runner takes them.
+    pub violated: Vec<usize>,
     marks: Cache<Marks>,
     /// For a state, the list of its ends. Each has three words: the id of its state as a list, and
     /// the two halves of its mask.
@@ -94,6 +98,8 @@ impl<'a> Deliveries<'a> {
                 ignores_turns: is_symmetric,
                 ..Scratch::default()
             },
+            invariants: Invariants::new(goals.subject, goals.checked),
+            violated: Vec::new(),
             goals,
             is_symmetric,
             has_seen_asymmetry: false,
@@ -114,6 +120,13 @@ impl<'a> Deliveries<'a> {
                 self.is_symmetric && self.goals.tell_apart(system, state, marks);
             marks
         })
+    }
+
+    /// See [`Invariants::check`].
+    #[inline]
+    pub fn check(&mut self, state: &[Id], changed: Option<ProcessId>) {
+        self.invariants.check(state, changed, &mut self.violated);
+        self.invariants.retain(|it| !self.violated.contains(it));
     }
 
     #[inline]
@@ -191,7 +204,7 @@ impl<'a> Deliveries<'a> {
                 (before.iter()).for_each(|id| own[id.index()] = processes[id.index()]);
                 let held = || outboxes.iter().flat_map(|it| &system.outbox(*it).in_flight);
                 for message in held() {
-                    let (to, receiver) = (message.to, own[message.to.index()]);
+                    let (to, receiver) = (message.to, parts(&whole).0[message.to.index()]);
                     if inside.contains(to) || !system.process(receiver).is_up {
                         continue;
                     }
@@ -206,7 +219,11 @@ impl<'a> Deliveries<'a> {
                             unchanging.insert(to);
                         }
                     }
-                    own[to.index()] = outcome.process;
+                    // No other part of the search sees the state between two equal messages.
+                    if changes && receiver != parts(state).0[to.index()] {
+                        self.check(&whole, None);
+                    }
+                    parts_mut(&mut whole).0[to.index()] = outcome.process;
                 }
                 ends.push(whole);
             }
@@ -272,6 +289,7 @@ impl<'a> Deliveries<'a> {
         {
             return Err(Halt::Trouble(Trouble::Limit(end)));
         }
+        self.check(state, action.process());
         let repeats = self.way.iter().position(|(known, _)| *known == key);
         self.way.push((key, action));
         if repeats.is_some() || self.way.len() > DELIVERIES_MAX {

@@ -52,6 +52,8 @@ impl Seen {
 #[derive(Clone)]
 pub struct Goals<'a> {
     pub subject: &'a dyn Subject,
+    /// The number of the subject's properties that are checked.
+    pub checked: usize,
     /// The index of each property, and its bits.
     pub properties: Vec<(usize, Mask)>,
     goals: Vec<Predicate>,
@@ -70,6 +72,7 @@ impl<'a> Goals<'a> {
     pub fn new(subject: &'a dyn Subject, count: usize) -> Result<Self, Declined> {
         let mut this = Self {
             subject,
+            checked: count,
             properties: Vec::new(),
             goals: Vec::new(),
             triggers: Vec::new(),

@@ -1,5 +1,6 @@
 //! The quiescent states after stabilisation, and the leaps between them.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use foldhash::HashMap;
@@ -43,6 +44,8 @@ pub struct Graph {
     places: HashMap<Place, Node>,
     middles: HashMap<(Node, Mask), Node>,
     unexpanded: Vec<Node>,
+    /// By the index of an invariant: the first state that violates it, or has a leap that does.
+    pub violations: BTreeMap<usize, Node>,
 }
 
 impl Graph {
@@ -120,10 +123,18 @@ impl Graph {
                     .iter()
                     .filter_map(|it| self.vertices[*it as usize].place);
                 places
-                    .map(|place| runner.leaps(place, &|| limit(self.states())))
+                    .map(|place| {
+                        (
+                            runner.leaps(place, &|| limit(self.states())),
+                            runner.take_violated(),
+                        )
+                    })
                     .collect::<Vec<_>>()
             })?;
-            for (&from, leaps) in batch.iter().zip(leaps.into_iter().flatten()) {
+            for (&from, (leaps, violated)) in batch.iter().zip(leaps.into_iter().flatten()) {
+                for index in violated {
+                    self.violations.entry(index).or_insert(from);
+                }
                 let leaps = match leaps {
                     Ok(leaps) => leaps,
                     Err(Trouble::Limit(end)) => return Ok(Some(Unfinished::Limit(end))),

@@ -8,8 +8,12 @@
 //! | `conditions` | checks the steps before the first timeout |
 //! | `replay` | turns a finding into a run |
 //!
+//! The search also evaluates [`Invariants`] in the states that it visits.
+//!
 //! With symmetry, the search begins on canonical states. That graph has more runs than the system, so
 //! it can only prove a property. At its first finding, the search goes on without symmetry.
+
+use std::collections::BTreeMap;
 
 use itertools::Itertools;
 use quorate::protocol::Permute;
@@ -21,6 +25,7 @@ use super::admission::Declined;
 use super::parallel::map_chunks;
 use super::probe::guarded;
 use crate::environment::Campaigns;
+use crate::ids::invariants::Invariants;
 use crate::ids::model::{IdRun, Reduction, Subject};
 
 mod conditions;
@@ -77,6 +82,10 @@ pub struct Liveness<'a> {
     seen: Seen,
     /// By position in [`Goals::properties`].
     findings: Vec<Option<Finding>>,
+    /// By index: the invariants that are violated after stabilisation, with a run if one confirms it.
+    pub violations: BTreeMap<usize, Option<IdRun>>,
+    /// The indexes of the invariants that were evaluated from every tuple.
+    pub evaluated: Vec<usize>,
 }
 
 /// Whether a permutation of the processes turns each run after stabilisation into another, apart from
@@ -114,6 +123,8 @@ impl<'a> Liveness<'a> {
             waits: vec![None; goals.count()],
             seen: Seen::default(),
             findings: vec![None; goals.properties.len()],
+            violations: BTreeMap::new(),
+            evaluated: Vec::new(),
             goals,
         }))
     }
@@ -124,16 +135,29 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
+    /// The index of each property that has a finding or a violation.
+    pub fn found(&self) -> impl Iterator<Item = usize> {
+        let findings = self.findings().map(|(index, _)| index);
+        findings.chain(self.violations.keys().copied())
+    }
+
     /// The number of quiescent states.
     pub fn states(&self) -> usize {
         self.graph.states()
     }
 
+    /// Whether the search may skip combinations of processes while messages are in flight.
+    pub fn skips_pairs(&self) -> bool {
+        self.goals.blanks.is_some()
+    }
+
     /// Judges the starts of the states that were kept since the last call, until `is_enough` accepts
-    /// the index of a property with a finding. Returns why it stopped early.
+    /// the index of a property with a finding or a violation. Returns why it stopped early. An
+    /// invariant that has one of the `witnesses` is already violated before stabilisation.
     pub fn advance(
         &mut self,
         kept: &Antichains,
+        witnesses: &[Option<Number>],
         limit: &(dyn Fn(usize) -> Option<End> + Sync),
         is_enough: &dyn Fn(usize) -> bool,
     ) -> Result<Option<End>, Declined> {
@@ -163,15 +187,18 @@ impl<'a> Liveness<'a> {
                 }),
                 unfinished => unfinished,
             };
-            let is_violated =
-                (self.search.found.properties.iter()).any(|it| it.violation.is_some());
+            (self.graph.violations).retain(|index, _| {
+                witnesses[*index].is_none() && !self.violations.contains_key(index)
+            });
+            let is_violated = !self.graph.violations.is_empty()
+                || (self.search.found.properties.iter()).any(|it| it.violation.is_some());
             if self.is_symmetric && (is_violated || unfinished.is_some()) {
                 self.drop_symmetry();
                 continue;
             }
             guarded(|| self.note_findings(kept, &origins, unfinished))?;
             self.next = end;
-            if self.findings().any(|(index, _)| is_enough(index)) {
+            if self.found().any(is_enough) {
                 return Ok(Some(End::Found));
             }
         }
@@ -221,6 +248,14 @@ impl<'a> Liveness<'a> {
             };
             follow(&trace, 0).map(|(replay, _)| replay)
         };
+        let violations = graph.violations.iter().map(|(&index, &node)| {
+            let run = to(node, usize::MAX).and_then(|mut replay| {
+                replay.violate(index)?;
+                Some(replay.into_run(None))
+            });
+            (index, run)
+        });
+        let violations = violations.collect_vec();
         let common = unfinished.map(|unfinished| match unfinished {
             Unfinished::At(node, Trouble::Endless(Endless { actions, cycle })) => {
                 let after = |count: usize| {
@@ -257,6 +292,7 @@ impl<'a> Liveness<'a> {
             known.clone().or_else(violated).or_else(|| common.clone())
         });
         self.findings = new.collect();
+        self.violations.extend(violations);
     }
 
     /// Checks the conditions, once the starts of every tuple are judged. Every property then has a
@@ -264,6 +300,10 @@ impl<'a> Liveness<'a> {
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
+        // The search ends early once every liveness property has a finding.
+        if self.findings.iter().any(Option::is_none) {
+            self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
+        }
         let mut open = (goals.properties.iter().zip(&self.findings)).filter(|it| it.1.is_none());
         if open.any(|((_, bits), _)| bits & goals.with_trigger != 0) {
             self.seen

@@ -9,13 +9,16 @@ use quorate_checker::synchronous::{Class, Mask, Trace};
 use super::goals::Goals;
 use super::graph::Graph;
 use super::runner::{class, stabilisation, start};
-use crate::ids::model::IdRun;
+use crate::ids::model::{self, IdRun, Network, Predicate};
 use crate::ids::state::State;
 use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
 /// The view may change in the first turns of a cycle, if the search has ignored it.
 const TURNS_MAX: usize = 8;
+
+/// The most states of one leap in which a replay looks for a violation.
+const LEAP_STATES_MAX: usize = 1 << 20;
 
 /// A run in the making.
 pub struct Replay<'a> {
@@ -141,6 +144,30 @@ impl<'a> Replay<'a> {
             }
         }
         found?.into_iter().try_for_each(|action| self.take(action))
+    }
+
+    /// Goes on to the nearest state within one leap that violates the invariant with this index.
+    pub fn violate(&mut self, index: usize) -> Option<()> {
+        let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
+        queue.push_back((self.last().clone(), Vec::new()));
+        while seen.len() < LEAP_STATES_MAX {
+            let (state, actions) = queue.pop_front()?;
+            let class = model::Class {
+                state: &state,
+                canonical: &state,
+            };
+            let witness = [Predicate::Witness(index)];
+            if (self.goals.subject).evaluate(class, Network::Hidden, &witness) != 0 {
+                return actions.into_iter().try_for_each(|action| self.take(action));
+            }
+            let mut arrivals = Vec::new();
+            self.system.arrivals(&state, &mut arrivals);
+            if actions.is_empty() || !arrivals.is_empty() {
+                let new = self.steps(&state).filter(|it| seen.insert(it.1.clone()));
+                queue.extend(new.map(|(action, next)| (next, [&actions[..], &[action]].concat())));
+            }
+        }
+        None
     }
 
     /// Follows a trace from its start. Returns the number of steps before its cycle, if it has one.

@@ -129,6 +129,11 @@ impl<'a> Runner<'a> {
     pub fn leaps(&mut self, from: Place, limit: Limit<'_>) -> Result<Vec<Leap>, Trouble> {
         self.with_system(|steps, system| steps.leaps(system, from, limit))
     }
+
+    /// The invariants that were violated for the first time since the last call.
+    pub fn take_violated(&mut self) -> Vec<usize> {
+        std::mem::take(&mut self.steps.deliveries.violated)
+    }
 }
 
 impl Steps<'_> {
@@ -192,6 +197,7 @@ impl Steps<'_> {
         let (tables, mut leaps) = (system.tables, Vec::new());
         let (state, mut actions) = (tables.list(from.state), Vec::new());
         let marks = self.deliveries.marks(system, state);
+        self.deliveries.check(state, None);
         system.actions(state, &mut self.deliveries.scratch, &mut actions);
         let campaigner = |action: &Action| match *action {
             Action::Timeout(id, timer) if system.is_campaign(state, id, timer) => Some(id),

@@ -1,0 +1,81 @@
+//! The invariants that are also evaluated after stabilisation, on the running processes.
+
+use quorate::protocol::ProcessId;
+use quorate_checker::synchronous::each;
+
+use super::Id;
+use super::cache::{Cache, Key, key};
+use super::model::{Class, Kind, Network, Predicate, Subject, outlines};
+use super::scope::Reads;
+use super::state::parts;
+
+/// Evaluates invariants on one thread, once for each distinct process or pair of processes.
+pub struct Invariants<'a> {
+    subject: &'a dyn Subject,
+    /// The indexes of the properties that are still evaluated.
+    open: Vec<usize>,
+    reads_pairs: bool,
+    /// The arguments that violate no open invariant. A single process is paired with itself.
+    cache: Cache<()>,
+    missing: Vec<Key>,
+}
+
+impl<'a> Invariants<'a> {
+    /// The invariants of single processes and of pairs among the first `count` properties, up to 64.
+    pub fn new(subject: &'a dyn Subject, count: usize) -> Self {
+        let safety = outlines(subject).take_while(|it| !it.kind.is_liveness());
+        let (open, scopes): (Vec<_>, Vec<_>) = (safety.take(count).enumerate())
+            .filter(|(_, it)| matches!(it.kind, Kind::Always) && it.goal.reads.is_of_processes())
+            .map(|(index, it)| (index, it.goal.reads))
+            .take(u64::BITS as usize)
+            .unzip();
+        Self {
+            subject,
+            open,
+            reads_pairs: scopes.contains(&Reads::EachPair),
+            cache: Cache::default(),
+            missing: Vec::new(),
+        }
+    }
+
+    pub fn open(&self) -> &[usize] {
+        &self.open
+    }
+
+    pub fn retain(&mut self, is_open: impl FnMut(&usize) -> bool) {
+        self.open.retain(is_open);
+    }
+
+    /// Adds the invariants that a stable state violates. If only one process has `changed` since a
+    /// state that was checked, the arguments without that process are skipped.
+    #[inline]
+    pub fn check(&mut self, state: &[Id], changed: Option<ProcessId>, violated: &mut Vec<usize>) {
+        if self.open.is_empty() {
+            return;
+        }
+        let all = parts(state).0;
+        self.missing.clear();
+        for at in changed.map_or(0..all.len(), |id| id.index()..id.index() + 1) {
+            let partners = match (self.reads_pairs, changed) {
+                (false, _) => &all[at..=at],
+                (true, None) => &all[at..],
+                (true, Some(_)) => all,
+            };
+            for &other in partners {
+                let key = key(all[at].min(other), all[at].max(other), 0);
+                if self.cache.get(key).is_none() {
+                    self.missing.push(key);
+                }
+            }
+        }
+        if self.missing.is_empty() {
+            return;
+        }
+        let predicates: Vec<_> = self.open.iter().copied().map(Predicate::Witness).collect();
+        let canonical = state;
+        match (self.subject).evaluate(Class { state, canonical }, Network::Hidden, &predicates) {
+            0 => (self.missing.iter()).for_each(|key| self.cache.insert(*key, ())),
+            bits => violated.extend(each(bits).map(|at| self.open[at])),
+        }
+    }
+}
