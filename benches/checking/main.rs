@@ -8,7 +8,7 @@
 //! managers, a model that knows nothing of Quorate.
 //!
 //! One group compares the full search, subsumption and Stateright on one instance of Raft, one
-//! compares the two searches for liveness, and one compares the searches of a user's `ActorModel`.
+//! compares the two searches for liveness, and two compare the searches of an `ActorModel`.
 //!
 //! All searches share one allocator: the system's.
 
@@ -25,6 +25,8 @@ use criterion::{
     criterion_main,
 };
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
+use quorate_actors::{mutants::Code, raft};
+use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{no_flags, parsed_flags};
 use quorate_checker::report::{Engine, Outcome};
 use quorate_checker::{
@@ -309,12 +311,41 @@ fn actor_model_of_a_user(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// The time to decide the properties of states of `cargo actors check raft --servers 2 --early-safety`.
+fn raft_actors(criterion: &mut Criterion) {
+    let mut group = group(criterion, "raft actors");
+    let mut size = raft::Size::default();
+    (size.servers, size.early_safety) = (2, true);
+    let check = || raft::check(size, Code::default());
+    let claims = check().exhibit(None).claims();
+    let of_states = claims
+        .iter()
+        .filter(|it| ["always", "sometimes"].contains(&it.kind));
+    let names = Vec::from_iter(of_states.map(|it| it.name));
+    for (name, engine, check) in [
+        ("subsumption with symmetry", Engine::Quorate, check()),
+        ("subsumption", Engine::Quorate, check().without_symmetry()),
+        ("stateright-dfs", Engine::StaterightDfs, check()),
+    ] {
+        let mut settings = Settings::default();
+        (settings.options.threads, settings.properties) = (2, Some(&names[..]));
+        group.bench_function(name, |bencher| {
+            bencher.iter(|| {
+                let report = check.report(("raft", String::new(), ().into()), engine, &settings);
+                assert!(report.exhausted && report.outcome() == Outcome::AsExpected);
+            });
+        });
+    }
+    group.finish();
+}
+
 criterion_group!(
     benches,
     small,
     large,
     subsumption,
     liveness,
-    actor_model_of_a_user
+    actor_model_of_a_user,
+    raft_actors
 );
 criterion_main!(benches);

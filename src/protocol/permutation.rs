@@ -98,7 +98,7 @@ macro_rules! have_no_ids {
         })*
     };
 }
-have_no_ids!((), bool, u8, u16, u64, usize, NoRecord);
+have_no_ids!((), bool, char, u8, u16, u64, usize, NoRecord);
 
 /// Collections: of each element.
 macro_rules! of_elements {

@@ -18,6 +18,9 @@ fn a_check_prints_its_bounds_its_times_and_the_expected_blocking() {
     for part in [
         "5 participants, 1 restart of the coordinator",
         "✓ safety    agreement, stability, validity",
+        "before and after stabilisation",
+        "assumption  the bound removes restarts",
+        "symmetry    120 permutations",
         "within 4,000 ms of stabilisation; deadline 4,200 ms",
         "✗ liveness  nobody blocks if the coordinator stays down (expected)",
         "coordinator crashes",
@@ -41,7 +44,8 @@ fn a_verdict_names_the_timers_that_start_at_stabilisation() {
 #[test]
 fn every_property_holds_when_all_timers_fire_early_and_they_add_states() {
     for size in ["paxos --acceptors 2", "raft --servers 2", "raft --terms 1"] {
-        let [late, early] = ["", "--early-timers"].map(|flag| report(&format!("{size} {flag}")));
+        let [late, early] =
+            ["", "--early-timers"].map(|flag| report(&format!("{size} --early-safety {flag}")));
         assert_eq!((late.0, early.0), (0, 0), "{size}");
         assert_ne!(
             late.1["states"]["generated"], early.1["states"]["generated"],
@@ -52,7 +56,7 @@ fn every_property_holds_when_all_timers_fire_early_and_they_add_states() {
 
 /// The worst case of each liveness property, in milliseconds.
 fn times(arguments: &str) -> Vec<f64> {
-    let (status, report) = report(arguments);
+    let (status, report) = report(&format!("{arguments} --early-safety"));
     assert_eq!(status, 0, "{arguments}: {report}");
     let all = report["worst_cases"].as_array().unwrap().iter();
     all.map(|it| it["milliseconds"].as_f64().unwrap()).collect()
@@ -120,6 +124,12 @@ fn a_verdict_names_who_may_stay_down_and_can_show_its_worst_run() {
             .1
             .contains("also with an acceptor down")
     );
+}
+
+#[test]
+fn a_line_does_not_break_within_a_number() {
+    let text = run("check paxos --acceptors 2 --property leads").1;
+    assert!(text.contains("deadline 1,100 ms"), "{text}");
 }
 
 #[test]
@@ -219,13 +229,19 @@ fn the_readme_has_the_output_of_the_default_run() {
     let readme = include_str!("../../README.md");
     let (_, output) = readme.split_once("```text\n").unwrap();
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
-    // The README omits the witnesses and the counts. An indented line continues an item.
+    // The README omits scopes, witnesses, counts, symmetry and bounds. An indented line continues an item.
     let mut is_shown = true;
     let printed = printed.lines().filter(|line| {
         if !line.starts_with("    ") {
-            is_shown = !line.starts_with("  ✓ witness") && !line.starts_with("  search");
+            let omitted = [
+                "  ✓ witness",
+                "  search",
+                "  symmetry",
+                "  assumption  the bound",
+            ];
+            is_shown = !omitted.iter().any(|it| line.starts_with(it));
         }
-        is_shown
+        is_shown && line.trim() != "before and after stabilisation"
     });
     let output = output.lines().take_while(|line| *line != "```");
     assert_eq!(Vec::from_iter(printed), Vec::from_iter(output));
@@ -243,12 +259,38 @@ fn checked(arguments: &str) -> (i32, Vec<String>) {
 fn safety_alone_ignores_a_violation_of_liveness() {
     let raft = "check raft --servers 2 --terms 1 --commands 0 --heartbeat-milliseconds 350";
     assert_eq!(run(raft).0, 1);
-    let (status, text) = run(&format!("{raft} --safety --threads 1"));
+    let (status, text) = run(&format!("{raft} --safety --early-safety --threads 1"));
     assert!(status == 0 && text.contains("✓ safety"), "{text}");
     assert!(
         text.contains("Liveness was not checked") && !text.contains(" liveness "),
         "{text}"
     );
+}
+
+#[test]
+fn safety_after_stabilisation_is_undecided_if_terms_grow_forever() {
+    let raft = "check raft --servers 2 --terms 1 --commands 0 --heartbeat-milliseconds 350";
+    let (status, text) = run(&format!("{raft} --property election"));
+    assert!(
+        status == 3 && text.contains("keeps reaching new states"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_verdict_on_safety_names_its_runs() {
+    let scope = |flags: &str| {
+        let report = report(&format!("raft --terms 1 --commands 0 --safety {flags}")).1;
+        properties(&report).next().unwrap()["reason"][0].clone()
+    };
+    assert_eq!(scope("--servers 2"), "before and after stabilisation");
+    assert_eq!(scope("--servers 2 --early-safety"), "before stabilisation");
+}
+
+#[test]
+fn an_expected_violation_passes_on_its_own() {
+    let (status, text) = run("check 2pc --participants 2 --property blocks");
+    assert!(status == 0 && text.contains("(expected)"), "{text}");
 }
 
 #[test]

@@ -97,7 +97,7 @@ fn compared(seed: u64, tuples_max: usize) -> Option<(Answer, [bool; 4])> {
         };
         let check = check.postpone("some timers", move |it| !is_early(it));
         report_of(
-            &check.liveness(liveness.tolerating(1, down.clone())),
+            &check.liveness(liveness.tolerating(down.len(), down.clone())),
             search,
         )
     };

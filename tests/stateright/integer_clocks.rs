@@ -45,7 +45,7 @@ struct Local<S, D, T, R> {
 struct World<L, M> {
     locals: Vec<Option<L>>,
     network: Vec<Envelope<M>>,
-    /// The time that the client has left, and the number of envelopes that it has sent.
+    /// The time that the client has left, and a bit for each envelope that it has sent.
     client: ((u32, u32), usize),
     is_due: bool,
 }
@@ -190,10 +190,12 @@ fn successors<A: Plain>(
     if let (Some((interval, envelopes)), ((least, _), sent)) = (&question.client, world.client)
         && (least == 0 || sent > 0)
     {
-        let (mut next, request) = (world.clone(), envelopes[sent].clone());
-        next.client = ((*interval, *interval), (sent + 1) % envelopes.len());
-        next.network.push(request);
-        all.push((next, 0));
+        for at in (0..envelopes.len()).filter(|it| sent >> it & 1 == 0) {
+            let (mut next, all_sent) = (world.clone(), (1 << envelopes.len()) - 1);
+            next.client = ((*interval, *interval), (sent | 1 << at) % all_sent);
+            next.network.push(envelopes[at].clone());
+            all.push((next, 0));
+        }
         if sent > 0 {
             return all;
         }

@@ -165,10 +165,11 @@ fn a_timer_that_is_postponed_fires_only_after_stabilisation_and_the_report_says_
     let check = check
         .postpone("ticks", |_| true)
         .liveness(Liveness::eventually_always(GOAL, |it| *it[0].1 == 2));
-    assert_eq!(
-        check.assert_properties().parameters["postponed_timers"],
-        "ticks"
-    );
+    let report = check.check();
+    assert_verdict(&report, Some(true), &[]);
+    let idle = property(&report, "idle");
+    assert_eq!((idle.holds, idle.vacuous), (Some(true), true));
+    assert_eq!(report.parameters["postponed_timers"], "ticks");
 }
 
 #[test]
@@ -318,7 +319,7 @@ fn a_violation_that_needs_a_loss_is_not_reported_on_a_network_without_losses() {
     assert_verdict(&reaches(model(), 1).check(), Some(false), &[]);
     let reliable = reaches(model().lossy_network(LossyNetwork::No), 1);
     assert_verdict(&in_full(&reliable), Some(true), &[]);
-    assert_verdict(&reliable.check(), None, &["not lossy", "--search full"]);
+    assert_verdict(&reliable.check(), Some(true), &[]);
 }
 
 #[test]

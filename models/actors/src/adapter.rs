@@ -14,9 +14,11 @@ use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use quorate::protocol::{
-    DiskState, Driver, HoldBack, Input, Outside, ProcessId, Protocol, RecordOf,
+    DiskState, Driver, HoldBack, Input, Outside, Permutation, Permute, ProcessId, Protocol,
+    RecordOf,
 };
 use quorate::timing::{Durations, Timeouts};
+use quorate_checker::{IdPermutation, Renaming};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Network, Out};
 
@@ -111,6 +113,34 @@ pub(crate) fn network<P: Protocol>(
     requests: impl Iterator<Item = (ProcessId, P::Request)>,
 ) -> Network<MessageOf<P>> {
     Network::new_unordered_duplicating(envelopes(protocol, requests))
+}
+
+/// Replaces the ids of processes in all of a protocol's values.
+pub(crate) fn renamed<P, H>(renaming: Renaming<Node<P>, H>) -> Renaming<Node<P>, H>
+where
+    P: Protocol<
+            State: Permute,
+            Message: Permute,
+            Request: Permute,
+            Output: Permute,
+            Timer: Permute,
+            Durable: Permute,
+        > + Clone
+        + 'static,
+{
+    fn permuted<T: Permute>(value: &T, to: &IdPermutation) -> T {
+        let processes = to.ids().map(|id| ProcessId(usize::from(id) as u16));
+        value.permuted(&Permutation::new(processes.collect()))
+    }
+    renaming
+        .state(permuted)
+        .timer(permuted)
+        .storage(permuted)
+        .message(|message, to| match message {
+            Message::Peer(it) => Message::Peer(permuted(it, to)),
+            Message::Request(it) => Message::Request(permuted(it, to)),
+            Message::Output(it) => Message::Output(permuted(it, to)),
+        })
 }
 
 impl<P: Protocol + Clone> Node<P> {

@@ -105,15 +105,28 @@ impl Model {
     }
 
     /// The models as instances of `cargo models`, each with the flags that select its size. That command
-    /// checks three ballots of Multi-Paxos in other instances.
+    /// checks three ballots of Multi-Paxos, and Raft's safety after stabilisation, in other instances.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
                 flags.size.ballots = 2;
                 (model, " --ballots 2")
             }
+            Self::Raft(_) => (model.with_early_safety(true), " --early-safety"),
             _ => (model, ""),
         })
+    }
+
+    /// The same model, whose safety is checked only before stabilisation or also after it.
+    #[must_use]
+    pub fn with_early_safety(mut self, is_early: bool) -> Self {
+        *match &mut self {
+            Self::TwoPhaseCommit(flags) => &mut flags.size.early_safety,
+            Self::Paxos(flags) => &mut flags.size.early_safety,
+            Self::Raft(flags) => &mut flags.size.early_safety,
+            Self::MultiPaxos(flags) => &mut flags.size.early_safety,
+        } = is_early;
+        self
     }
 
     /// What it is called.

@@ -11,7 +11,7 @@
 //! **From then on**, nothing fails, ballots have no bound, and each message is delivered once.
 //! Timers expire within the nodes' ranges. Messages take no time, so candidates do not duel. From five
 //! servers on, each link also keeps its order. Liveness is checked in these runs, also if a minority
-//! of the servers stays down.
+//! of the servers stays down. So is safety, with fewer than five servers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -51,6 +51,9 @@ pub struct Size {
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
     /// The nodes' settings
     #[command(flatten)]
     #[serde(flatten)]
@@ -173,6 +176,8 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     if servers >= 5 {
         // The orders of the deliveries between two timeouts are too many.
         check = check.ordered_links();
+    } else if !size.early_safety {
+        check = check.safety_after_stabilisation();
     }
     match size.early_timers {
         true => check,

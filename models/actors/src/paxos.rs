@@ -8,8 +8,9 @@
 //! a bound on ballots.
 //!
 //! **From then on**, nothing fails, ballots have no bound, and each message is delivered once.
-//! Timers expire within the nodes' ranges. Messages take no time, so proposers do not duel. Liveness
-//! is checked in these runs, also if a minority of the acceptors and all proposers but one stay down.
+//! Timers expire within the nodes' ranges. Messages take no time, so proposers do not duel. Safety
+//! and liveness are checked in these runs, also if a minority of the acceptors and all proposers but
+//! one stay down.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, names, network};
+use crate::adapter::{Code, Message, MessageOf, Node, names, network, renamed};
 use crate::settings::PaxosSettings;
 
 /// The protocol that the nodes run, with letters as values.
@@ -48,6 +49,9 @@ pub struct Size {
     /// Let the learner also inquire before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
     /// The nodes' settings
     #[command(flatten)]
     #[serde(flatten)]
@@ -117,12 +121,17 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let minorities = acceptors.iter().copied().combinations(minority(size));
     for (survivor, minority) in iproduct!(proposers.clone(), minorities) {
         let others = proposers.clone().filter(|it| *it != survivor);
-        survives = survives.tolerating_together(others.chain(minority));
+        let down = others.chain(minority).collect_vec();
+        if !down.is_empty() {
+            survives = survives.tolerating_together(down);
+        }
     }
 
-    let check = check
+    let mut check = check
         .partial_synchrony()
         .with_durations()
+        // Proposers are not interchangeable, because their ids order their ballots.
+        .interchangeable_by(acceptors.clone(), renamed)
         .bound(move |state| {
             let ballot = proposer(state).and_then(Proposer::ballot);
             ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
@@ -137,6 +146,9 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             .tolerating(minority(size), acceptors),
         )
         .liveness(survives.within(deadline(size)));
+    if !size.early_safety {
+        check = check.safety_after_stabilisation();
+    }
     match size.early_timers {
         true => check,
         // Early inquiries multiply the states.

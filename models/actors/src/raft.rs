@@ -10,7 +10,7 @@
 //! **From then on**, nothing fails, terms have no bound, and each message is delivered once.
 //! Timers expire within the nodes' ranges. Messages take no time, so votes do not split. From five
 //! servers on, each link also keeps its order. Liveness is checked in these runs, also if a minority
-//! of the servers stays down.
+//! of the servers stays down. So is safety, with fewer than five servers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, envelopes, names, network};
+use crate::adapter::{Code, Message, MessageOf, Node, envelopes, names, network, renamed};
 use crate::settings::{CLIENT_RETRY, LogSettings};
 
 /// The protocol that the nodes run. `Register` keeps every command that it has applied.
@@ -52,6 +52,9 @@ pub struct Size {
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
     /// The nodes' settings
     #[command(flatten)]
     #[serde(flatten)]
@@ -155,6 +158,12 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .resolution(size.settings.resolution())
         .bound(move |server| target_term(server) <= size.terms.into())
         .spent(is_spent)
+        .interchangeable_by(0..servers, |it| {
+            renamed(it).history(|history, to| History {
+                leaders: (history.leaders.iter().map(|(term, id)| (*term, to.of(*id)))).collect(),
+                ..history.clone()
+            })
+        })
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
                 .within(deadline(size))
@@ -172,6 +181,8 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     if servers >= 5 {
         // The orders of the deliveries between two timeouts are too many.
         check = check.ordered_links();
+    } else if !size.early_safety {
+        check = check.safety_after_stabilisation();
     }
     match size.early_timers {
         true => check,

@@ -8,8 +8,8 @@
 //! in these runs, up to a bound on the coordinator's restarts.
 //!
 //! **From then on**, nothing fails, and each message is delivered once. Timers expire within the
-//! nodes' ranges, and messages take no time. Liveness is checked in these runs. It holds if all
-//! processes recover, and must fail if the coordinator stays down.
+//! nodes' ranges, and messages take no time. Safety and liveness are checked in these runs. Liveness
+//! holds if all processes recover, and must fail if the coordinator stays down.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
 use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, names, network};
+use crate::adapter::{Code, Message, MessageOf, Node, names, network, renamed};
 use crate::settings::CommitSettings;
 
 /// The protocol that the nodes run.
@@ -46,6 +46,9 @@ pub struct Size {
     /// Restarts of the coordinator
     #[arg(long, default_value_t = 1)]
     pub restarts: u8,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
     /// The nodes' settings
     #[command(flatten)]
     #[serde(flatten)]
@@ -124,7 +127,7 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
     // The coordinator waits for the work and for the votes. A lost decision then takes one more period.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
-    quorate_checker::actors(model)
+    let check = quorate_checker::actors(model)
         .actor_names(names)
         .always("agreement", agreement)
         .always("stability", stability)
@@ -138,6 +141,12 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         })
         .partial_synchrony()
         .with_durations()
+        .interchangeable_by(1..=usize::from(size.participants), |it| {
+            renamed(it).history(|history, to| History {
+                voted_yes: history.voted_yes.iter().map(|id| to.of(*id)).collect(),
+                decided: (history.decided.iter().map(|(id, it)| (to.of(*id), *it))).collect(),
+            })
+        })
         // The coordinator counts its starts in its epoch.
         .bound(move |state| match state {
             State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
@@ -159,7 +168,11 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
             )
             .tolerating(1, [COORDINATOR.index()])
             .expected_to_fail(),
-        )
+        );
+    match size.early_safety {
+        true => check,
+        false => check.safety_after_stabilisation(),
+    }
 }
 
 // Safety (Bernstein, Hadzilacos and Goodman, 1987, §7.3). AC4, that all commit if nothing fails,

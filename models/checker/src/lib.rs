@@ -119,7 +119,8 @@ pub use properties::{
 };
 pub use reports::{presentation, report, shown, svg, tours, words};
 pub use search::actors::{
-    CheckableActor, Liveness, PartialSynchrony, Phased, PhasedAction, Running,
+    CheckableActor, IdPermutation, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
+    Renaming, Running,
 };
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use search::explore::{explore_with, panic_message};

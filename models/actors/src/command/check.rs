@@ -28,6 +28,8 @@ struct Line<'a> {
     #[serde(flatten)]
     check: &'a CheckReport,
     worst_cases: &'a [WorstCase],
+    restrictions: &'a [String],
+    symmetry: Option<&'a str>,
 }
 
 /// The flags of the search.
@@ -43,6 +45,9 @@ pub struct Search {
     /// Check only safety properties and witnesses
     #[arg(long, global = true)]
     safety: bool,
+    /// Check safety only before stabilisation, which is several times as fast
+    #[arg(long, global = true)]
+    early_safety: bool,
     /// Check only this property: all or part of its name; may be repeated
     #[arg(long, global = true, value_name = "NAME")]
     property: Vec<String>,
@@ -79,6 +84,11 @@ impl Search {
             time_max: self.time.map(|it| Duration::from_secs(it.get())),
             ..defaults
         }
+    }
+
+    /// The model with the selected scope of safety.
+    pub fn scoped(&self, model: &Model) -> Model {
+        model.clone().with_early_safety(self.early_safety)
     }
 
     fn selects(&self) -> bool {
@@ -124,7 +134,8 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
         return Err("--worst-run needs the default --format and --engine".to_owned());
     }
-    let models = search.select(models)?;
+    let models = models.iter().map(|it| search.scoped(it)).collect_vec();
+    let models = search.select(&models)?;
     interrupt::listen();
     interrupt::begin("model", models.len());
     let (mut outcome, mut has_stopped) = (Outcome::AsExpected, false);
@@ -148,6 +159,8 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
             Format::Json => json(&Line {
                 check: &report.check,
                 worst_cases: &report.worst_cases,
+                restrictions: &report.restrictions,
+                symmetry: report.symmetry.as_deref(),
             }),
             Format::Table => {
                 print_report(model, &report, models.len() == 1);
@@ -245,10 +258,14 @@ fn kind(operator: &str) -> &'static str {
 
 /// Breaks a text after commas and semicolons, so that it fits behind the indentation.
 fn lines(text: &str) -> impl Iterator<Item = String> {
-    let parts = text.split_inclusive([',', ';']).map(str::to_owned);
+    let words = text.split(' ').map(str::to_owned);
+    let parts = words.coalesce(|part, word| match part.ends_with([',', ';']) {
+        true => Err((part, word)),
+        false => Ok(format!("{part} {word}")),
+    });
     parts.coalesce(|line, next| match INDENT + line.len() + next.len() {
-        ..=80 => Ok(line + &next),
-        _ => Err((line, next.trim_start().to_owned())),
+        ..80 => Ok(format!("{line} {next}")),
+        _ => Err((line, next)),
     })
 }
 
@@ -262,7 +279,8 @@ fn print_report(model: &Model, report: &Report, is_alone: bool) {
     let is_shown =
         |it: &&PropertyReport| !has_failed || report.outcome_of(it) == Outcome::NotAsExpected;
     let is_plain = |it: &PropertyReport| {
-        it.holds != Some(false) && !it.vacuous && it.expected && it.reason.is_empty()
+        let has_time = it.holds.is_some() && kind(it.kind) == "liveness";
+        it.holds != Some(false) && !it.vacuous && it.expected && !has_time
     };
     for wanted in ["safety", "liveness", "witness"] {
         let properties = report
@@ -271,9 +289,11 @@ fn print_report(model: &Model, report: &Report, is_alone: bool) {
             .filter(is_shown)
             .filter(|it| kind(it.kind) == wanted)
             .collect_vec();
-        for alike in properties
-            .chunk_by(|one, next| is_plain(one) && is_plain(next) && one.holds == next.holds)
-        {
+        for alike in properties.chunk_by(|one, next| {
+            is_plain(one)
+                && is_plain(next)
+                && (one.holds, &one.reason) == (next.holds, &next.reason)
+        }) {
             let names =
                 alike
                     .iter()
@@ -292,8 +312,21 @@ fn print_report(model: &Model, report: &Report, is_alone: bool) {
     if !report.unchecked.is_empty() {
         paragraph(&format!("  not checked {}", report.unchecked.join("; ")));
     }
-    if let Some(timers) = report.parameters["postponed_timers"].as_str() {
+    for line in &report.restrictions {
+        paragraph(&format!("  assumption  {line}"));
+    }
+    // A search that stops early lists no restrictions.
+    let postponed = report.parameters["postponed_timers"].as_str();
+    if let Some(timers) = postponed.filter(|_| report.restrictions.is_empty()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
+    }
+    if let Some(symmetry) = &report.symmetry {
+        let mut lines = lines(symmetry);
+        paragraph(&format!(
+            "  symmetry    {}",
+            lines.next().unwrap_or_default()
+        ));
+        lines.for_each(|line| detail(&line));
     }
     paragraph(&format!("  search      {}", search_line(report)));
 }

@@ -110,7 +110,7 @@ fn list_mutants(format: Format) {
 /// The flags of `check` that a command accepts, but does not use.
 fn unused_flags(command: &str) -> Vec<Arg> {
     let is_used = |flag: &str| match command {
-        "explore" => ["threads", "time", "memory"].contains(&flag),
+        "explore" => ["threads", "time", "memory", "early_safety"].contains(&flag),
         "mutants" => flag == "format",
         "spawn" => false,
         _ => true,
@@ -140,7 +140,7 @@ fn note_unused_flags(matches: &ArgMatches) {
     let unused = unused_flags(command);
     let unused = unused.iter().map(|flag| flag.get_id().as_str());
     // These restrict only a search.
-    let bounds = ["terms", "early_timers"].into_iter();
+    let bounds = ["terms", "ballots", "restarts", "early_timers"].into_iter();
     for id in unused.chain(bounds.filter(|_| command == "spawn")) {
         if flags.ids().any(|it| it == id)
             && flags.value_source(id) == Some(ValueSource::CommandLine)
@@ -183,9 +183,11 @@ fn main() -> ExitCode {
             model: Some(model),
             search,
         }) => check::run(&[model], &search),
-        Some(Command::Explore { model, address }) => {
-            explore(&model, &address, &arguments.search.options())
-        }
+        Some(Command::Explore { model, address }) => explore(
+            &arguments.search.scoped(&model),
+            &address,
+            &arguments.search.options(),
+        ),
         Some(Command::Spawn { model, place }) => {
             spawn::run(&model, &place).map(|()| Outcome::AsExpected)
         }

@@ -78,7 +78,7 @@ fn actor_instance(
         .map(Subject::Instance)
 }
 
-/// `explore` takes the place of `check` in any command, but two flags do not affect the page.
+/// `explore` takes the place of `check` in any command, but some flags do not affect the page.
 fn note_flags_of_check(
     entry: &dyn Entry,
     opened: &Opened,
@@ -95,6 +95,14 @@ fn note_flags_of_check(
     }
     if arguments::last_given(matches, "engine").is_some_and(|it: &Engine| *it != Engine::Quorate) {
         eprintln!("note: the Explorer searches with the default engine");
+    }
+    for flag in ["stop_early", "worst_run"] {
+        if arguments::last_given::<bool>(matches, flag).is_some() {
+            eprintln!(
+                "note: --{} has no effect on 'explore'",
+                flag.replace('_', "-")
+            );
+        }
     }
     Ok(())
 }

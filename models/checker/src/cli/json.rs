@@ -63,6 +63,10 @@ struct Check<'a> {
     settled: &'a [Settled],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     worst_cases: &'a [WorstCase],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    restrictions: &'a [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    symmetry: Option<&'a str>,
     #[serde(flatten)]
     seeds: Option<Seeds>,
 }
@@ -108,6 +112,8 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         liveness_checked: report.decides_liveness(),
         settled: &report.settled,
         worst_cases: &report.worst_cases,
+        restrictions: &report.restrictions,
+        symmetry: report.symmetry.as_deref(),
         seeds,
     }
 }

@@ -96,6 +96,13 @@ impl<'a> Printer<'a> {
             table.row(["not checked", "", self.presentation.title(name)]);
         }
         print(&format!("{table}\n"));
+        if !report.restrictions.is_empty() {
+            paragraph(&format!(
+                "Restrictions: {}.",
+                report.restrictions.join("; ")
+            ));
+        }
+        (report.symmetry.iter()).for_each(|it| paragraph(&format!("Symmetry: {it}.")));
         self.fairness(std::slice::from_ref(report));
         self.findings(report, |_| true);
     }

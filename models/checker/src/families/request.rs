@@ -83,6 +83,10 @@ pub struct Report {
     pub settled: Vec<Settled>,
     /// The liveness properties that hold with the timers' durations.
     pub worst_cases: Vec<WorstCase>,
+    /// What each restriction of an actor model has removed, and which timers never fired.
+    pub restrictions: Vec<String>,
+    /// How the search has used interchangeable actors, or why it has not.
+    pub symmetry: Option<String>,
     /// The length of the counterexample to the target.
     steps: Option<usize>,
     walks_taken: Option<u64>,
@@ -103,6 +107,8 @@ impl Report {
             subsumption: None,
             settled: Vec::new(),
             worst_cases: Vec::new(),
+            restrictions: Vec::new(),
+            symmetry: None,
             steps: run.map(|run| run.steps.len()),
             walks_taken: None,
         }
@@ -212,6 +218,8 @@ impl From<CheckReport> for Report {
             check,
             settled: Vec::new(),
             worst_cases: Vec::new(),
+            restrictions: Vec::new(),
+            symmetry: None,
             steps: None,
             walks_taken: None,
         }

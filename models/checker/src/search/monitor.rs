@@ -1,6 +1,6 @@
 //! The limits of one search, and its reports of progress.
 
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::Settings;
@@ -17,6 +17,7 @@ pub struct Monitor<'a> {
     memory: MemoryLimit,
     start: Instant,
     reported: Duration,
+    is_halted: AtomicBool,
 }
 
 impl<'a> Monitor<'a> {
@@ -27,7 +28,13 @@ impl<'a> Monitor<'a> {
             memory: MemoryLimit::starting_now(settings.options.memory_max),
             start: Instant::now(),
             reported: Duration::ZERO,
+            is_halted: AtomicBool::new(false),
         }
+    }
+
+    /// Stops the threads whose results are not needed, as an interruption does.
+    pub(crate) fn halt(&self) {
+        self.is_halted.store(true, Ordering::Relaxed);
     }
 
     pub(crate) fn elapsed(&self) -> Duration {
@@ -37,7 +44,8 @@ impl<'a> Monitor<'a> {
     /// The limit that stops a search with so many states, which is known to hold so many bytes.
     pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
         let options = &self.settings.options;
-        if (options.interrupt).is_some_and(|flag| flag.load(Ordering::Relaxed)) {
+        let mut flags = options.interrupt.into_iter().chain([&self.is_halted]);
+        if flags.any(|flag| flag.load(Ordering::Relaxed)) {
             Some(End::Interrupted)
         } else if options.time_max.is_some_and(|time| self.elapsed() >= time) {
             Some(End::Time)

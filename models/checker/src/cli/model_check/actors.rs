@@ -2,9 +2,12 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
+use itertools::Itertools;
+use stateright::Rewrite;
 use stateright::actor::{ActorModel, Id};
 
 use super::ModelCheck;
@@ -12,7 +15,9 @@ use super::imported::{Imported, Phases};
 use crate::properties::{Condition, Property};
 use crate::reports::actors::ActorView;
 use crate::search::actors::tuples::{explore_actor_tuples, explore_timed, explore_tuples};
-use crate::search::actors::{CheckableActor, Durations, Liveness, PartialSynchrony, Running};
+use crate::search::actors::{
+    CheckableActor, Durations, Liveness, LivenessOf, PartialSynchrony, Renaming, Running,
+};
 use crate::search::as_stateright::AsStateright;
 
 /// Properties that cannot read the network. On a duplicating network, they are checked by
@@ -92,7 +97,8 @@ where
     }
 
     /// Checks liveness only in the runs that *stabilise*. Add all properties apart from
-    /// [`Liveness`] before this call. Those of states and steps cover the runs up to stabilisation.
+    /// [`Liveness`] before this call. Those of states and steps cover the runs up to stabilisation,
+    /// unless you call [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
     ///
     /// | | before stabilisation | after it |
     /// | --- | --- | --- |
@@ -145,7 +151,15 @@ where
             view: ActorView::phased,
             narrowed: PartialSynchrony::narrowed,
             deliveries_end: PartialSynchrony::deliveries_end(),
-            postponed: |model| model.postponed.as_ref().map(|it| it.0),
+            postponed: |model| model.postponed.iter().map(|it| it.0).collect(),
+            throughout: |model| &model.throughout,
+            restrictions: PartialSynchrony::restrictions,
+            has_symmetry: |model| !model.interchangeable.is_empty(),
+            without_symmetry: |model| {
+                let mut model = model.clone();
+                model.interchangeable.clear();
+                model
+            },
             explore_timed,
             orders_links: |model| model.durations.as_ref().is_some_and(|it| it.orders_links),
             has_durations: |model| model.durations.is_some(),
@@ -175,32 +189,35 @@ where
     }
 
     /// Disables each step before stabilisation that gives an actor a state outside this bound. For
-    /// liveness, that may only be a timeout or a recovery.
+    /// liveness, that may only be a timeout or a recovery. Each call adds a bound.
     pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
-        self.model_mut().bound = Some(Arc::new(is_within));
+        self.model_mut().bounds.push(Arc::new(is_within));
         self
     }
 
     /// Lets some timers fire only after stabilisation. Safety then does not cover them. Reports use
-    /// `name` for them, such as "heartbeats".
+    /// `name` for them, such as "heartbeats". Each call adds timers.
     pub fn postpone(
         mut self,
         name: &'static str,
         is_postponed: impl Fn(&A::Timer) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.model_mut().postponed = Some((name, Arc::new(is_postponed)));
+        self.model_mut()
+            .postponed
+            .push((name, Arc::new(is_postponed)));
         self
     }
 
     /// Says whether an actor's timer may fire after stabilisation. By default, every timer that is
     /// set may. An accurate failure detector, for example, is not due while its peer is running.
+    /// After several calls, a timer is due if all of them say so.
     ///
     /// [With durations](Self::with_durations), a timer that expires while it is not due starts again.
     pub fn due(
         mut self,
         is_due: impl Fn(&Running<'_, A>, Id, &A::Timer) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.model_mut().is_due = Some(Arc::new(is_due));
+        self.model_mut().due.push(Arc::new(is_due));
         self
     }
 
@@ -274,13 +291,107 @@ where
 
     /// Names the messages that an actor in some state ignores from then on, so that subsumption can
     /// forget them. The search verifies this, and falls back to the full search if it is wrong. To
-    /// ignore a message, a handler must neither call `to_mut` nor send anything.
+    /// ignore a message, a handler must neither call `to_mut` nor send anything. Each call adds messages.
     pub fn spent(
         mut self,
         is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.model_mut().is_spent = Some(Arc::new(is_spent));
+        self.model_mut().spent.push(Arc::new(is_spent));
         self
+    }
+
+    /// Also checks the invariants and [`every_change`](ModelCheck::every_change) properties after
+    /// stabilisation: beyond the bounds, with the postponed timers, and with the clients and the crashes
+    /// of all [`Liveness`] properties. A property that may read the network keeps its scope.
+    ///
+    /// That search keeps the history and the actors that are down, and takes every order of deliveries,
+    /// so it can cost several times as much as liveness. Without [durations](Self::with_durations), it
+    /// needs the full search.
+    pub fn safety_after_stabilisation(mut self) -> Self {
+        let scopes = &self.check.scopes;
+        let covered = self
+            .check
+            .properties
+            .iter()
+            .filter(|it| match it.condition {
+                Condition::Always(_) => scopes.ignores_network(it.name),
+                Condition::EveryStep(_) => scopes.typed.contains(&it.name),
+                _ => false,
+            });
+        let covered = covered.map(|it| it.name).collect();
+        let model = self.model_mut();
+        (model.throughout, model.stabilises) = (covered, true);
+        self
+    }
+
+    /// [`interchangeable_by`](Self::interchangeable_by) with Stateright's [`Rewrite`].
+    #[track_caller]
+    pub fn interchangeable(self, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self
+    where
+        A::State: Rewrite<Id>,
+        A::Msg: Rewrite<Id>,
+        A::Timer: Rewrite<Id>,
+        A::Storage: Rewrite<Id>,
+        A::Random: Rewrite<Id>,
+        H: Rewrite<Id>,
+    {
+        self.interchangeable_by(actors, |_| Renaming::by_rewrite())
+    }
+
+    /// Declares that these actors differ only in their ids, as in
+    /// `.interchangeable_by(0..3, |it| it.state(|state, to| state.renamed(to)))`. The search by
+    /// subsumption then visits one of the states that differ only in which actor is which. Verdicts and
+    /// worst-case times stay the same. Each call adds a set of actors.
+    ///
+    /// The search compares each step and each property with its images. If one differs, the report names
+    /// it, and the search runs again without symmetry. With more than six permutations, and for safety
+    /// after stabilisation, it compares only a sample. At most 720 permutations are used.
+    ///
+    /// # Panics
+    ///
+    /// If an id is no actor's, or is already in another set.
+    #[track_caller]
+    pub fn interchangeable_by(
+        mut self,
+        actors: impl IntoIterator<Item = impl Into<Id>>,
+        renaming: impl FnOnce(Renaming<A, H>) -> Renaming<A, H>,
+    ) -> Self {
+        let set = Vec::from_iter(
+            actors
+                .into_iter()
+                .map(|it| usize::from(it.into()))
+                .sorted()
+                .dedup(),
+        );
+        let (count, model) = (self.check.model.model.actors.len(), self.model_mut());
+        for id in &set {
+            assert!(
+                *id < count,
+                "actor {id} is interchangeable, but the model has only {count} actors"
+            );
+            let is_new = model.interchangeable.iter().all(|it| !it.0.contains(id));
+            assert!(
+                is_new,
+                "actor {id} is in two sets of interchangeable actors"
+            );
+        }
+        model
+            .interchangeable
+            .push((set, renaming(Renaming::default())));
+        self
+    }
+
+    /// Ignores the [interchangeable](Self::interchangeable_by) actors, as `--symmetry false` does.
+    pub fn without_symmetry(mut self) -> Self {
+        self.model_mut().interchangeable.clear();
+        self
+    }
+
+    /// [`liveness`](Self::liveness) for closures without annotations, as in
+    /// `.with_liveness(|it| it.eventually_always("done", |running| running[0].1.done).within(limit))`.
+    #[track_caller]
+    pub fn with_liveness(self, make: impl FnOnce(LivenessOf<A>) -> Liveness<A>) -> Self {
+        self.liveness(make(LivenessOf(PhantomData)))
     }
 
     /// Adds a liveness property.

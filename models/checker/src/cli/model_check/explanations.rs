@@ -27,6 +27,8 @@ const HAS_DURATIONS: &str = "Tip: this verdict assumes that timers take turns, a
                              durations. `ModelCheck::with_durations` checks those.";
 const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
+const NO_STEP: &str = "The restrictions remove every step, so only the initial state was checked.";
+const NOBODY_DOWN: &str = "Its list of actors that may stay down is empty.";
 const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
                         on an empty and a full one)";
 
@@ -109,6 +111,50 @@ impl<M: Checkable> Imported<M> {
         }
     }
 
+    /// Says which runs a safety property that holds, or a witness that is missing, was checked in.
+    pub(super) fn explain_scopes(&self, report: &mut CheckReport, throughout: &[&str]) {
+        for property in report
+            .properties
+            .iter_mut()
+            .filter(|_| self.phases.is_some())
+        {
+            let is_absent = match property.kind {
+                "always" | "every step" => property.holds == Some(true),
+                "sometimes" | "some step" => property.holds == Some(false),
+                _ => false,
+            };
+            let scope = match throughout.contains(&property.name) {
+                true => "before and after stabilisation",
+                false => "before stabilisation",
+            };
+            property.reason.extend(is_absent.then(|| scope.to_owned()));
+        }
+    }
+
+    /// Lists what the restrictions have removed from the search of `model`. A pass that they leave
+    /// nothing to check is vacuous.
+    pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
+        let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
+        let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
+        let mut tolerate_nobody = Vec::new();
+        if let Some(phases) = self.phases.as_ref().filter(|_| report.exhausted) {
+            let found = (phases.restrictions)(model);
+            (removes_all, tolerate_nobody) = (found.remove_all, found.tolerate_nobody);
+            report.restrictions = found.lines;
+        }
+        for property in (report.check.properties.iter_mut()).filter(|it| it.holds == Some(true)) {
+            let why = match property.kind {
+                "always" | "every step" if removes_all && !throughout.contains(&property.name) => {
+                    NO_STEP
+                }
+                _ if tolerate_nobody.contains(&property.name) => NOBODY_DOWN,
+                _ => continue,
+            };
+            property.vacuous = true;
+            property.reason.push(why.to_owned());
+        }
+    }
+
     /// Adds a tip to the liveness verdicts of a model whose timers take turns despite their durations.
     pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
@@ -174,6 +220,7 @@ impl<M: Checkable> Imported<M> {
             return;
         };
         report.note_subsumption(tuples, false);
+        report.symmetry.clone_from(&facts.symmetry);
         // The model has replayed a run for every verdict, so none depends on the reduction.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()

@@ -21,8 +21,8 @@ use crate::reports::exhibit::{Exhibit, Found};
 use crate::reports::listed::MutantSummary;
 use crate::reports::report::{Engine, RunReport};
 use crate::reports::shown::AsTree;
-use crate::search::actors::DELIVERIES_END;
 use crate::search::actors::tuples::{Declined, Facts, Reduced, Scopes};
+use crate::search::actors::{DELIVERIES_END, Restrictions};
 use crate::search::model_stepper::{Representative, explore_model};
 use crate::search::{Options, Search, Settings};
 
@@ -55,7 +55,12 @@ pub struct Phases<M: Model> {
     pub view: fn(&M, &[String]) -> ActorView<M>,
     pub narrowed: fn(&M, bool, bool) -> M,
     pub deliveries_end: Property<M>,
-    pub postponed: fn(&M) -> Option<&'static str>,
+    pub postponed: fn(&M) -> Vec<&'static str>,
+    /// The safety properties that also cover the runs after stabilisation.
+    pub throughout: fn(&M) -> &[&'static str],
+    pub restrictions: fn(&M) -> Restrictions,
+    pub has_symmetry: fn(&M) -> bool,
+    pub without_symmetry: fn(&M) -> M,
     pub explore_timed: fn(Parts<'_, M>, &Settings<'_>) -> Option<Reduced<M>>,
     pub orders_links: fn(&M) -> bool,
     pub has_durations: fn(&M) -> bool,
@@ -105,7 +110,8 @@ impl<M: Checkable> Imported<M> {
     }
 
     pub fn with_flags(&self, flags: &Flags) -> Result<Self, String> {
-        if flags.symmetry == Some(true) && self.representative.is_none() {
+        let has_symmetry = (self.phases.as_ref()).is_some_and(|it| (it.has_symmetry)(&self.model));
+        if flags.symmetry == Some(true) && self.representative.is_none() && !has_symmetry {
             return Err(
                 "--symmetry needs a representative: call `ModelCheck::symmetry` or \
                         `symmetry_fn` in the program"
@@ -125,6 +131,9 @@ impl<M: Checkable> Imported<M> {
         check.representative = self
             .representative
             .filter(|_| flags.symmetry != Some(false));
+        if let Some(phases) = (self.phases.as_ref()).filter(|_| flags.symmetry == Some(false)) {
+            check.model = Arc::new((phases.without_symmetry)(&self.model));
+        }
         Ok(check)
     }
 
@@ -248,7 +257,8 @@ impl<M: Checkable> Imported<M> {
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
         let is_ignored = |it: &Property<M>| !decides_liveness && it.condition.is_liveness();
         let hides_network = properties.iter().all(|it| is_typed(it) || is_ignored(it));
-        Some((self.phases.as_ref()?.narrowed)(
+        let phases = self.phases.as_ref()?;
+        Some((phases.narrowed)(
             &self.model,
             decides_liveness,
             hides_network,
@@ -269,8 +279,11 @@ impl<M: Checkable> Runner for Imported<M> {
         properties.extend(representative.map(|it| is_symmetric(properties.clone(), it)));
         let properties = self.with_deliveries_end(properties);
         let fairness = self.assumptions(&properties);
-        let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
-        let narrowed = self.narrowed(&properties, is_own_search && has_liveness);
+        let throughout = (self.phases.as_ref()).map_or(&[][..], |it| (it.throughout)(&self.model));
+        let throughout = if is_own_search { throughout } else { &[] };
+        let stabilises = (properties.iter())
+            .any(|it| it.condition.is_liveness() || throughout.contains(&it.name));
+        let narrowed = self.narrowed(&properties, is_own_search && stabilises);
         let model = narrowed.map_or_else(|| Arc::clone(&self.model), Arc::new);
         let describe = |model: &M, run: &Run<M>| match self.actor_view() {
             Some(view) => view.describe(model, run),
@@ -309,7 +322,8 @@ impl<M: Checkable> Runner for Imported<M> {
             panic.action = Some(view.describe_action(action));
         }
         report.unchecked.retain(|name| *name != DELIVERIES_END);
-        let postponed = (self.phases.as_ref()).and_then(|phases| (phases.postponed)(&self.model));
+        let postponed = (self.phases.as_ref()).map(|it| (it.postponed)(&self.model).join(" and "));
+        let postponed = postponed.filter(|it| !it.is_empty());
         if let Some((timers, parameters)) = postponed.zip(report.parameters.as_object_mut()) {
             parameters.insert("postponed_timers".to_owned(), timers.into());
         }
@@ -339,6 +353,10 @@ impl<M: Checkable> Runner for Imported<M> {
             };
             self.explain(report, why);
         }
+        if is_own_search && whole.is_complete() {
+            self.explain_restrictions(&mut whole, &model, throughout);
+        }
+        self.explain_scopes(&mut whole.check, throughout);
         self.suggest_durations(&mut whole.check);
         whole
     }
@@ -350,6 +368,9 @@ impl<M: Checkable> Runner for Imported<M> {
         check.choices.flags.stop_early = None;
         let search = move |model: &M, properties: &[_], fairness: &[_], options: &Options<'_>| {
             let settings = check.choices.applied_to(&options.clone().into());
+            if check.representative.is_some() && check.choices.flags.symmetry == Some(true) {
+                eprintln!("note: the Explorer searches without symmetry");
+            }
             let all = check.with_deliveries_end(properties.to_vec());
             let (searched, ending) = check.search((model, &all, fairness), None, &settings);
             let mut found = Found::of(model, &searched);

@@ -13,6 +13,7 @@ use crate::properties::{Condition, Exploration, Parts, Property};
 
 mod network;
 mod parts;
+mod renaming;
 mod span;
 mod stepper;
 mod synchrony;
@@ -22,9 +23,11 @@ mod typed;
 
 use parts::Tables;
 pub use parts::{CheckableActor, History};
+pub use renaming::{IdPermutation, Renaming};
 use stepper::ActorStepper;
 pub use synchrony::{
-    DELIVERIES_END, Durations, Liveness, PartialSynchrony, Phased, PhasedAction, Running,
+    DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
+    Restrictions, Running,
 };
 
 /// Has the counts and verdicts of [`explore_model`].

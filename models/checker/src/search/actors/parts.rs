@@ -128,6 +128,7 @@ impl<'a, A: Actor, H: History> Mirrors<'a, A, H> {
         self.locals.update();
         self.histories.update();
         self.envelopes.update();
+        self.actions.update();
     }
 
     #[inline]

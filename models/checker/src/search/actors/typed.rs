@@ -14,6 +14,8 @@ pub struct Typed<A: Actor, H> {
     state: ActorModelState<A, H>,
     /// The ids of `state`.
     ids: Vec<Id>,
+    /// It takes the place of `state` while that is lent.
+    stand_in: Option<ActorModelState<A, H>>,
 }
 
 impl<A: Actor, H: History> Typed<A, H> {
@@ -35,7 +37,11 @@ impl<A: Actor, H: History> Typed<A, H> {
                 Kind::Ordered => Network::new_ordered([]),
             },
         };
-        Self { state, ids }
+        Self {
+            state,
+            ids,
+            stand_in: None,
+        }
     }
 
     pub fn of(&mut self, parts: &Mirrors<'_, A, H>, ids: &[Id]) -> &ActorModelState<A, H> {
@@ -48,6 +54,20 @@ impl<A: Actor, H: History> Typed<A, H> {
             ids.clone_into(&mut self.ids);
         }
         &self.state
+    }
+
+    /// Lends a state to a function that returns it unchanged.
+    pub fn lend<T>(
+        &mut self,
+        parts: &Mirrors<'_, A, H>,
+        ids: &[Id],
+        read: impl FnOnce(ActorModelState<A, H>) -> (ActorModelState<A, H>, T),
+    ) -> T {
+        self.of(parts, ids);
+        let stand_in = self.stand_in.take().unwrap_or_else(|| self.state.clone());
+        let (state, result) = read(std::mem::replace(&mut self.state, stand_in));
+        self.stand_in = Some(std::mem::replace(&mut self.state, state));
+        result
     }
 
     /// The actors and the history of a state, with an ordered network that holds at most one envelope.

@@ -4,7 +4,9 @@
 //! This module is public for `quorate-system`, and may change in any release.
 
 mod antichains;
+mod parallel;
 mod queue;
 
 pub use antichains::{Antichains, Candidate, Key, MessageSets, NO_PARENT, Node, Number, Summary};
+pub use parallel::map_chunks;
 pub use queue::Queue;

@@ -1,34 +1,17 @@
 //! Shares a list among threads, with a result that does not depend on their number.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use quorate_checker::subsumption;
 
 use super::admission::Declined;
 use super::probe::guarded;
 
-/// The result of `work` for each chunk of `size` items, in order. Each thread has one of the workers,
-/// and takes its chunks in order.
+/// [`subsumption::map_chunks`] for work that runs the model, which may panic.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),
     work: impl Fn(&mut W, &[T]) -> R + Sync,
 ) -> Result<Vec<R>, Declined> {
-    let next = AtomicUsize::new(0);
-    let run = |worker: &mut W| {
-        let indexes = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-        let chunks = indexes.map_while(|at| Some((at, items.chunks(size).nth(at)?)));
-        let results = chunks.map(|(at, chunk)| (at, guarded(|| work(worker, chunk))));
-        results.collect::<Vec<_>>()
-    };
-    let (first, others) = workers.split_first_mut().expect("there is a thread");
-    let mut results = std::thread::scope(|scope| {
-        let others = others.iter_mut().take(items.len() / (2 * size));
-        let others: Vec<_> = others.map(|other| scope.spawn(|| run(other))).collect();
-        let mut all = run(first);
-        for other in others {
-            all.extend(other.join().expect("panics of the model are caught"));
-        }
-        all
-    });
-    results.sort_unstable_by_key(|(at, _)| *at);
-    results.into_iter().map(|(_, result)| result).collect()
+    let work = |worker: &mut W, chunk: &[T]| guarded(|| work(worker, chunk));
+    let results = subsumption::map_chunks(workers, (items, size), work);
+    results.into_iter().collect()
 }

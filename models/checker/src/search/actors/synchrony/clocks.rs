@@ -94,8 +94,8 @@ impl Clock {
 pub struct Client {
     /// The index of its property.
     pub property: usize,
-    /// The number of envelopes that it has sent at this instant, until it has sent all.
-    pub sent: usize,
+    /// A bit for each envelope that it has sent at this instant, until it has sent all.
+    pub sent: u64,
     pub clock: Clock,
 }
 

@@ -1,6 +1,7 @@
 //! Liveness properties of actors under partial synchrony.
 
 use std::fmt::{self, Debug};
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ pub struct Liveness<A: Actor> {
     pub(in crate::search::actors) goal: OnRunning<A>,
     /// The sorted sets of actors that may stay down. The first is empty.
     pub(in crate::search::actors) down: Vec<Vec<Id>>,
+    /// Whether a list of actors that may stay down was empty.
+    pub(in crate::search::actors) tolerates_nobody: bool,
     pub(in crate::search::actors) expected: bool,
     pub(in crate::search::actors) deadline: Option<Duration>,
     /// The interval and the envelopes.
@@ -43,6 +46,7 @@ impl<A: Actor> Liveness<A> {
             trigger: None,
             goal: Arc::new(goal),
             down: vec![Vec::new()],
+            tolerates_nobody: false,
             expected: true,
             deadline: None,
             client: None,
@@ -63,7 +67,7 @@ impl<A: Actor> Liveness<A> {
     }
 
     /// Also checks the runs in which up to `count` of these actors stay down forever. By default,
-    /// all actors recover.
+    /// all actors recover. If every list is empty, the verdict is vacuous.
     pub fn tolerating(
         mut self,
         count: usize,
@@ -75,6 +79,7 @@ impl<A: Actor> Liveness<A> {
             .sorted()
             .dedup()
             .collect_vec();
+        self.tolerates_nobody |= count > 0 && actors.is_empty();
         let sets = (1..=count).flat_map(|size| actors.iter().copied().combinations(size));
         self.down.extend(sets);
         self
@@ -82,8 +87,9 @@ impl<A: Actor> Liveness<A> {
 
     /// Also checks the runs in which exactly these actors stay down together.
     pub fn tolerating_together(mut self, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self {
-        let set = actors.into_iter().map(Into::into).sorted().dedup();
-        self.down.push(set.collect());
+        let set = Vec::from_iter(actors.into_iter().map(Into::into).sorted().dedup());
+        self.tolerates_nobody |= set.is_empty();
+        self.down.push(set);
         self
     }
 
@@ -91,14 +97,19 @@ impl<A: Actor> Liveness<A> {
     /// due but false after it is a finite counterexample, even if the run never repeats a state. This
     /// needs [`with_durations`](crate::ModelCheck::with_durations).
     pub fn within(mut self, deadline: Duration) -> Self {
-        self.deadline = Some(deadline);
+        self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
         self
     }
 
     /// Gives the runs of this property a client, so that the goal can require new work. The client
     /// first sends these envelopes at most `interval` after stabilisation, and then again at that
-    /// interval. Each envelope waits until the messages that the previous one has caused are delivered.
+    /// interval. They arrive in any order, each after the messages that the previous one has caused.
     /// This needs [`with_durations`](crate::ModelCheck::with_durations).
+    ///
+    /// # Panics
+    ///
+    /// If the property already has a client, or unless there are 1 to 64 envelopes.
+    #[track_caller]
     pub fn with_client(
         mut self,
         interval: Duration,
@@ -107,7 +118,12 @@ impl<A: Actor> Liveness<A> {
     where
         A::Msg: Send + Sync + 'static,
     {
-        let envelopes = Vec::from_iter(envelopes);
+        let (envelopes, name) = (Vec::from_iter(envelopes), self.name);
+        assert!(self.client.is_none(), "{name:?} already has a client");
+        assert!(
+            (1..=64).contains(&envelopes.len()),
+            "the client of {name:?} needs 1 to 64 envelopes"
+        );
         self.client = Some((interval, Arc::new(move || envelopes.clone())));
         self
     }
@@ -116,6 +132,32 @@ impl<A: Actor> Liveness<A> {
     pub fn expected_to_fail(mut self) -> Self {
         self.expected = false;
         self
+    }
+}
+
+/// Makes the [`Liveness`] properties of one type of actor, so that their closures need no annotations:
+/// see [`with_liveness`](crate::ModelCheck::with_liveness).
+#[derive_where(Clone, Copy, Debug)]
+pub struct LivenessOf<A>(pub(crate) PhantomData<A>);
+
+impl<A: Actor> LivenessOf<A> {
+    /// [`Liveness::eventually_always`].
+    pub fn eventually_always(
+        self,
+        name: &'static str,
+        goal: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
+    ) -> Liveness<A> {
+        Liveness::eventually_always(name, goal)
+    }
+
+    /// [`Liveness::leads_to`].
+    pub fn leads_to(
+        self,
+        name: &'static str,
+        trigger: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
+        goal: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
+    ) -> Liveness<A> {
+        Liveness::leads_to(name, trigger, goal)
     }
 }
 

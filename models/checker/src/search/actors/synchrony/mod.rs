@@ -15,18 +15,22 @@ use stateright::actor::{
 use stateright::{Model, Path};
 
 use super::parts::{Action, CheckableActor, History};
+use super::renaming::Renaming;
 
 mod clocks;
 mod liveness;
 mod properties;
+mod restrictions;
 mod stopwatch;
 mod timed;
 
 use clocks::Clocks;
 pub use clocks::Durations;
-pub use liveness::{Liveness, Running};
+pub use liveness::{Liveness, LivenessOf, Running};
 pub use properties::DELIVERIES_END;
 use properties::Obligation;
+use restrictions::Tally;
+pub use restrictions::{Mark, Restrictions};
 pub use timed::waits;
 
 type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
@@ -40,11 +44,16 @@ type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + 
 #[derive_where(Clone)]
 pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub(crate) model: Arc<ActorModel<A, C, H>>,
-    pub(crate) bound: Option<OnValue<A::State>>,
-    /// The timers that start at stabilisation, with their name.
-    pub(crate) postponed: Option<(&'static str, OnValue<A::Timer>)>,
-    pub(crate) is_due: Option<IsDue<A>>,
-    pub(crate) is_spent: Option<IsSpent<A>>,
+    pub(crate) bounds: Vec<OnValue<A::State>>,
+    /// The timers that start at stabilisation, with their names.
+    pub(crate) postponed: Vec<(&'static str, OnValue<A::Timer>)>,
+    pub(crate) due: Vec<IsDue<A>>,
+    pub(crate) spent: Vec<IsSpent<A>>,
+    /// Sorted and disjoint sets of actors.
+    pub(crate) interchangeable: Vec<(Vec<usize>, Renaming<A, H>)>,
+    /// The safety properties that also cover the runs after stabilisation.
+    pub(crate) throughout: Vec<&'static str>,
+    tally: Arc<Tally<A::Timer>>,
     /// `None` if the timers take turns.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
@@ -53,7 +62,7 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     obligations: Vec<Obligation<A, C, H>>,
     /// Whether a liveness property may read the history. If none does, it ends at stabilisation.
     extends_history: bool,
-    stabilises: bool,
+    pub(crate) stabilises: bool,
     /// Whether a message is dropped only if that can matter: to stay within the boundary, or because
     /// it would arrive after stabilisation.
     omits_drops: bool,
@@ -81,6 +90,10 @@ impl<S, T> Phased<S, T> {
     /// Whether the system has stabilised.
     pub fn is_stable(&self) -> bool {
         self.is_stable
+    }
+
+    pub(super) fn has_client(&self) -> bool {
+        self.client.is_some()
     }
 }
 
@@ -139,10 +152,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     pub(crate) fn new(model: Arc<ActorModel<A, C, H>>) -> Self {
         Self {
             model,
-            bound: None,
-            postponed: None,
-            is_due: None,
-            is_spent: None,
+            bounds: Vec::new(),
+            postponed: Vec::new(),
+            due: Vec::new(),
+            spent: Vec::new(),
+            interchangeable: Vec::new(),
+            throughout: Vec::new(),
+            tally: Arc::default(),
             durations: None,
             liveness: Vec::new(),
             obligation_of: Vec::new(),
@@ -158,12 +174,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         &self.model
     }
 
-    /// The same model with fewer runs, for a search that may have no liveness property, or no
+    /// The same model with fewer runs, for a search that may need no stabilisation, or have no
     /// property that reads the network.
-    pub(crate) fn narrowed(&self, has_liveness: bool, hides_network: bool) -> Self {
+    pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
-            stabilises: self.stabilises && has_liveness,
+            stabilises: self.stabilises && stabilises,
+            tally: Arc::default(),
             omits_drops: hides_network && !is_ordered,
             ..self.clone()
         }
@@ -190,11 +207,24 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     }
 
     pub(super) fn is_postponed(&self, timer: &A::Timer) -> bool {
-        (self.postponed.as_ref()).is_some_and(|(_, is_it)| is_it(timer))
+        self.postponed.iter().any(|(_, is_it)| is_it(timer))
+    }
+
+    pub(super) fn is_due(&self, running: &Running<'_, A>, id: Id, timer: &A::Timer) -> bool {
+        let is_due = self.due.iter().all(|is_due| is_due(running, id, timer));
+        if !is_due {
+            self.tally.note_timer(Mark::HeldBack, timer);
+        }
+        is_due
+    }
+
+    /// Whether steps after stabilisation extend the history.
+    fn keeps_history(&self) -> bool {
+        self.extends_history || !self.throughout.is_empty()
     }
 
     pub(super) fn is_within_bound(&self, own: &A::State) -> bool {
-        self.bound.as_ref().is_none_or(|bound| bound(own))
+        self.bounds.iter().all(|bound| bound(own))
     }
 
     fn is_within(&self, actors: &ActorModelState<A, H>) -> bool {
@@ -220,7 +250,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
         // The model's own liveness properties have no client, and tolerate no crash.
-        let own = (self.extends_history && down.is_empty()).then_some(None);
+        let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose = self.is_lossy() && state.actors.network.len() > 0;
         for client in clients.unique().filter(|_| self.stabilises) {
@@ -243,8 +273,10 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         });
         let is_due = |(id, timer): &(Id, A::Timer)| {
             let timeout = ActorModelAction::Timeout(*id, timer.clone());
-            (self.is_due.as_ref()).is_none_or(|is_due| is_due(&running, *id, timer))
-                && self.model.next_state(&state.actors, timeout).is_some()
+            self.is_due(&running, *id, timer) && {
+                self.note(Mark::TakenLater, &timeout);
+                self.model.next_state(&state.actors, timeout).is_some()
+            }
         };
         timers.filter(is_due).sorted().collect()
     }
@@ -310,11 +342,23 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         if state.is_stable {
             return self.stable_step(&state.actors, state.has_history, action);
         }
-        let mut next = self.actor_step(&state.actors, action)?;
+        let Some(mut next) = self.actor_step(&state.actors, action.clone()) else {
+            self.note(Mark::Taken, &action);
+            return None;
+        };
         if let Network::UnorderedDuplicating(_, last_delivered) = &mut next.network {
             *last_delivered = None;
         }
-        Some(next).filter(|next| self.is_within(next))
+        let mark = match &next.actor_states {
+            all if !all.iter().all(|own| self.is_within_bound(own)) => Mark::Disabled,
+            _ if !Model::within_boundary(&*self.model, &next) => Mark::Outside,
+            all if *all == state.actors.actor_states && next.history == state.actors.history => {
+                Mark::Taken
+            }
+            _ => Mark::Changed,
+        };
+        self.note(mark, &action);
+        matches!(mark, Mark::Taken | Mark::Changed).then_some(next)
     }
 
     /// Drops the messages whose receiver is down, or is no actor.
@@ -369,9 +413,8 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         }
         let mut own = Vec::new();
         self.model.actions(&state.actors, &mut own);
-        own.retain(
-            |it| !matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer)),
-        );
+        let is_postponed = |it: &mut Action<A>| matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer));
+        (own.extract_if(.., is_postponed)).for_each(|it| self.note(Mark::Postponed, &it));
         // The Explorers list the actions in this order, and drops are the least interesting.
         let (mut drops, others): (Vec<_>, Vec<_>) =
             (own.into_iter()).partition(|action| matches!(action, ActorModelAction::Drop(_)));
@@ -429,7 +472,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                 false => actors,
             },
             is_stable,
-            has_history: !is_stable || self.extends_history,
+            has_history: !is_stable || self.keeps_history(),
             fired,
             pending: Vec::new(),
             client,

@@ -72,6 +72,7 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
             expected,
             deadline,
             client,
+            ..
         } = liveness.clone();
         assert!(
             self.durations.is_some() || deadline.is_none() && client.is_none(),
@@ -114,8 +115,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         }
     }
 
-    /// A property of the `ActorModel`. Safety covers the states before stabilisation, and liveness
-    /// covers the runs in which all actors recover.
+    /// A property of the `ActorModel`. Safety covers the states before stabilisation, unless it is
+    /// in [`Self::throughout`]. Liveness covers the runs in which all actors recover.
     pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))
@@ -129,16 +130,25 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         };
         self.extends_history |= property.condition.is_liveness();
         self.stabilises |= property.condition.is_liveness();
+        let name = property.name;
         let condition = match property.condition.clone() {
             Condition::Always(holds) => Condition::always(move |model: &Self, state| {
-                state.is_stable || holds(&model.model, &state.actors)
+                state.is_stable && !model.throughout.contains(&name)
+                    || holds(&model.model, &state.actors)
             }),
             Condition::Sometimes(holds) => Condition::sometimes(move |model: &Self, state| {
                 !state.is_stable && holds(&model.model, &state.actors)
             }),
             Condition::EveryStep(holds) => {
                 Condition::every_step(move |model: &Self, from, action, to| {
-                    let action = unstable_action(from, action);
+                    let action = match action {
+                        PhasedAction::Actors(it) | PhasedAction::Timed { action: it, .. }
+                            if model.throughout.contains(&name) =>
+                        {
+                            Some(it)
+                        }
+                        _ => unstable_action(from, action),
+                    };
                     action.is_none_or(|it| holds(&model.model, &from.actors, it, &to.actors))
                 })
             }

@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -12,7 +13,7 @@ use stateright::Model;
 use stateright::actor::{ActorModelAction, ActorModelState, Command, Envelope, Id, Network, Out};
 
 use super::clocks::{Client, Clock, Clocks, Durations, Stopwatch, Wait};
-use super::{PartialSynchrony, PhasedAction, State, is_quiescent, running};
+use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::search::actors::parts::{Action, CheckableActor, History};
 use crate::search::actors::span::{Span, Ticks};
 
@@ -222,20 +223,20 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             after: duration(ticks),
             action,
         };
-        let request = clocks.client.and_then(|client| {
-            let request = self.requests(state, client).into_iter().nth(client.sent)?;
-            Some((client, request))
+        let requests = clocks.client.into_iter().flat_map(|client| {
+            let all = self.requests(state, client).into_iter().enumerate();
+            let unsent = all.filter(move |(at, _)| client.sent >> at & 1 == 0);
+            unsent.map(move |(_, request)| (client.clock, request))
         });
-        if let Some((Client { sent: 1.., .. }, request)) = request {
-            return vec![timed(0, request)];
+        if clocks.client.is_some_and(|it| it.sent != 0) {
+            return requests.map(|(_, request)| timed(0, request)).collect();
         }
         let Some(most) = clocks.soonest() else {
             return Vec::new();
         };
         let timeouts = (clocks.timers.iter())
             .map(|((id, timer), clock)| (*clock, ActorModelAction::Timeout(*id, timer.clone())));
-        let enabled = (timeouts.chain(request.map(|(client, request)| (client.clock, request))))
-            .filter(|(clock, _)| clock.left.least <= most);
+        let enabled = (timeouts.chain(requests)).filter(|(clock, _)| clock.left.least <= most);
         let fired = enabled.flat_map(|(clock, action)| {
             let times = [most, clock.left.least].into_iter().dedup();
             times.map(move |ticks| timed(ticks, action.clone()))
@@ -263,15 +264,22 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             ActorModelAction::Timeout(id, timer) => {
                 let clock = clocks.timers.get_mut(&(*id, timer.clone()));
                 let clock = clock.filter(|it| it.left.least == 0)?;
-                if (self.is_due.as_ref()).is_some_and(|it| !it(&running(state), *id, timer)) {
+                if !self.is_due(&running(state), *id, timer) {
                     *clock = Clock::new(clock.span);
                     return Some(actors);
                 }
+                self.note(Mark::TakenLater, &action);
             }
             &ActorModelAction::Deliver { src, dst, ref msg } => {
                 let client = clocks.client.as_mut();
                 let client = client.filter(|it| it.sent > 0 || it.clock.left.least == 0)?;
-                client.sent = (client.sent + 1) % self.requests(state, *client).len();
+                let all = self.requests(state, *client);
+                let at =
+                    (0..all.len()).find(|at| client.sent >> at & 1 == 0 && all[*at] == action)?;
+                client.sent |= 1 << at;
+                if client.sent.count_ones() as usize == all.len() {
+                    client.sent = 0;
+                }
                 client.clock = Clock::new(client.clock.span);
                 let msg = msg.clone();
                 request = Some(Envelope { src, dst, msg });
@@ -294,7 +302,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let probe = Self {
             durations: Some(Durations::new(Duration::from_nanos(1), false)),
             stabilises: false,
-            postponed: None,
+            postponed: Vec::new(),
+            tally: Arc::default(),
             ..self.clone()
         };
         // A refused duration of zero is replaced by one tick.

@@ -9,8 +9,7 @@ use crate::properties::{Answer, Parts, Property, Run, Verdict};
 use crate::search::actors::parts::{CheckableActor, History};
 use crate::search::actors::synchrony::{DELIVERIES_END, PartialSynchrony};
 
-const NEEDS_LOSS: &str = "A run from an empty network violates it, but could not be confirmed, \
-                          because this network is not lossy.";
+const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
 const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery forever.";
 
 /// What an [`Exploration`](crate::Exploration) cannot express.
@@ -18,6 +17,8 @@ const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery fo
 pub struct Facts {
     /// `None` after the full search.
     pub tuples: Option<usize>,
+    /// How the search has used interchangeable actors, or why it has not.
+    pub symmetry: Option<String>,
     pub settled: Vec<Settled>,
     /// The liveness properties that are undecided.
     pub refused: Vec<Refusal>,
@@ -190,9 +191,7 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             self.facts.tuples.is_some() && !model.is_lossy() && property.condition.is_liveness();
         match run.map(|run| (validate(model, property, fairness, &run), run)) {
             Some((Ok(()), run)) => return Ok(Some(run)),
-            // The full search decides it, and finds the times.
-            _ if may_need_loss && model.durations.is_some() => return Err(unconfirmed(name)),
-            _ if may_need_loss => self.facts.refuse(name, NEEDS_LOSS.to_owned(), true),
+            _ if may_need_loss => return Err(Declined(format!("'{name}': {NEEDS_LOSS}"))),
             Some((_, run)) if run.cycle.is_some() => {
                 let is_of_tuples = model.durations.is_none();
                 self.facts.refuse(name, UNFAIR.to_owned(), is_of_tuples);
@@ -207,9 +206,13 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
         let Some(why) = (self.parts.0.durations.as_ref()).and_then(|it| it.refusal()) else {
             return;
         };
-        let facts = &mut self.facts;
+        let (facts, model) = (&mut self.facts, self.parts.0);
+        let needs_times = |it: &Verdict<_>| {
+            it.property.condition.is_liveness()
+                || model.throughout.contains(&it.property.name) && it.witness.is_none()
+        };
         (facts.settled, facts.refused, facts.late) = Default::default();
-        for verdict in (verdicts.iter_mut()).filter(|it| it.property.condition.is_liveness()) {
+        for verdict in (verdicts.iter_mut()).filter(|it| needs_times(it)) {
             (verdict.answer, verdict.is_vacuous, verdict.witness) =
                 (Answer::Undecided, false, None);
             if verdict.property.name != DELIVERIES_END {

@@ -1,27 +1,25 @@
 //! Liveness with durations if the search from tuples does not apply. It visits every state before
 //! stabilisation, and starts `timed` from each way to stabilise, with the messages in flight.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-
 use itertools::Itertools;
 use stateright::Model;
 
 use super::code::{Code, TypedCode};
 use super::conclusions::{Conclusions, Facts};
-use super::configurations::{Configurations, Down};
-use super::findings::{Finding, Method};
+use super::configurations::Down;
+use super::findings::Method;
+use super::lane::{self, Lane};
 use super::replay::{self, Origin, Stabilised};
-use super::search::Plan;
-use super::timed::{Context, Start, Timed};
-use super::{Declined, Reduced, Scopes, blank, goals, plan};
+use super::timed::Start;
+use super::{Declined, Reduced, Scopes, blank, guarded, lanes, plan};
 use crate::properties::{Answer, End, Exploration, Parts, Progress, Property, Run, Verdict};
 use crate::search::Settings;
 use crate::search::actors::parts::{CheckableActor, History, Tables};
 use crate::search::actors::synchrony::{DELIVERIES_END, PartialSynchrony, State};
 use crate::search::actors::table::{Id, Mirror, Table};
-use crate::search::explore::panic_message;
 use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
+use crate::search::subsumption::Number;
 use crate::search::synchronous::Mask;
 
 /// The states before stabilisation, in breadth-first order. An [`Origin`] is the number of one, with the
@@ -80,50 +78,53 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
 /// Visits a stable state for the properties that cover it.
 fn visit<A: CheckableActor, C, H: History>(
     (model, code): (&PartialSynchrony<A, C, H>, &mut TypedCode<'_, A, C, H>),
-    (timed, configurations, monitor): (&mut Timed, &mut Configurations, &Monitor<'_>),
+    (lanes, monitor): (&mut [Lane<'_>], &Monitor<'_>),
     (origin, state): (Origin, State<A, H>),
 ) {
     let is_down =
         |it: &Down| (state.actors.crashed.iter().positions(|it| *it)).eq(it.actors.clone());
-    let Some(down) = configurations.downs.iter().position(is_down) else {
-        return;
-    };
     let mask = |has: &dyn Fn(usize) -> bool| {
         let indexes = (0..model.liveness.len()).filter(|it| has(*it));
         indexes.map(|it| 1 << it).sum::<Mask>()
     };
-    let (locals, network) = code.ids_of(&state);
-    let start = Start {
-        origin,
-        configuration: configurations.of(code, down, &locals),
-        network,
-        properties: mask(&|it| model.applies(&state, it)),
-        open: mask(&|it| model.is_waiting(&state, it)),
-    };
-    let mut context = Context {
-        configurations,
-        code,
-        monitor,
-    };
-    timed.visit(&mut context, &start);
+    let (tuple, network) = code.ids_of(&state);
+    for lane in lanes {
+        let down = lane.configurations.downs.iter().position(is_down);
+        let Some(down) = down.filter(|it| lane.downs.contains(it)) else {
+            continue;
+        };
+        let plain = Mask::from(lane.checks_safety() && !state.has_client());
+        lane.code.update();
+        let start = Start {
+            origin,
+            configuration: lane.configurations.of(&mut *lane.code, down, &tuple),
+            network: network.clone(),
+            properties: mask(&|it| model.applies(&state, it))
+                | plain.unbounded_shl(model.liveness.len() as u32),
+            open: mask(&|it| model.is_waiting(&state, it)),
+        };
+        lane.visit(monitor, &start);
+    }
 }
 
-/// Decides the properties of `parts`, which are all [`Liveness`](crate::Liveness) properties or
-/// [`DELIVERIES_END`].
-fn search<A: CheckableActor, C, H: History>(
+/// Decides the properties of `parts` in the runs after stabilisation. They are all
+/// [`Liveness`](crate::Liveness) properties, [`DELIVERIES_END`], or safety that covers those runs.
+fn search<A: CheckableActor, C: Send + Sync, H: History>(
     parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     settings: &Settings<'_>,
     monitor: &Monitor<'_>,
 ) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
-    let Plan {
-        properties: methods,
-        downs,
-        ..
-    } = plan(parts, &Scopes::default(), settings)?;
-    let (tables, table) = (Tables::default(), Table::default());
+    let scopes = Scopes {
+        typed: model.throughout.clone(),
+        ..Scopes::default()
+    };
+    let (plan, tables, table) = (
+        plan(parts, &scopes, settings)?,
+        Tables::default(),
+        Table::default(),
+    );
     let mut code = TypedCode::new(model, properties, &tables)?;
-    let mut timed = Timed::new(goals(model, &mut code, &methods));
-    let mut configurations = Configurations::new(downs, code.initial().0);
+    let (mut lanes, methods) = (lanes(model, &code, &plan), plan.properties);
     let mut states = States {
         model,
         all: Mirror::of(&table),
@@ -134,8 +135,13 @@ fn search<A: CheckableActor, C, H: History>(
     let mut numbers = 0..;
     let end = loop {
         let number: Id = numbers.next().expect("the memory limit comes first");
-        let is_over = timed.has_reached_limit() && !code.is_refused();
-        let found = methods.iter().map(|it| (timed.has_witness(it.0), it));
+        let is_over = lanes.iter().any(Lane::has_reached_limit);
+        let found = (methods.iter().enumerate()).map(|(at, it)| {
+            (
+                lanes.iter().any(|lane| lane.witness(at, it.0).is_some()),
+                it,
+            )
+        });
         let is_decided = (found.clone()).all(|(found, it)| found || it.0 == Method::Cascades);
         let limit =
             (number.is_multiple_of(64) || is_over).then(|| monitor.limit(progress.unique, 0));
@@ -150,11 +156,7 @@ fn search<A: CheckableActor, C, H: History>(
             None => reports.report(&mut progress),
         }
         for start in states.expand(number, &mut progress) {
-            visit(
-                (model, &mut code),
-                (&mut timed, &mut configurations, monitor),
-                start,
-            );
+            visit((model, &mut code), (&mut lanes, monitor), start);
         }
     };
     progress.depth = states.way_to((states.origins.len() as Id - 1, 0)).len();
@@ -164,13 +166,14 @@ fn search<A: CheckableActor, C, H: History>(
         facts: Facts::default(),
     };
     let mut verdicts = Vec::new();
-    for (property, (method, _)) in properties.iter().zip(methods) {
-        let mut context = Context {
-            configurations: &mut configurations,
-            code: &mut code,
+    for (index, (property, (method, _))) in properties.iter().zip(methods).enumerate() {
+        let finding = lane::finding(
+            &mut lanes,
             monitor,
-        };
-        let finding: Finding<_> = timed.finding(&mut context, method, conclusions.is_exhausted);
+            (index, method),
+            (conclusions.is_exhausted, Number::MAX),
+        );
+        code.update();
         let run_of = |(origin, later): (Origin, Stabilised)| {
             replay::continued(model, &code, states.run_through(origin)?, &later)
         };
@@ -195,13 +198,14 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync, H: History>(
     settings: &Settings<'_>,
 ) -> Option<Reduced<PartialSynchrony<A, C, H>>> {
     model.durations.as_ref()?;
-    properties.iter().find(|it| it.condition.is_liveness())?;
+    let is_throughout = |it: &Property<_>| model.throughout.contains(&it.name);
+    (properties.iter()).find(|it| it.condition.is_liveness() || is_throughout(it))?;
     let monitor = Monitor::start(settings);
     let is_own = |it: &Property<_>| model.liveness.iter().any(|own| own.name == it.name);
     let is_lifted =
         |it: &Property<_>| it.condition.is_liveness() && !is_own(it) && it.name != DELIVERIES_END;
     let has_lifted = properties.iter().any(is_lifted);
-    let (own, others): (Vec<_>, Vec<_>) = (properties.iter().cloned())
+    let (mut own, others): (Vec<_>, Vec<_>) = (properties.iter().cloned())
         .partition(|it| is_own(it) || it.name == DELIVERIES_END && !has_lifted);
     let general = Settings {
         stops_when_decided: settings.stops_when_decided && own.is_empty(),
@@ -220,11 +224,13 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync, H: History>(
         is_exhausted: false,
         facts: Facts::default(),
     };
+    // Safety that holds so far still has to hold after stabilisation.
+    let unfinished =
+        (found.verdicts).extract_if(.., |it| is_throughout(&it.property) && it.witness.is_none());
+    own.extend(unfinished.map(|it| it.property));
     if !own.is_empty() && found.exhausted() {
         let search = || search((model, &own, fairness), settings, &monitor);
-        let panicked =
-            |it: Box<_>| Declined(format!("the model panicked: {}", panic_message(&*it)));
-        match catch_unwind(AssertUnwindSafe(search)).unwrap_or_else(|it| Err(panicked(it))) {
+        match guarded(search) {
             Ok(Reduced { exploration, facts }) => {
                 found.verdicts.extend(exploration.verdicts);
                 (conclusions.facts, found.end) = (facts, exploration.end);

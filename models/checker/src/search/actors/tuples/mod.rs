@@ -3,10 +3,11 @@
 //! | module | job |
 //! | --- | --- |
 //! | `code` | calls the model, and gives ids to its values |
-//! | `prefix`, on `moves` and `bits` | finds every tuple before stabilisation |
-//! | `starts` | searches the runs after stabilisation from each tuple |
+//! | `group` | the canonical forms under symmetry |
+//! | `prefix`, on `successors`, `moves` and `bits` | finds every tuple before stabilisation |
+//! | `lane` | searches the runs after stabilisation from each tuple |
 //! | `stable` and `timed`, on `configurations` and `lists` | have those runs, with turns or with durations |
-//! | `search` | runs both, on one thread |
+//! | `search`, on `pipeline` and `obligations` | runs both, and checks the conditions of this method |
 //! | `full` | starts `timed` from every state, for the models that have no such reduction |
 //! | `replay`, `conclusions` | turn the `findings` into runs of the model, and into verdicts |
 
@@ -14,7 +15,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use itertools::Itertools;
-use stateright::actor::{ActorModel, Network};
+use stateright::actor::{ActorModel, Id, Network};
 
 use super::parts::{CheckableActor, History, Tables};
 use super::synchrony::{DELIVERIES_END, PartialSynchrony, PhasedAction};
@@ -23,7 +24,7 @@ use crate::properties::{
 };
 use crate::search::Settings;
 use crate::search::explore::panic_message;
-use crate::search::synchronous::Mask;
+use crate::search::synchronous::{Mask, each};
 
 mod bits;
 mod code;
@@ -31,21 +32,27 @@ mod conclusions;
 mod configurations;
 mod findings;
 mod full;
+mod group;
+mod lane;
 mod lists;
 mod moves;
+mod obligations;
+mod pipeline;
 mod prefix;
 mod replay;
 mod search;
 mod stable;
-mod starts;
+mod successors;
 mod timed;
 
 use code::TypedCode;
 use conclusions::Conclusions;
 pub use conclusions::{Facts, Measured, Settled};
-use configurations::Down;
+use configurations::{Configurations, Down, Safety};
 use findings::Method;
 pub use full::explore_timed;
+use group::Permuter;
+use lane::{Lane, Timers, Turns};
 use prefix::Outline;
 use search::Plan;
 use timed::{Goal, Kind, Timed};
@@ -110,12 +117,39 @@ fn method<A: CheckableActor, C, H: History>(
     }
 }
 
+/// The sets of actors that stay down for these properties, each of which has its index and its sets.
+fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<Id>])>) -> Vec<Down> {
+    let mut all = vec![Down {
+        actors: Vec::new(),
+        properties: 0,
+    }];
+    for (index, sets) in properties {
+        for actors in sets
+            .iter()
+            .map(|set| set.iter().copied().map_into().collect_vec())
+        {
+            match all.iter_mut().find(|it| it.actors == actors) {
+                Some(known) => known.properties |= 1 << index,
+                None => all.push(Down {
+                    actors,
+                    properties: 1 << index,
+                }),
+            }
+        }
+    }
+    all
+}
+
 fn plan<A: CheckableActor, C, H: History>(
     (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
     settings: &Settings<'_>,
 ) -> Result<Plan, Declined> {
-    if properties.len().max(model.liveness.len()) > Mask::BITS as usize {
+    if properties
+        .len()
+        .max(model.liveness.len() + usize::from(!model.throughout.is_empty()))
+        > Mask::BITS as usize
+    {
         return Err(Declined(format!(
             "it takes at most {} properties",
             Mask::BITS
@@ -131,18 +165,17 @@ fn plan<A: CheckableActor, C, H: History>(
     let selected = || {
         (model.liveness.iter().enumerate()).filter(|it| methods.contains(&Method::Liveness(it.0)))
     };
-    let none = Vec::new();
-    let sets = std::iter::once(&none)
-        .chain(selected().flat_map(|(_, it)| &it.down))
-        .unique();
-    let downs = sets.map(|set| Down {
-        actors: set.iter().copied().map_into().collect(),
-        properties: mask(
-            &mut selected()
-                .filter(|(_, it)| it.down.contains(set))
-                .map(|it| it.0),
-        ),
-    });
+    let downs = downs(selected().map(|(index, it)| (index, &it.down[..])));
+    let throughout = mask(
+        &mut properties
+            .iter()
+            .positions(|it| model.throughout.contains(&it.name)),
+    );
+    if throughout != 0 && model.durations.is_none() {
+        return Err(Declined::new(
+            "safety after stabilisation needs `ModelCheck::with_durations`",
+        ));
+    }
     let ends_search = properties.iter().map(|it| {
         let is_unexpected = it.expected != it.condition.witness_is_example();
         settings.options.stop_at == Some(it.name) || settings.fails_fast && is_unexpected
@@ -161,43 +194,100 @@ fn plan<A: CheckableActor, C, H: History>(
             of_steps: of(Method::Steps),
             is_declared: scopes.is_declared,
         },
-        downs: downs.collect(),
+        downs,
+        throughout,
         liveness: (model.liveness.len(), leads_to),
         properties: methods.iter().copied().zip(ends_search).collect(),
     })
 }
 
-/// The selected liveness properties of a model with durations.
-fn goals<A: CheckableActor, C, H: History>(
+/// The liveness property with this index. One beyond the last has no client, and no goal.
+fn goal<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     code: &mut TypedCode<'_, A, C, H>,
-    methods: &[(Method, bool)],
-) -> Vec<Goal> {
-    let durations = model.durations();
+    (property, ends_search): (usize, bool),
+) -> Goal {
+    let (durations, liveness) = (model.durations(), model.liveness.get(property));
     let is_ordered = matches!(model.model.init_network, Network::Ordered(_));
-    let selected = methods
-        .iter()
-        .filter_map(|&(method, ends_search)| match method {
-            Method::Liveness(property) => Some((property, &model.liveness[property], ends_search)),
-            _ => None,
-        });
-    let goals = selected.map(|(property, liveness, ends_search)| Goal {
+    Goal {
         property,
-        kind: match liveness.trigger {
-            Some(_) => Kind::LeadsTo,
-            None => Kind::EventuallyAlways,
+        kind: match liveness.map(|it| &it.trigger) {
+            Some(Some(_)) => Kind::LeadsTo,
+            Some(None) => Kind::EventuallyAlways,
+            None => Kind::DeliveriesEnd,
         },
-        expected: liveness.expected,
+        expected: liveness.is_none_or(|it| it.expected),
         ends_search,
-        deadline: (liveness.deadline).map(|it| durations.ticks(it).min(1 << 62) as i64),
-        client: (model.client_of(property))
+        deadline: (liveness.and_then(|it| it.deadline))
+            .map(|it| durations.ticks(it).min(1 << 62) as i64),
+        client: (liveness.and_then(|_| model.client_of(property)))
             .map(|(span, all)| (span, all.into_iter().map(|it| code.envelope(it)).collect())),
         is_ordered: [is_ordered, is_ordered || durations.orders_links],
-    });
-    goals.collect()
+    }
 }
 
-fn reduce<A: CheckableActor, C, H: History>(
+/// The searches after stabilisation: for liveness and for safety, each without and with actors down.
+fn lanes<'a, A: CheckableActor, C: Send + Sync, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    code: &TypedCode<'a, A, C, H>,
+    plan: &Plan,
+) -> Vec<Lane<'a>> {
+    // For safety, the properties without a client share one search.
+    let (plain, nobody) = (model.liveness.len(), [Vec::new()]);
+    let runs = (model.liveness.iter().enumerate())
+        .map(|(at, it)| (it.client.as_ref().map_or(plain, |_| at), &it.down[..]));
+    let safety = (plan.throughout != 0).then(|| {
+        let [of_states, of_steps] =
+            [plan.outline.of_states, plan.outline.of_steps].map(|it| it & plan.throughout);
+        (
+            downs(runs.chain([(plain, &nobody[..])])),
+            Some(Safety {
+                of_states,
+                of_steps,
+                sees_crashes: plan.outline.is_declared,
+            }),
+        )
+    });
+    let mut lanes = Vec::new();
+    for (all, safety) in [(plan.downs.clone(), None)].into_iter().chain(safety) {
+        for downs in [0..1, 1..all.len()]
+            .into_iter()
+            .filter(|it| all[it.clone()].iter().any(|it| it.properties != 0))
+        {
+            let mut code = code.fork();
+            let goals = each(all[0].properties).map(|property| match safety {
+                None => goal(
+                    model,
+                    &mut code,
+                    (
+                        property,
+                        plan.properties
+                            .contains(&(Method::Liveness(property), true)),
+                    ),
+                ),
+                Some(_) => Goal {
+                    kind: Kind::DeliveriesEnd,
+                    deadline: None,
+                    ..goal(model, &mut code, (property, false))
+                },
+            });
+            let timers = match model.durations {
+                Some(_) => Timers::Timed(Box::new(Timed::new(goals.collect()))),
+                None => Timers::InTurns(Box::new(Turns::new(plan.liveness.0, plan.liveness.1))),
+            };
+            lanes.push(Lane {
+                configurations: Configurations::new(&mut code, all.clone(), safety),
+                code: Box::new(code),
+                downs,
+                timers,
+            });
+        }
+    }
+    lanes
+}
+
+/// Searches again without symmetry if the code refutes it.
+fn reduce<A: CheckableActor, C: Send + Sync, H: History>(
     parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
     settings: &Settings<'_>,
@@ -206,15 +296,57 @@ fn reduce<A: CheckableActor, C, H: History>(
     if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
         return Err(Declined::new("it needs a duplicating network"));
     }
-    let mut code = TypedCode::new(model, properties, &tables)?;
-    let timed =
-        (model.durations.is_some()).then(|| Timed::new(goals(model, &mut code, &plan.properties)));
-    let searched = search::search(&mut code, (plan, timed), settings)?;
+    let code = || TypedCode::new(model, properties, &tables);
+    let symmetric = code()?.with_symmetry();
+    let group = Arc::clone(symmetric.group());
+    let attempt = match group.fault.get() {
+        Some(fault) => Err(Declined(fault.clone())),
+        None => guarded(|| reduce_with(parts, symmetric, &plan, settings)),
+    };
+    let why = match attempt {
+        Err(Declined(why)) if group.order() > 1 => group.fault.get().cloned().unwrap_or(why),
+        attempt => return attempt,
+    };
+    let note = format!("not used, because {why}");
+    if settings.explains_search {
+        eprintln!("note: symmetry is {note}");
+    }
+    model.forget_marks();
+    let mut reduced = reduce_with(parts, code()?, &plan, settings)?;
+    reduced.facts.symmetry = Some(note);
+    Ok(reduced)
+}
+
+fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
+    let panicked = |it: Box<_>| {
+        Err(Declined(format!(
+            "the model panicked: {}",
+            panic_message(&*it)
+        )))
+    };
+    catch_unwind(AssertUnwindSafe(search)).unwrap_or_else(panicked)
+}
+
+fn reduce_with<A: CheckableActor, C: Send + Sync, H: History>(
+    parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
+    mut code: TypedCode<'_, A, C, H>,
+    plan: &Plan,
+    settings: &Settings<'_>,
+) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
+    let lanes = lanes(model, &code, plan);
+    let searched = search::search(&mut code, (plan, lanes), settings)?;
+    let (order, is_sampled) = (code.group().order(), code.group().is_sampled());
+    let how = match (is_sampled, plan.throughout) {
+        (true, _) => "checked on a sample",
+        (false, 0) => "checked in every step and property",
+        (false, _) => "checked in every step, and on a sample for safety after stabilisation",
+    };
     let mut conclusions = Conclusions {
         parts,
         is_exhausted: matches!(searched.end, End::Exhausted | End::Boundary(_)),
         facts: Facts {
             tuples: Some(searched.tuples),
+            symmetry: (order > 1).then(|| format!("{order} permutations, {how}")),
             ..Facts::default()
         },
     };
@@ -260,23 +392,17 @@ fn blank<M: stateright::Model>() -> Exploration<M> {
 /// # Errors
 ///
 /// If the model needs the full search, which also reports a panic with its run.
-pub fn explore_tuples<A: CheckableActor, C, H: History>(
+pub fn explore_tuples<A: CheckableActor, C: Send + Sync, H: History>(
     _: &Arc<PartialSynchrony<A, C, H>>,
     parts: Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
     settings: &Settings<'_>,
 ) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
-    let reduced = catch_unwind(AssertUnwindSafe(|| reduce(parts, scopes, settings)));
-    reduced.unwrap_or_else(|panic| {
-        Err(Declined(format!(
-            "the model panicked: {}",
-            panic_message(&*panic)
-        )))
-    })
+    guarded(|| reduce(parts, scopes, settings))
 }
 
 /// [`explore_tuples`] for a model that never stabilises.
-pub fn explore_actor_tuples<A: CheckableActor, C: 'static, H: History + 'static>(
+pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &Arc<ActorModel<A, C, H>>,
     (_, properties, _): Parts<'_, ActorModel<A, C, H>>,
     scopes: &Scopes,

@@ -1,12 +1,14 @@
 //! The steps of actors before stabilisation. The model computes each distinct one once.
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 
 use super::Declined;
 use super::bits::{self, Slot};
 use super::code::{Code, Input, locals};
+use super::group::{IDENTITY, Orbits, Part, Permutation};
 use crate::search::actors::network::{HISTORY, LOCALS};
+use crate::search::actors::synchrony::Mark;
 use crate::search::actors::table::Id;
 use crate::search::synchronous::cascades::Reaction;
 
@@ -20,7 +22,7 @@ pub struct Move {
     pub from: Id,
     pub to: Id,
     pub is_within_bound: bool,
-    /// Whether the properties of steps have seen it.
+    /// Whether the search has noted it: as disabled, or for the properties of steps.
     pub is_judged: bool,
     envelopes: Box<[Id]>,
     /// Those of the envelopes that stay in the network.
@@ -53,6 +55,9 @@ pub struct Moves {
     /// By slot: the envelope and its receiver.
     pub messages: Vec<(Id, usize)>,
     slots: HashMap<Id, Slot>,
+    pub orbits: Orbits,
+    /// By slot and permutation.
+    images: Vec<Slot>,
     /// By actor: the messages to it.
     inboxes: Vec<Vec<u32>>,
     /// By history, and by envelope when it is sent and when it is received.
@@ -75,39 +80,111 @@ fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
 }
 
 impl Moves {
-    pub fn new(tuple: &[Id], restarts: bool, keeps_all: bool) -> Self {
-        let mut rows = Vec::new();
-        locals(tuple)
-            .iter()
-            .for_each(|local| at::<Row>(&mut rows, *local).is_reached = true);
-        Self {
+    pub fn new(code: &mut dyn Code, tuple: &[Id], restarts: bool, keeps_all: bool) -> Self {
+        let mut moves = Self {
             all: Vec::new(),
-            rows,
+            rows: Vec::new(),
+            orbits: Orbits::new(code.group()),
+            images: Vec::new(),
             messages: Vec::new(),
             slots: HashMap::default(),
             inboxes: vec![Vec::new(); locals(tuple).len()],
             is_recorded: Vec::new(),
             histories: HashMap::default(),
-            history_depths: HashMap::from_iter([(tuple[HISTORY], 0)]),
+            history_depths: HashMap::default(),
             restarts,
             keeps_all,
+        };
+        (locals(tuple).iter()).for_each(|local| moves.reach_local(code, *local, 0));
+        moves.reach_history(code, tuple[HISTORY], 0);
+        moves
+    }
+
+    fn reach_local(&mut self, code: &mut dyn Code, local: Id, depth: u32) {
+        for image in self.orbits.learn(code, Part::Local, local) {
+            let row = at(&mut self.rows, image);
+            if !std::mem::replace(&mut row.is_reached, true) {
+                row.depth = depth;
+            }
         }
     }
 
-    /// `None` if the envelope has no effect while it is in flight.
-    pub fn slot(&mut self, code: &dyn Code, envelope: Id) -> Option<Slot> {
-        let receiver = code.receiver(envelope);
-        let is_kept = self.keeps_all || receiver < self.inboxes.len();
-        is_kept.then(|| {
-            *self.slots.entry(envelope).or_insert_with(|| {
-                let slot = self.messages.len() as Slot;
-                self.messages.push((envelope, receiver));
+    fn reach_history(&mut self, code: &mut dyn Code, history: Id, depth: u32) {
+        for image in self.orbits.learn(code, Part::History, history) {
+            self.history_depths.entry(image).or_insert(depth);
+        }
+    }
+
+    /// `None` if the envelope has no effect while it is in flight. Its images get slots too.
+    pub fn slot(&mut self, code: &mut dyn Code, envelope: Id) -> Option<Slot> {
+        if !self.keeps_all && code.receiver(envelope) >= self.inboxes.len() {
+            return None;
+        }
+        if let Some(known) = self.slots.get(&envelope) {
+            return Some(*known);
+        }
+        let (group, mut added) = (&*self.orbits.group, Vec::new());
+        let images = code.orbit(Part::Envelope, envelope);
+        let orbit = group.all().zip(images).map(|(by, image)| {
+            *self.slots.entry(image).or_insert_with(|| {
+                let (slot, receiver) = (self.messages.len() as Slot, code.receiver(image));
+                self.messages.push((image, receiver));
                 if let Some(inbox) = self.inboxes.get_mut(receiver) {
                     bits::insert(inbox, slot);
                 }
+                added.push(by);
                 slot
             })
-        })
+        });
+        let orbit = orbit.collect_vec();
+        for own in added {
+            (self.images).extend(
+                group
+                    .all()
+                    .map(|by| orbit[usize::from(group.product(by, own))]),
+            );
+        }
+        Some(orbit[0])
+    }
+
+    #[inline]
+    pub fn image(&self, slot: Slot, by: Permutation) -> Slot {
+        self.images[slot as usize * self.orbits.group.order() + usize::from(by)]
+    }
+
+    #[inline]
+    pub fn permute(&self, network: &[u32], by: Permutation, image: &mut Vec<u32>) {
+        image.clear();
+        match by {
+            IDENTITY => image.extend_from_slice(network),
+            _ => bits::members(network).for_each(|it| _ = bits::insert(image, self.image(it, by))),
+        }
+    }
+
+    /// Whether [`Self::learn`] has nothing to do.
+    #[inline]
+    pub fn knows(&self, tuple: &[Id], actor: usize, network: &[u32]) -> bool {
+        let row = &self.rows[tuple[LOCALS + actor] as usize];
+        let mut words = network.iter().zip(&self.inboxes[actor]).enumerate();
+        row.own.is_some()
+            && words.all(|(at, (word, inbox))| word & inbox & !bits::word(&row.known, at) == 0)
+    }
+
+    /// The result of [`Self::history`], unless it needs the model.
+    #[inline]
+    pub fn known_history(&self, history: Id, id: MoveId) -> Option<Id> {
+        let step = &self.all[id as usize];
+        let known = (self.is_recorded.get(history as usize)).map_or(&[][..], Vec::as_slice);
+        let is_ignored = |envelope: Id, is_received: bool| {
+            (known.get(envelope as usize))
+                .is_some_and(|it| it[usize::from(is_received)] == Some(false))
+        };
+        let may_change = matches!(step.input, Input::Deliver(it) if !is_ignored(it, true))
+            || step.envelopes.iter().any(|it| !is_ignored(*it, false));
+        match may_change {
+            true => self.histories.get(&(history, id)).copied(),
+            false => Some(history),
+        }
     }
 
     /// A measure that mostly grows along a run.
@@ -137,7 +214,12 @@ impl Moves {
     fn learn_own(&mut self, code: &mut dyn Code, tuple: &[Id], actor: usize) {
         let local = tuple[LOCALS + actor];
         let mut inputs = code.inputs(local);
-        inputs.retain(|input| !code.is_postponed(*input));
+        for input in inputs
+            .extract_if(.., |input| code.is_postponed(*input))
+            .collect_vec()
+        {
+            code.note(Mark::Postponed, actor, input);
+        }
         inputs.extend(self.restarts.then_some(Input::Restart));
         let own = inputs
             .into_iter()
@@ -170,11 +252,19 @@ impl Moves {
         actor: usize,
         input: Input,
     ) -> Option<MoveId> {
-        let (from, outcome) = (tuple[LOCALS + actor], code.step(tuple, actor, input)?);
-        let depth = self.rows[from as usize].depth + 1;
-        let row = at(&mut self.rows, outcome.local);
-        if !std::mem::replace(&mut row.is_reached, true) {
-            row.depth = depth;
+        let (from, outcome) = (tuple[LOCALS + actor], code.step(tuple, actor, input));
+        let is_within_bound = (outcome.as_ref()).is_none_or(|it| code.is_within_bound(it.local));
+        match &outcome {
+            _ if !is_within_bound => code.note(Mark::Disabled, actor, input),
+            // The boundary may still exclude it.
+            Some(it) if it.local != from => {}
+            _ if matches!(input, Input::Timeout(_)) => code.note(Mark::Taken, actor, input),
+            _ => {}
+        }
+        let outcome = outcome?;
+        at(&mut self.rows, outcome.local);
+        if is_within_bound {
+            self.reach_local(code, outcome.local, self.rows[from as usize].depth + 1);
         }
         let sent = outcome
             .sent
@@ -186,7 +276,7 @@ impl Moves {
             input,
             from,
             to: outcome.local,
-            is_within_bound: code.is_within_bound(outcome.local),
+            is_within_bound,
             is_judged: false,
             envelopes: outcome.sent.into(),
             sent,
@@ -201,7 +291,10 @@ impl Moves {
         let known = at(&mut self.is_recorded, history);
         let mut is_recorded = |envelope: Id, is_received: bool| {
             let known = &mut at(known, envelope)[usize::from(is_received)];
-            *known.get_or_insert_with(|| code.is_recorded(history, envelope, is_received))
+            *known.get_or_insert_with(|| {
+                code.compare_records(history, envelope, is_received);
+                code.recorded(history, envelope, is_received) != history
+            })
         };
         let may_change = matches!(step.input, Input::Deliver(it) if is_recorded(it, true))
             || step
@@ -211,13 +304,14 @@ impl Moves {
         if !may_change {
             return history;
         }
-        *self.histories.entry((history, id)).or_insert_with(|| {
-            let next = code.step(tuple, step.actor, step.input);
-            let next = next.expect("the model has taken this step before").history;
-            let depth = self.history_depths[&history] + 1;
-            self.history_depths.entry(next).or_insert(depth);
-            next
-        })
+        if let Some(known) = self.histories.get(&(history, id)) {
+            return *known;
+        }
+        let next = code.step(tuple, step.actor, step.input);
+        let next = next.expect("the model has taken this step before").history;
+        self.reach_history(code, next, self.history_depths[&history] + 1);
+        self.histories.insert((history, id), next);
+        next
     }
 
     /// Checks the declaration of spent messages. A message must have no effect in a local state for
@@ -241,6 +335,27 @@ impl Moves {
                         self.messages[slot as usize],
                         "its receiver reacts to it",
                     );
+                }
+            }
+            // The search has met only some images of each local state with each message.
+            for (local, by) in
+                (0..self.rows.len()).cartesian_product(self.orbits.group.generators.clone())
+            {
+                for slot in bits::members(&self.rows[local].spent).collect_vec() {
+                    let (to, slot) = (
+                        self.orbits.image(Part::Local, local as Id, by).0,
+                        self.image(slot, by),
+                    );
+                    let (mut tuple, message) = (initial.to_vec(), self.messages[slot as usize]);
+                    if bits::contains(&self.rows[to as usize].spent, slot) {
+                        continue;
+                    }
+                    if !code.is_spent(to, message.0) {
+                        return wrong(code, message, "only for some of the interchangeable actors");
+                    }
+                    tuple[LOCALS + message.1] = to;
+                    self.learn_delivery(code, &tuple, message.1, slot);
+                    is_complete = false;
                 }
             }
             for id in 0..self.all.len() {
@@ -281,12 +396,15 @@ impl Moves {
         };
         let is_choice = |input: &Input| matches!(input, Input::Choose(_));
         let mut choices: HashMap<Id, Vec<Input>> = HashMap::default();
-        let mut reactions = Vec::new();
-        for step in self
-            .all
-            .iter()
-            .filter(|it| matches!(it.input, Input::Deliver(_) | Input::Choose(_)))
-        {
+        let (group, mut images) = (&self.orbits.group, HashMap::default());
+        let (mut reactions, mut seen) = (Vec::new(), HashSet::default());
+        let reacts = |it: &&Move| {
+            it.is_within_bound && matches!(it.input, Input::Deliver(_) | Input::Choose(_))
+        };
+        for step in self.all.iter().filter(reacts) {
+            if seen.contains(&(step.from, step.input)) {
+                continue;
+            }
             let [before, mut after] = [step.from, step.to].map(|local| {
                 let listed = || {
                     code.inputs(local)
@@ -300,12 +418,28 @@ impl Moves {
             let messages = step.sent.iter().map(|slot| self.messages[*slot as usize]);
             let messages =
                 messages.map(|(envelope, receiver)| (receiver, Input::Deliver(envelope)));
-            let sent = messages.chain(after.into_iter().map(|choice| (step.actor, choice)));
-            reactions.push(Reaction {
-                states: [step.from as usize, step.to as usize],
-                received: number((step.actor, step.input)),
-                sent: sent.map(&mut number).collect(),
-            });
+            let sent = Vec::from_iter(messages.chain(after.into_iter().map(|it| (step.actor, it))));
+            for by in group.all() {
+                let mut image = |(actor, input): (usize, Input)| {
+                    let permuted = || input.permuted(|part, id| code.image(part, id, by));
+                    (
+                        group.actor(actor, by),
+                        *images.entry((input, by)).or_insert_with(permuted),
+                    )
+                };
+                let states = [step.from, step.to].map(|local| match by {
+                    IDENTITY => local,
+                    _ => self.orbits.image(Part::Local, local, by).0,
+                });
+                let received = image((step.actor, step.input));
+                if seen.insert((states[0], received.1)) {
+                    reactions.push(Reaction {
+                        states: states.map(|it| it as usize),
+                        received: number(received),
+                        sent: sent.iter().map(|it| number(image(*it))).collect(),
+                    });
+                }
+            }
         }
         (reactions, inputs)
     }

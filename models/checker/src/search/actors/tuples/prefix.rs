@@ -4,28 +4,33 @@
 //! the same tuple and fewer messages. Keeping only the maximal states reaches every tuple. A drop
 //! leads to a subsumed state. A crash can be postponed until just before its recovery, so both are
 //! one step.
+//!
+//! States are expanded in batches. The threads only read, and their results are inserted in the order of
+//! the batch, so nothing depends on the number of threads.
 
 use foldhash::HashSet;
 use itertools::Itertools;
-use smallvec::{SmallVec, smallvec};
 
 use super::Declined;
 use super::bits::{self, BitSets};
 use super::code::{Code, Input, locals};
+use super::group::Tuple;
 use super::moves::{MoveId, Moves};
-use crate::search::FingerprintBits::Bits128;
-use crate::search::actors::network::{HISTORY, LOCALS};
+use super::obligations::Obligations;
+use super::successors::{Learning, Lookup, Successor, key};
+use crate::search::actors::network::HISTORY;
+use crate::search::actors::synchrony::Mark;
 use crate::search::actors::table::Id;
-use crate::search::fingerprint::fingerprint;
-use crate::search::subsumption::{Antichains, Candidate, Key, NO_PARENT, Number, Queue};
+use crate::search::subsumption::{
+    Antichains, Candidate, Key, NO_PARENT, Number, Queue, map_chunks,
+};
 use crate::search::synchronous::{Mask, each};
 
-/// More new messages in one tuple suggest that there is no end to them.
-const ANSWERS_MAX: usize = 4096;
-
-pub type Tuple = SmallVec<[Id; 16]>;
+/// How many states of a batch a thread takes at a time.
+const CHUNK: usize = 32;
 
 /// The parts of a check that do not depend on the model's types.
+#[derive(Clone, Copy)]
 pub struct Outline {
     pub crashes_max: usize,
     /// The indexes of the properties of states, and of steps.
@@ -39,17 +44,16 @@ pub struct Outline {
 #[derive(Clone, Copy)]
 pub struct Witness(pub Number, pub Option<MoveId>);
 
-/// Receives what the search finds.
-pub trait Observer {
-    /// A step from one tuple to another, which may be known.
-    fn step(&mut self, code: &mut dyn Code, from: &[Id], input: Input, to: &[Id]);
-    /// The first state with this tuple.
-    fn tuple(&mut self, code: &mut dyn Code, tuple: &[Id], number: Number);
-}
+/// A move from a state, with its target unless that needs the model.
+type Found = (Number, MoveId, Option<Box<Candidate>>);
 
 pub struct Prefix {
     outline: Outline,
     pub moves: Moves,
+    pub obligations: Obligations,
+    /// The first state of each new tuple, until the caller takes them.
+    pub fresh: Vec<(Number, Tuple)>,
+    next: Successor,
     pub kept: Antichains,
     pub queue: Queue,
     pub initial: (Tuple, Vec<u32>),
@@ -68,15 +72,10 @@ pub struct Prefix {
     pub depth: usize,
 }
 
-fn key(tuple: &[Id]) -> Key {
-    let hash = fingerprint(&tuple, Bits128);
-    [(hash >> 64) as u64, hash as u64]
-}
-
 impl Prefix {
-    pub fn new(code: &mut dyn Code, outline: Outline) -> Self {
+    pub fn new(code: &mut dyn Code, outline: Outline, obligations: Obligations) -> Self {
         let (tuple, envelopes) = code.initial();
-        let mut moves = Moves::new(&tuple, outline.crashes_max > 0, outline.is_declared);
+        let mut moves = Moves::new(code, &tuple, outline.crashes_max > 0, outline.is_declared);
         let mut network = Vec::new();
         for slot in envelopes.into_iter().filter_map(|it| moves.slot(code, it)) {
             bits::insert(&mut network, slot);
@@ -84,6 +83,9 @@ impl Prefix {
         Self {
             outline,
             moves,
+            obligations,
+            fresh: Vec::new(),
+            next: Successor::default(),
             kept: Antichains::default(),
             queue: Queue::default(),
             initial: (tuple.into(), network),
@@ -93,72 +95,139 @@ impl Prefix {
             witnesses: [None; Mask::BITS as usize],
             witnessed: 0,
             messages_max: 0,
-            generated: 0,
+            generated: 1,
             depth: 0,
         }
     }
 
-    pub fn begin(
-        &mut self,
-        code: &mut dyn Code,
-        observer: &mut dyn Observer,
-    ) -> Result<(), Declined> {
-        let (tuple, mut network) = self.initial.clone();
-        self.reach(code, observer, (&tuple, &mut network), NO_PARENT, None)
+    pub fn begin(&mut self, code: &mut dyn Code) -> Result<(), Declined> {
+        (self.next).set(&self.moves, &self.initial.0, &self.initial.1, None);
+        self.reach(code, NO_PARENT, None)
     }
 
-    /// Finds the successors of a maximal state.
+    /// Finds the successors of maximal states.
     pub fn expand(
         &mut self,
         code: &mut dyn Code,
-        observer: &mut dyn Observer,
-        number: Number,
+        batch: &[Number],
+        threads: usize,
     ) -> Result<(), Declined> {
-        let (tuple, network) = self.kept.state(number);
-        let (tuple, network) = (Tuple::from_slice(tuple), network.to_vec());
-        if self.outline.is_declared {
-            self.check_declaration(code, &tuple, &network)?;
-        } else if bits::count(&network) > self.messages_max {
-            // A boundary on the size of the network may be all that keeps the model finite.
-            self.messages_max = bits::count(&network);
-            if code
-                .judge((&tuple, &self.envelopes(&network)), &[], 0)
-                .is_none()
-            {
-                return Err(Declined::new("`within_boundary` reads the network"));
+        for &number in batch {
+            self.check_network(code, number)?;
+        }
+        let chunks = map_chunks(&mut vec![(); threads], (batch, CHUNK), |(), chunk| {
+            self.survey(chunk)
+        });
+        for (found, generated) in chunks {
+            self.generated += generated;
+            // The state that subsumes a parent will have its successors.
+            for (parent, id, candidate) in found {
+                match candidate {
+                    _ if !self.kept.is_maximal(parent) => {}
+                    Some(candidate) => _ = self.keep(*candidate, Some(id)),
+                    None => self.step(code, parent, id)?,
+                }
             }
         }
-        let (mut next, mut next_network, mut enabled) = (tuple.clone(), Vec::new(), Vec::new());
-        for (actor, &local) in locals(&tuple).iter().enumerate() {
-            let row = &self.moves.rows[local as usize];
-            enabled.clear();
-            for (index, (word, taken)) in network.iter().zip(&row.taken).enumerate() {
-                enabled
-                    .extend(bits::slots(index, word & taken).map(|it| row.deliveries[it as usize]));
-            }
-            enabled.extend(row.own.iter().flatten());
+        Ok(())
+    }
+
+    /// The moves from these states whose targets may be new, and the number of all successors.
+    fn survey(&self, numbers: &[Number]) -> (Vec<Found>, usize) {
+        let (mut moves, mut found, mut generated) = (&self.moves, Vec::new(), 0);
+        let (mut enabled, mut next) = (Vec::new(), Successor::default());
+        for &number in numbers {
+            let (tuple, network) = self.kept.state(number);
+            let pending = self.obligations.of(|| key(tuple)).pending;
+            moves.enabled(tuple, network, &mut enabled);
             for &id in &enabled {
                 let step = &self.moves.all[id as usize];
-                if !step.is_within_bound {
-                    self.note_disabled(id);
+                let target = step
+                    .is_within_bound
+                    .then(|| moves.after(tuple, id))
+                    .flatten();
+                if target.as_deref() == Some(tuple) || step.is_judged && !step.is_within_bound {
                     continue;
                 }
-                next[LOCALS + actor] = step.to;
-                next[HISTORY] = self.moves.history(code, &tuple, id);
-                if (next[LOCALS + actor], next[HISTORY]) == (local, tuple[HISTORY]) {
+                generated += usize::from(step.is_within_bound);
+                let Some(target) = target.filter(|_| step.is_judged) else {
+                    found.push((number, id, None));
+                    continue;
+                };
+                next.set(moves, &target, network, Some(id));
+                let is_plain = pending == 0 || pending & self.obligations.of(|| next.key).idle == 0;
+                if is_plain && next.is_subsumed(moves, &self.kept) {
                     continue;
                 }
-                next_network.clone_from(&network);
-                self.send(&mut next_network, id);
-                self.reach(code, observer, (&next, &mut next_network), number, Some(id))?;
-                if !self.outside.is_empty() && self.outside.contains(&key(&next)) {
-                    self.note_disabled(id);
-                } else {
-                    observer.step(code, &tuple, self.moves.all[id as usize].input, &next);
-                    self.judge_step(code, &tuple, Witness(number, Some(id)));
+                if target[HISTORY] == tuple[HISTORY] {
+                    next.inherit(moves, id);
                 }
+                let is_closed = is_plain
+                    && self.kept.has(next.key)
+                    && moves.close(&mut next, &mut |_| ()).is_some();
+                found.push((
+                    number,
+                    id,
+                    is_closed.then(|| Box::new(next.candidate(moves, number))),
+                ));
             }
-            next[LOCALS + actor] = local;
+        }
+        (found, generated)
+    }
+
+    /// Takes a move that may need the model.
+    fn step(&mut self, code: &mut dyn Code, parent: Number, id: MoveId) -> Result<(), Declined> {
+        let (tuple, network) = self.kept.state(parent);
+        let (tuple, input) = (Tuple::from_slice(tuple), self.moves.all[id as usize].input);
+        if !self.moves.all[id as usize].is_within_bound {
+            self.moves.all[id as usize].is_judged = true;
+            self.note_disabled(id);
+            return Ok(());
+        }
+        let target = Learning(&mut self.moves, code).after(&tuple, id);
+        let Some(target) = target.filter(|it| *it != tuple) else {
+            return Ok(());
+        };
+        self.next.set(&self.moves, &target, network, Some(id));
+        if target[HISTORY] == tuple[HISTORY] {
+            self.next.inherit(&self.moves, id);
+        }
+        self.reach(code, parent, Some(id))?;
+        if self.outside.contains(&self.next.key) {
+            code.note(Mark::Outside, self.moves.all[id as usize].actor, input);
+            self.note_disabled(id);
+        } else {
+            let actor = self.moves.all[id as usize].actor;
+            let has_changed = target[HISTORY] != tuple[HISTORY]
+                || code.differ(locals(&tuple)[actor], locals(&target)[actor]);
+            if !self.moves.all[id as usize].is_judged {
+                code.note(
+                    if has_changed {
+                        Mark::Changed
+                    } else {
+                        Mark::Taken
+                    },
+                    actor,
+                    input,
+                );
+            }
+            self.obligations.note_step(code, &tuple, input, &target);
+            self.judge_step(code, &tuple, Witness(parent, Some(id)));
+        }
+        Ok(())
+    }
+
+    /// Checks that opaque code ignores the network of a state.
+    fn check_network(&mut self, code: &mut dyn Code, number: Number) -> Result<(), Declined> {
+        let (tuple, network) = self.kept.state(number);
+        if self.outline.is_declared {
+            self.check_declaration(code, tuple, network)?;
+        } else if bits::count(network) > self.messages_max {
+            // A boundary on the size of the network may be all that keeps the model finite.
+            self.messages_max = bits::count(network);
+            if (code.judge((tuple, &self.envelopes(network)), &[], 0)).is_none() {
+                return Err(Declined::new("`within_boundary` reads the network"));
+            }
         }
         Ok(())
     }
@@ -172,115 +241,45 @@ impl Prefix {
         }
     }
 
-    /// Returns whether the move has added a message.
-    #[inline]
-    pub fn send(&self, network: &mut Vec<u32>, id: MoveId) -> bool {
-        let sent = self.moves.all[id as usize].sent.iter();
-        sent.fold(false, |is_new, slot| bits::insert(network, *slot) | is_new)
-    }
-
-    /// Keeps a state, unless it is subsumed or outside the boundary.
+    /// Keeps `self.next`, unless it is subsumed or outside the boundary.
     fn reach(
         &mut self,
         code: &mut dyn Code,
-        observer: &mut dyn Observer,
-        (tuple, network): (&[Id], &mut Vec<u32>),
         parent: Number,
         cause: Option<MoveId>,
     ) -> Result<(), Declined> {
-        self.generated += 1;
-        self.forget_spent(tuple, network);
-        let key = key(tuple);
-        if self
-            .kept
-            .subsumes(key, (bits::summary(network), network), &mut BitSets)
-        {
+        if self.next.is_subsumed(&self.moves, &self.kept) {
             return Ok(());
         }
-        let is_new = !self.kept.has(key);
+        let is_new = !self.kept.has(self.next.key);
         let shown = match is_new {
-            true => self.judge(code, tuple, network, key)?,
+            true => self.judge(code)?,
             false => Some(0),
         };
         let Some(shown) = shown else {
             return Ok(());
         };
-        self.close(code, tuple, network, &mut |_| ())?;
-        let (progress, messages) = (self.moves.progress(tuple), bits::count(network));
-        let candidate = Candidate {
-            parent,
-            tuple: tuple.into(),
-            key,
-            progress,
-            images: smallvec![(bits::summary(network), network.clone())],
-        };
-        if let Some(number) = self.kept.insert(candidate, false, &mut BitSets) {
-            self.queue.push(number, progress, messages, &self.kept);
-            self.causes.push(cause);
-            self.depth = self.depth.max(self.kept.depth(number) as usize);
+        let closed = Learning(&mut self.moves, code).close(&mut self.next, &mut |_| ());
+        closed.ok_or_else(|| {
+            Declined::new("actors keep sending new messages without changing their states")
+        })?;
+        let candidate = self.next.candidate(&self.moves, parent);
+        if let Some(number) = self.keep(candidate, cause).filter(|_| is_new) {
             self.note_witnesses(shown, Witness(number, None));
-            if is_new {
-                observer.tuple(code, tuple, number);
-            }
+            self.obligations
+                .note_tuple(code, &self.next.tuple, self.next.key);
+            self.fresh.push((number, self.next.tuple.clone()));
         }
         Ok(())
     }
 
-    #[inline]
-    fn forget_spent(&self, tuple: &[Id], network: &mut Vec<u32>) {
-        for &local in locals(tuple) {
-            bits::remove_all(network, &self.moves.rows[local as usize].spent);
-        }
-    }
-
-    /// Takes every step that only adds messages, and shows each to `taken`. Afterwards, the rows of
-    /// the tuple are complete for the network.
-    pub fn close(
-        &mut self,
-        code: &mut dyn Code,
-        tuple: &[Id],
-        network: &mut Vec<u32>,
-        taken: &mut dyn FnMut(MoveId),
-    ) -> Result<(), Declined> {
-        let messages_max = self.moves.messages.len() + ANSWERS_MAX;
-        let (mut tried, mut answers) = (Tuple::new(), SmallVec::<[MoveId; 32]>::new());
-        for is_first in std::iter::once(true).chain(std::iter::repeat(false)) {
-            for (actor, &local) in locals(tuple).iter().enumerate() {
-                self.moves.learn(code, tuple, actor, network);
-                let row = &self.moves.rows[local as usize];
-                for (index, (word, answered)) in network.iter().zip(&row.answered).enumerate() {
-                    let untried = bits::slots(index, word & answered & !bits::word(&tried, index));
-                    answers.extend(untried.map(|slot| row.deliveries[slot as usize]));
-                }
-                let own = row.own.iter().flatten().filter(|_| is_first);
-                answers.extend(
-                    own.copied()
-                        .filter(|id| self.moves.all[*id as usize].to == local),
-                );
-            }
-            tried = Tuple::from_slice(network);
-            let mut has_grown = false;
-            for id in answers.drain(..) {
-                let is_known = self.moves.all[id as usize]
-                    .sent
-                    .iter()
-                    .all(|it| bits::contains(network, *it));
-                if !is_known && self.moves.history(code, tuple, id) == tuple[HISTORY] {
-                    has_grown |= self.send(network, id);
-                    taken(id);
-                }
-            }
-            if !has_grown {
-                break;
-            }
-            if self.moves.messages.len() > messages_max {
-                return Err(Declined::new(
-                    "actors keep sending new messages without changing their states",
-                ));
-            }
-        }
-        self.forget_spent(tuple, network);
-        Ok(())
+    fn keep(&mut self, candidate: Candidate, cause: Option<MoveId>) -> Option<Number> {
+        let (progress, messages) = (candidate.progress, bits::count(&candidate.images[0].1));
+        let number = self.kept.insert(candidate, false, &mut BitSets)?;
+        self.queue.push(number, progress, messages, &self.kept);
+        self.causes.push(cause);
+        self.depth = self.depth.max(self.kept.depth(number) as usize);
+        Some(number)
     }
 
     fn note_witnesses(&mut self, shown: Mask, witness: Witness) {
@@ -288,18 +287,15 @@ impl Prefix {
         self.witnessed |= shown;
     }
 
-    /// The properties of which a new tuple is a witness; `None` outside the boundary.
-    fn judge(
-        &mut self,
-        code: &mut dyn Code,
-        tuple: &[Id],
-        network: &[u32],
-        key: Key,
-    ) -> Result<Option<Mask>, Declined> {
+    /// The properties of which the tuple of `self.next` is a witness; `None` outside the boundary.
+    fn judge(&mut self, code: &mut dyn Code) -> Result<Option<Mask>, Declined> {
+        let (tuple, network, key) = (&self.next.tuple, &self.next.network, self.next.key);
         if self.outside.contains(&key) {
             return Ok(None);
         }
-        let shown = code.judge((tuple, &[]), &[], self.outline.of_states & !self.witnessed);
+        let open = self.outline.of_states & !self.witnessed;
+        code.compare_images(tuple, open);
+        let shown = code.judge((tuple, &[]), &[], open);
         if shown.is_none() {
             // To ignore a boundary only adds states, so one that excludes nothing needs no declaration.
             if !self.outline.is_declared {
@@ -317,8 +313,8 @@ impl Prefix {
     fn judge_step(&mut self, code: &mut dyn Code, tuple: &[Id], witness: Witness) {
         let open = self.outline.of_steps & !self.witnessed;
         if let Some(step) = witness.1.map(|id| &mut self.moves.all[id as usize])
-            && open != 0
             && !std::mem::replace(&mut step.is_judged, true)
+            && open != 0
         {
             let shown = code.judge_step(tuple, step.actor, step.input, open);
             self.note_witnesses(shown, witness);

@@ -5,8 +5,10 @@ use stateright::actor::{ActorModelAction, Envelope};
 
 use super::bits;
 use super::code::{Code, Input, TypedCode, locals};
+use super::group::Tuple;
 use super::moves::MoveId;
-use super::prefix::{Prefix, Tuple};
+use super::prefix::Prefix;
+use super::successors::{Learning, Lookup, Successor};
 use crate::properties::Run;
 use crate::search::actors::network::{HISTORY, LOCALS};
 use crate::search::actors::parts::{Action, CheckableActor, History};
@@ -35,6 +37,7 @@ pub struct Script {
 }
 
 /// The part of a run from stabilisation on.
+#[derive(Clone)]
 pub struct Stabilised {
     /// The actors that stay down.
     pub down: Vec<usize>,
@@ -52,15 +55,27 @@ impl Prefix {
             |number: &Number| Some(self.kept.parent(*number)).filter(|it| *it != NO_PARENT);
         let numbers: Vec<Number> = std::iter::successors(Some(number), parent).collect();
         let ((mut tuple, mut network), mut way) = (self.initial.clone(), Vec::new());
+        let mut state = Successor::default();
         for number in numbers.into_iter().rev() {
             if let Some(id) = self.causes[number as usize] {
                 self.take(code, (&mut tuple, &mut network), id);
-                way.push(id);
+                way.push(self.event(id));
             }
-            let closed = self.close(code, &tuple, &mut network, &mut |id| way.push(id));
+            state.set(&self.moves, &tuple, &network, None);
+            // The initial state is its own image, so the image of a run is a run.
+            let by = state.smallest[0];
+            for (actor, input) in &mut way {
+                *actor = code.group().actor(*actor, by);
+                *input = input.permuted(|part, id| code.image(part, id, by));
+            }
+            let mut answers = Vec::new();
+            let closed =
+                Learning(&mut self.moves, code).close(&mut state, &mut |id| answers.push(id));
             closed.expect("the search has closed this state");
+            way.extend(answers.into_iter().map(|id| self.event(id)));
+            (tuple, network) = (state.tuple.clone(), state.network.clone());
         }
-        (way.into_iter().map(|id| self.event(id)).collect(), tuple)
+        (way, tuple)
     }
 
     pub fn event(&self, id: MoveId) -> Event {
@@ -77,7 +92,7 @@ impl Prefix {
         tuple[HISTORY] = self.moves.history(code, tuple, id);
         let step = &self.moves.all[id as usize];
         tuple[LOCALS + step.actor] = step.to;
-        self.send(network, id);
+        self.moves.send(network, id);
     }
 
     /// Takes those of the events that are enabled, and returns them with the last state.
@@ -139,11 +154,20 @@ impl Prefix {
         events
     }
 
-    /// A run that stabilises in the tuple of a state, or in one with the same running actors.
-    pub fn script(&mut self, code: &mut dyn Code, number: Number, stable: Stabilised) -> Script {
+    /// A run that stabilises in the tuple of a state. Unless `is_whole`, only its running actors count.
+    pub fn script(
+        &mut self,
+        code: &mut dyn Code,
+        number: Number,
+        stable: Stabilised,
+        is_whole: bool,
+    ) -> Script {
         let has_same_start = |_: &mut dyn Code, tuple: &[Id], target: &[Id]| {
             let mut pairs = locals(tuple).iter().zip(locals(target)).enumerate();
-            pairs.all(|(actor, (own, other))| own == other || stable.down.contains(&actor))
+            tuple == target
+                || !is_whole
+                    && pairs
+                        .all(|(actor, (own, other))| own == other || stable.down.contains(&actor))
         };
         Script {
             prefix: self.shortened(code, (number, None), &has_same_start),

@@ -41,16 +41,16 @@ impl Stepping<'_, '_> {
         let is_quiescent = state.len() == 2 && !all.has_choices(state[0]);
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);
         let mut enabled: SmallVec<_> = envelopes
-            .map(|it| (code.receiver(it), Input::Deliver(it)))
+            .map(|it| (all.route(it).receiver as usize, Input::Deliver(it)))
             .collect();
         if !is_quiescent && !all.has_choices(state[0]) {
             return enabled;
         }
-        for event in all.inputs(code, state[0]) {
+        for event in all.inputs(state[0]) {
             let is_enabled = match event.1 {
                 Input::Timeout(id) => {
                     is_quiescent
-                        && code.is_due(all.locals(state[0]), id)
+                        && code.is_due(&all.running(state[0]), id)
                         && all.step(code, state[0], event).is_some()
                 }
                 _ => true,
@@ -72,7 +72,7 @@ impl Stepping<'_, '_> {
             let mut next = Words::from_slice(&state);
             match input {
                 Input::Deliver(envelope) => {
-                    _ = next.remove(2 + state[2..].partition_point(|it| *it < envelope))
+                    _ = next.remove(2 + state[2..].iter().take_while(|it| **it != envelope).count())
                 }
                 Input::Timeout(id) => {
                     let mut fired = Words::from_slice(self.stable.rounds.get(state[1]));
@@ -86,8 +86,8 @@ impl Stepping<'_, '_> {
             }
             let all = &mut *self.configurations;
             if let Some(stepped) = all.step(self.code, state[0], (actor, input)) {
-                next[0] = all.after(self.code, (state[0], actor), &stepped, &mut next);
-                next[2..].sort_unstable();
+                next[0] = all.after(self.code, (state[0], actor), stepped, &mut next);
+                next[2..].sort_unstable_by_key(|it| all.route(*it).rank);
                 all.note_step(state[0], next[0]);
             }
             visit((actor, input), self.stable.states.intern(&next));

@@ -10,8 +10,10 @@
 //! sender takes its messages at once.
 //!
 //! The skipped orders have no further ends, but they have further states on the way. The reduction
-//! therefore waits until the goal has been false in this exchange, and never applies to a *leads to*.
+//! therefore waits until the goal has been false in this exchange, and never applies to a *leads to*
+//! or to invariants.
 
+use foldhash::HashSet;
 use itertools::Itertools;
 use smallvec::SmallVec;
 
@@ -24,12 +26,12 @@ use super::super::replay::{Event, Move};
 use crate::search::actors::network::NONE;
 use crate::search::actors::table::Id;
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::{DEPTH_MAX, Mask};
+use crate::search::synchronous::{DEPTH_MAX, Mask, each};
 
 /// The number of a state within an exchange. An *end* is one that is quiescent.
 pub type State = u32;
 
-/// The positions in a state. The envelopes follow, sorted by link if links are ordered, and else by id.
+/// The positions in a state. The envelopes follow, sorted by link if links are ordered, and else by rank.
 const CONFIGURATION: usize = 0;
 const WATCH: usize = 1;
 const SET: usize = 2;
@@ -100,17 +102,22 @@ pub enum Unfinished {
     Limit,
     /// These steps have a cycle after so many of them, or else keep reaching new states.
     Endless(Vec<Move>, Option<usize>),
+    /// These steps violate these properties of states or steps.
+    Unsafe(Vec<Move>, Mask),
 }
 
 impl Unfinished {
     /// The same, with earlier steps.
     pub fn after(self, earlier: impl FnOnce() -> Vec<Move>) -> Self {
-        let Self::Endless(later, cycle) = self else {
-            return self;
-        };
-        let earlier = earlier();
-        let cycle = cycle.map(|it| it + earlier.len());
-        Self::Endless([earlier, later].concat(), cycle)
+        match self {
+            Self::Limit => self,
+            Self::Unsafe(later, shown) => Self::Unsafe([earlier(), later].concat(), shown),
+            Self::Endless(later, cycle) => {
+                let earlier = earlier();
+                let cycle = cycle.map(|it| it + earlier.len());
+                Self::Endless([earlier, later].concat(), cycle)
+            }
+        }
     }
 }
 
@@ -203,9 +210,10 @@ impl Exchanges {
             self.due |= 1 << watch.property;
         }
         words[WATCH] = watch.word();
+        let route = |envelope: &Id| context.configurations.route(*envelope);
         match watch.is_ordered {
-            true => words[NETWORK..].sort_by_key(|it| context.code.link(*it)),
-            false => words[NETWORK..].sort_unstable(),
+            true => words[NETWORK..].sort_by_key(|it| (route(it).sender, route(it).receiver)),
+            false => words[NETWORK..].sort_unstable_by_key(|it| route(it).rank),
         }
     }
 
@@ -222,54 +230,66 @@ impl Exchanges {
         state
     }
 
-    /// The state after an event, and the links on which it sends. A client's envelope is not in flight.
-    fn step(&mut self, context: &mut Context<'_, '_>, from: &[Id], event: Event) -> (State, Links) {
-        let (mut words, mut links) = (Words::from_slice(from), 0);
+    /// The state after an event, the links on which it sends, and the properties of steps that it violates.
+    /// A client's envelope is not in flight.
+    fn step(
+        &mut self,
+        context: &mut Context<'_, '_>,
+        from: &[Id],
+        event: Event,
+    ) -> (State, Links, Mask) {
+        let (mut words, mut links, mut shown) = (Words::from_slice(from), 0, 0);
         if let Some(at) = (from[NETWORK..].iter()).position(|it| event.1 == Input::Deliver(*it)) {
             words.remove(NETWORK + at);
         }
         let (all, watch) = (&mut *context.configurations, Watch::of(from[WATCH]));
         if let Some(stepped) = all.step(context.code, from[CONFIGURATION], event) {
-            let (before, actors) = (words.len(), all.locals(from[CONFIGURATION]).len());
+            let (before, actors) = (words.len(), all.actors());
+            shown = all.shown_by(stepped);
             words[CONFIGURATION] = all.after(
                 context.code,
                 (from[CONFIGURATION], event.0),
-                &stepped,
+                stepped,
                 &mut words,
             );
             for sent in &words[before..] {
-                links |= link(actors, event.0, context.code.receiver(*sent));
+                links |= link(actors, event.0, all.route(*sent).receiver as usize);
             }
-            let known = self.sets.get(from[SET]);
-            if !stepped.set.iter().all(|it| known.contains(it)) {
-                let set: Words = known.iter().merge(&stepped.set).dedup().copied().collect();
+            let (known, set) = (self.sets.get(from[SET]), all.set_by(stepped));
+            if !set.iter().all(|it| known.contains(it)) {
+                let set: Words = known.iter().merge(set).dedup().copied().collect();
                 words[SET] = self.sets.intern(&set);
             }
         }
         self.settle(context, &mut words, watch);
-        (self.intern(&words), links)
+        (self.intern(&words), links, shown)
     }
 
     /// The events that a state enables. The actors that are likely to allow the reduction come first.
     fn events(&self, context: &mut Context<'_, '_>, state: State) -> Events {
-        let (words, all) = (self.states.get(state), &mut *context.configurations);
+        let (words, all) = (self.states.get(state), &*context.configurations);
         let (configuration, watch) = (words[CONFIGURATION], Watch::of(words[WATCH]));
         let mut events = Events::new();
         if all.has_choices(configuration) {
-            let inputs = all.inputs(context.code, configuration).into_iter();
+            let inputs = all.inputs(configuration).into_iter();
             let choices = inputs.filter(|it| matches!(it.1, Input::Choose(_)));
             events.extend(choices.map(|choice| (choice, None)));
         }
-        let code = &*context.code;
-        let same = |a: &Id, b: &Id| a == b || watch.is_ordered && code.link(*a) == code.link(*b);
+        let link_of = |it: &Id| {
+            (
+                all.route(*it).sender as usize,
+                all.route(*it).receiver as usize,
+            )
+        };
+        let same = |a: &Id, b: &Id| a == b || watch.is_ordered && link_of(a) == link_of(b);
         for queue in words[NETWORK..].chunk_by(same) {
-            events.push(((code.receiver(queue[0]), Input::Deliver(queue[0])), None));
+            events.push(((link_of(&queue[0]).1, Input::Deliver(queue[0])), None));
         }
-        if watch.status != Status::Left || events.len() < 2 {
+        if watch.status != Status::Left || events.len() < 2 || all.safety.is_some() {
             return events;
         }
         let sender = |event: &Event| match event.1 {
-            Input::Deliver(envelope) => code.link(envelope).0,
+            Input::Deliver(envelope) => link_of(&envelope).0,
             _ => event.0,
         };
         let routes: SmallVec<[(usize, usize); 8]> =
@@ -283,7 +303,7 @@ impl Exchanges {
             })
             .collect();
         ranked.sort_by_key(|it| it.0);
-        let (actors, mut last) = (all.locals(configuration).len(), None);
+        let (actors, mut last) = (all.actors(), None);
         let events = ranked.into_iter().map(|(_, event @ (actor, _))| {
             let could_overtake =
                 |it: &usize| *it != actor && !(watch.is_ordered && routes.contains(&(*it, actor)));
@@ -343,6 +363,9 @@ impl Exchanges {
     ) -> Result<Words, Unfinished> {
         let mut stack = Vec::new();
         if self.results[root as usize] == UNSEEN {
+            if let shown @ 1.. = context.configurations.shown(self.standing(root).0) {
+                return Err(Unfinished::Unsafe(Vec::new(), shown));
+            }
             stack.push(self.enter(context, root));
         }
         while let Some(frame) = stack.last_mut() {
@@ -351,25 +374,26 @@ impl Exchanges {
                 stack.pop();
                 continue;
             };
+            let mut shown = 0;
             let (next, sent) = *frame.next.get_or_insert_with(|| {
-                let words = self.words(frame.state);
-                self.step(context, &words, event)
+                let (next, sent, by_step) = self.step(context, &self.words(frame.state), event);
+                shown = by_step;
+                (next, sent)
             });
             let result = self.results[next as usize];
-            if result < ACTIVE {
+            if result < ACTIVE && shown == 0 {
                 self.merge(frame, (next, sent));
                 continue;
             }
             let grows = stack.len() > DEPTH_MAX || self.states.get(next).len() > IN_FLIGHT_MAX;
-            let checked = match result == ACTIVE || grows {
-                true => Err(Unfinished::Endless(
-                    stack
-                        .iter()
-                        .map(|it| (None, it.events[it.taken].0))
-                        .collect(),
+            let moves = || Vec::from_iter(stack.iter().map(|it| (None, it.events[it.taken].0)));
+            let checked = match shown | context.configurations.shown(self.standing(next).0) {
+                shown @ 1.. => Err(Unfinished::Unsafe(moves(), shown)),
+                _ if result == ACTIVE || grows => Err(Unfinished::Endless(
+                    moves(),
                     stack.iter().position(|it| it.state == next),
                 )),
-                false => context.check_limits(next, &self.states),
+                _ => context.check_limits(next, &self.states),
             };
             if let Err(unfinished) = checked {
                 (stack.iter()).for_each(|it| self.results[it.state as usize] = UNSEEN);
@@ -382,32 +406,74 @@ impl Exchanges {
         ))
     }
 
-    /// The ends after these causes, each of which has its own exchange.
+    /// The ends after these causes. They come in any order, and each has its own exchange.
     pub fn ends_after(
         &mut self,
         context: &mut Context<'_, '_>,
         from: &[Id],
         causes: &[Event],
     ) -> Result<Words, Unfinished> {
-        let Some((&cause, rest)) = causes.split_first() else {
-            let state = self.intern(from);
-            return self.ends(context, state);
+        match *causes {
+            [] => {
+                let state = self.intern(from);
+                self.ends(context, state)
+            }
+            [cause] => match self.step(context, from, cause) {
+                (first, _, 0) => {
+                    (self.ends(context, first)).map_err(|it| it.after(|| vec![(Some(0), cause)]))
+                }
+                (.., shown) => Err(Unfinished::Unsafe(vec![(Some(0), cause)], shown)),
+            },
+            _ => {
+                let (all, mut seen) = (
+                    Mask::MAX >> (Mask::BITS as usize - causes.len()),
+                    HashSet::default(),
+                );
+                let first = self.intern(from);
+                self.orders(context, causes, (first, all, all), &mut seen)?;
+                Ok(seen
+                    .iter()
+                    .filter(|it| it.2 == 0)
+                    .map(|it| it.0)
+                    .sorted()
+                    .dedup()
+                    .collect())
+            }
+        }
+    }
+
+    /// Visits the orders of the `unused` causes from an end. A cause that has no effect now may also
+    /// come now, so only those that have had an effect all along are still `needed`.
+    fn orders(
+        &mut self,
+        context: &mut Context<'_, '_>,
+        causes: &[Event],
+        (state, unused, needed): (State, Mask, Mask),
+        seen: &mut HashSet<(State, Mask, Mask)>,
+    ) -> Result<(), Unfinished> {
+        let from = self.words(state);
+        let has_effect = |it: &usize| {
+            (context.configurations)
+                .step(context.code, from[CONFIGURATION], causes[*it])
+                .is_some()
         };
-        let (first, _) = self.step(context, from, cause);
-        let ends = self.ends(context, first);
-        let ends = ends.map_err(|it| it.after(|| vec![(Some(0), cause)]))?;
-        if rest.is_empty() {
-            return Ok(ends);
+        let effective: Mask = each(unused).filter(has_effect).map(|it| 1 << it).sum();
+        if !seen.insert((state, unused, needed & effective)) {
+            return Ok(());
         }
-        let mut all = Words::new();
-        for end in ends {
-            let words = self.words(end);
-            let later = self.ends_after(context, &words, rest);
-            all.extend(later.map_err(|it| it.after(|| self.way(context, from, &[cause], end)))?);
+        for at in each(effective) {
+            let (cause, others) = (&causes[at..=at], !(1 << at));
+            for end in self.ends_after(context, &from, cause)? {
+                let later = self.orders(
+                    context,
+                    causes,
+                    (end, unused & others, needed & effective & others),
+                    seen,
+                );
+                later.map_err(|it| it.after(|| self.way(context, &from, cause, end)))?;
+            }
         }
-        all.sort_unstable();
-        all.dedup();
-        Ok(all)
+        Ok(())
     }
 
     /// The steps to one of the ends of [`Self::ends_after`]. Each cause has a delay of 0.
@@ -419,27 +485,28 @@ impl Exchanges {
         end: State,
     ) -> Vec<Move> {
         const KNOWN: &str = "the search has reached this end";
-        let (mut state, mut way, rest) = match causes.split_first() {
-            Some((&cause, rest)) => (
-                self.step(context, from, cause).0,
-                vec![(Some(0), cause)],
-                rest,
-            ),
-            None => (self.intern(from), Vec::new(), causes),
-        };
-        let own = self.ends(context, state).ok().expect(KNOWN);
-        let between = own.into_iter().find(|it| {
-            let words = self.words(*it);
-            (self.ends_after(context, &words, rest)).is_ok_and(|ends| ends.contains(&end))
+        let firsts = (0..causes.len().max(1)).find_map(|at| {
+            let mut rest = causes.to_vec();
+            let cause = (at < rest.len()).then(|| rest.remove(at));
+            let own = self.ends_after(context, from, cause.as_slice()).ok()?;
+            let between = own.into_iter().find(|it| {
+                let words = self.words(*it);
+                (self.ends_after(context, &words, &rest)).is_ok_and(|ends| ends.contains(&end))
+            });
+            Some((cause, between?, rest))
         });
-        let between = between.expect(KNOWN);
+        let (cause, between, rest) = firsts.expect(KNOWN);
+        let (mut state, mut way) = match cause {
+            Some(cause) => (self.step(context, from, cause).0, vec![(Some(0), cause)]),
+            None => (self.intern(from), Vec::new()),
+        };
         while state != between {
             let words = self.words(state);
             let step = self
                 .events(context, state)
                 .into_iter()
                 .find_map(|(event, _)| {
-                    let (next, _) = self.step(context, &words, event);
+                    let (next, ..) = self.step(context, &words, event);
                     let ends = Some(self.results[next as usize]).filter(|it| *it < ACTIVE)?;
                     self.ends
                         .get(ends)
@@ -452,7 +519,7 @@ impl Exchanges {
         }
         let words = self.words(between);
         if !rest.is_empty() {
-            way.extend(self.way(context, &words, rest, end));
+            way.extend(self.way(context, &words, &rest, end));
         }
         way
     }

@@ -7,14 +7,20 @@
 //! stabilisation it may have any time left. That stays true at each later moment for as long as it is
 //! idle, whatever the other timers do. It is then *free*, and need not be in the zone. Five participants
 //! that poll a coordinator would otherwise have a zone for each of their 120 orders.
+//!
+//! # Symmetry
+//!
+//! A node is replaced by its canonical image, with its zone and the actors that are down. No fairness is
+//! assumed, so the quotient has the same cycles and the same longest paths.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use foldhash::HashMap;
 use smallvec::SmallVec;
 
 use super::super::code::Input;
 use super::super::configurations::{Configuration, Words};
+use super::super::group::{IDENTITY, Part, Permutation};
 use super::super::lists::Lists;
 use super::super::replay::{Event, Move};
 use super::exchanges::{CLIENT, Context, Exchanges, State, Status, Unfinished, Watch};
@@ -30,7 +36,8 @@ use crate::search::synchronous::tarjan::Target;
 pub enum Kind {
     EventuallyAlways,
     LeadsTo,
-    /// No goal is ever due. The search looks only for deliveries that never end.
+    /// No goal is ever due. The search looks only for deliveries that never end, and for
+    /// violations of safety if the configurations check it.
     DeliveriesEnd,
 }
 
@@ -74,13 +81,16 @@ impl Target for Edge {
 pub struct Shared {
     pub exchanges: Exchanges,
     zones: Zones,
+    canonical: HashMap<Configuration, (Configuration, Box<[Permutation]>)>,
+    /// By zone, permutation and the shape of the permuted configuration.
+    images: HashMap<(u32, Permutation, u32), u32>,
 }
 
 /// A node is a configuration, a zone, and whether an obligation is open. The node of a stabilisation
 /// has the first state of its exchange instead.
 pub struct Graph {
     pub goal: Goal,
-    /// Whether free timers are left out. Its paths then lack their timeouts, and are no runs.
+    /// Whether free timers are left out, and nodes are canonical. Its paths are then no runs.
     pub omits_timers: bool,
     nodes: Lists,
     /// By node: the one from which it was first reached, or `NONE`.
@@ -160,6 +170,9 @@ impl<'b, 'c> Walker<'_, 'b, 'c> {
     pub fn start(&mut self, configuration: Configuration, network: &[Id], is_open: bool) -> Node {
         let watch = self.graph.watch(is_open, self.graph.goal.is_ordered[0]);
         let exchanges = &mut self.shared.exchanges;
+        for &envelope in network {
+            (self.context.configurations).add_route(self.context.code, envelope);
+        }
         let words = exchanges.begin(self.context, (configuration, watch), &[], network);
         self.graph.intern(&[exchanges.intern(&words)], NONE)
     }
@@ -212,10 +225,10 @@ impl<'b, 'c> Walker<'_, 'b, 'c> {
         (configuration, is_open): (Configuration, bool),
         id: Id,
     ) -> (Words, SmallVec<[Event; 4]>) {
-        let (code, all) = (&*self.context.code, &*self.context.configurations);
+        let (code, all) = (&mut *self.context.code, &*self.context.configurations);
         let (set, causes) = match id {
             CLIENT => (Some(id), self.requests(configuration)),
-            _ if !code.is_due(all.locals(configuration), id) => (Some(id), SmallVec::new()),
+            _ if !code.is_due(&all.running(configuration), id) => (Some(id), SmallVec::new()),
             _ => (
                 None,
                 [(code.owner(id), Input::Timeout(id))].into_iter().collect(),
@@ -277,6 +290,40 @@ impl<'b, 'c> Walker<'_, 'b, 'c> {
         free
     }
 
+    fn canonical(&mut self, configuration: Configuration, zone: u32) -> (Configuration, u32) {
+        let Context {
+            configurations,
+            code,
+            ..
+        } = &mut *self.context;
+        if !self.graph.omits_timers || code.group().order() == 1 {
+            return (configuration, zone);
+        }
+        let known = self.shared.canonical.entry(configuration);
+        let image = known
+            .or_insert_with(|| configurations.canonical(*code, configuration))
+            .0;
+        let shape = self.shape(image);
+        let Shared {
+            zones,
+            canonical,
+            images,
+            ..
+        } = &mut *self.shared;
+        let renamed = canonical[&configuration].1.iter().map(|&by| match by {
+            IDENTITY => zone,
+            _ => *images.entry((zone, by, shape)).or_insert_with(|| {
+                let timers = Arc::clone(&zones.get(zone).shape);
+                let timers = timers.iter().map(|&(id, _)| match id {
+                    CLIENT => id,
+                    _ => self.context.code.image(Part::Action, id, by),
+                });
+                zones.renamed(zone, &Vec::from_iter(timers), shape)
+            }),
+        });
+        (image, renamed.min().expect("the identity is a permutation"))
+    }
+
     fn edge(&mut self, from: Node, fired: Option<(u32, u32)>, end: State) -> Edge {
         let (configuration, status) = self.shared.exchanges.standing(end);
         let continues = !matches!(status, Status::Idle | Status::Triggered);
@@ -295,6 +342,7 @@ impl<'b, 'c> Walker<'_, 'b, 'c> {
             restarts: !continues,
         };
         let zone = self.shared.zones.after(firing, timers);
+        let (configuration, zone) = self.canonical(configuration, zone);
         Edge {
             to: (self.graph).intern(&[configuration, zone, is_open.into()], from),
             timer: fired.map_or(NONE, |it| it.1),
@@ -332,7 +380,7 @@ impl<'b, 'c> Walker<'_, 'b, 'c> {
         let zone = self.shared.zones.get(number);
         for timer in (0..zone.shape.len()).filter(|it| zone.can_fire(*it)) {
             let ends = self.ends((configuration, is_open), zone.shape[timer].0);
-            let ends = ends.map_err(|it| (it, Some((Rc::clone(&zone.shape), timer))))?;
+            let ends = ends.map_err(|it| (it, Some((Arc::clone(&zone.shape), timer))))?;
             let fired = Some((number, timer as u32));
             edges.extend(ends.into_iter().map(|end| self.edge(node, fired, end)));
         }
@@ -343,7 +391,7 @@ impl<'b, 'c> Walker<'_, 'b, 'c> {
     pub fn leg(&mut self, from: Node, edge: &Edge) -> Leg {
         let (fired, moves): (_, Vec<Move>) = match self.graph.parts(from) {
             Ok((configuration, zone, is_open)) => {
-                let shape = Rc::clone(&self.shared.zones.get(zone).shape);
+                let shape = Arc::clone(&self.shared.zones.get(zone).shape);
                 let (id, _) = shape[edge.timer as usize];
                 let (words, causes) = self.causes((configuration, is_open), id);
                 let moves = match causes.is_empty() {

@@ -14,7 +14,7 @@ use super::exchanges::Unfinished;
 use super::graph::{Edge, Walker};
 use super::schedule::{self, Leg};
 use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
-use crate::search::synchronous::{DEPTH_MAX, Node};
+use crate::search::synchronous::{DEPTH_MAX, Mask, Node};
 
 /// A run that never repeats a state is shown with so many exchanges, and one of them with so many steps.
 const SHOWN_LEGS: usize = 12;
@@ -22,6 +22,8 @@ const SHOWN_STEPS: usize = 40;
 
 /// A run that finds more new configurations, one after another, probably never repeats one.
 const NOVELTY_MAX: usize = 2_000;
+/// The same for safety, whose histories may grow with each of them.
+const SAFETY_NOVELTY_MAX: usize = 200;
 
 /// The goal is never due again.
 pub const NEVER: i64 = i64::MIN;
@@ -39,6 +41,8 @@ pub enum Ending {
     Grows(Steps),
     /// The deliveries of a run never end.
     Cascade(Steps),
+    /// A run violates these properties of states or steps.
+    Unsafe(Steps, Mask),
     /// One of the above, in a graph that has no runs to show.
     Unshown,
     /// The run that was to be shown has more than [`DEPTH_MAX`] timeouts.
@@ -174,14 +178,17 @@ impl<'a, 'b, 'c> Judge<'a, 'b, 'c> {
     }
 
     fn expand(&mut self, node: Node, edges: &mut Vec<Edge>) -> Result<(), Ending> {
-        let (mut moves, cycle, fired) = match self.walker.edges(node, edges) {
+        let (mut moves, cycle, shown, fired) = match self.walker.edges(node, edges) {
             Ok(()) => return Ok(()),
             Err((Unfinished::Limit, _)) => return Err(Ending::Limit),
-            Err((Unfinished::Endless(moves, cycle), fired)) => (moves, cycle, fired),
+            Err((Unfinished::Endless(moves, cycle), fired)) => (moves, cycle, 0, fired),
+            Err((Unfinished::Unsafe(moves, shown), fired)) => (moves, None, shown, fired),
         };
         let mut legs = self.legs_to(node, usize::MAX)?;
         let before: usize = legs.iter().map(|it| it.moves.len()).sum();
-        moves.truncate(cycle.map_or(SHOWN_STEPS, |_| usize::MAX));
+        if cycle.is_none() && shown == 0 {
+            moves.truncate(SHOWN_STEPS);
+        }
         legs.push(Leg {
             fired,
             set: Vec::new(),
@@ -191,6 +198,7 @@ impl<'a, 'b, 'c> Judge<'a, 'b, 'c> {
         let steps = (schedule::finite(&legs), cycle.map(|it| before + it));
         Err(match cycle {
             Some(_) => Ending::Cascade(steps),
+            None if shown != 0 => Ending::Unsafe(steps, shown),
             None => Ending::Grows(steps),
         })
     }
@@ -262,7 +270,8 @@ impl Digraph<Edge> for Judge<'_, '_, '_> {
         if is_late && edges[first..].iter().any(|it| it.is_due) {
             return Err(Stop::Late);
         }
-        if novelty > NOVELTY_MAX {
+        let safety = self.walker.context.configurations.safety;
+        if novelty > safety.map_or(NOVELTY_MAX, |_| SAFETY_NOVELTY_MAX) {
             let legs = self.legs_to(node, SHOWN_LEGS).map_err(Stop::Ended)?;
             return Err(Stop::Ended(Ending::Grows((schedule::finite(&legs), None))));
         }

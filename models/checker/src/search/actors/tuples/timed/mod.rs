@@ -13,7 +13,8 @@ use super::configurations::Configuration;
 use super::findings::{Finding, GROWS, Method, Within};
 use super::replay::{Origin, Stabilised};
 use crate::search::actors::table::Id;
-use crate::search::synchronous::{Mask, Node};
+use crate::search::subsumption::Number;
+use crate::search::synchronous::{Mask, Node, each};
 
 mod exchanges;
 mod graph;
@@ -57,6 +58,8 @@ struct Property {
 pub struct Timed {
     shared: Shared,
     properties: Vec<Property>,
+    /// The runs that violate properties of states or steps, each with the index of one.
+    pub violations: Vec<(usize, Origin, Stabilised)>,
     /// Whether a violation has ended the whole search.
     is_over: bool,
 }
@@ -132,6 +135,7 @@ impl Timed {
                 .into_iter()
                 .map(|it| Property::new(it, true))
                 .collect(),
+            violations: Vec::new(),
             is_over: false,
         }
     }
@@ -145,6 +149,27 @@ impl Timed {
                 continue;
             }
             it.visit(&mut self.shared, context, start);
+            // The search goes on for the other properties of states and steps.
+            while let Some((Ending::Unsafe(steps, shown), _)) =
+                it.ending.take_if(|it| matches!(it.0, Ending::Unsafe(..)))
+            {
+                for index in each(shown) {
+                    let (origin, run) = script(context, &it.graph.goal, steps.clone(), start);
+                    self.violations.push((index, origin, run));
+                }
+                let open = context
+                    .configurations
+                    .safety
+                    .as_mut()
+                    .expect("safety is checked");
+                (open.of_states, open.of_steps) = (open.of_states & !shown, open.of_steps & !shown);
+                if open.of_states | open.of_steps == 0 {
+                    self.is_over = true;
+                    return;
+                }
+                *it = Property::new(it.graph.goal.clone(), true);
+                it.visit(&mut self.shared, context, start);
+            }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
             // The check can still pass, so the deliveries must end in this property's other runs too.
             if it.is_violated() && !it.graph.goal.expected {
@@ -181,31 +206,45 @@ impl Timed {
             })
     }
 
-    pub fn has_witness(&self, method: Method) -> bool {
-        self.witness(method).is_some()
+    /// The start of the run that violates a property, if one was found.
+    pub fn witness_origin(&self, method: Method) -> Option<Origin> {
+        self.witness(method).map(|it| it.2.origin)
     }
 
-    /// The finding for a property. `is_complete` says that all starts were visited.
+    /// Orders searches by their worst cases for a property. `None` if its goal was never due.
+    pub fn worst(&self, property: usize) -> Option<i64> {
+        let own = self
+            .properties
+            .iter()
+            .find(|it| it.graph.goal.property == property)?;
+        let was_due = self.shared.exchanges.due >> property & 1 == 1;
+        (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
+    }
+
+    /// The finding for a property, from the starts up to `horizon`. `is_complete` says that all starts
+    /// were visited. For a property of states or steps, it only says why the search is incomplete.
     pub fn finding(
         &mut self,
         context: &mut Context<'_, '_>,
         method: Method,
-        is_complete: bool,
+        (is_complete, horizon): (bool, Number),
     ) -> Finding<(Origin, Stabilised)> {
         if context.code.is_refused() {
             return Finding::Absent(None);
         }
-        if let Some((it, steps, start)) = self.witness(method) {
+        if let Some((it, steps, start)) = self.witness(method).filter(|it| it.2.origin.0 <= horizon)
+        {
             return Finding::Witness(script(context, &it.graph.goal, steps.clone(), start));
         }
         let is_own = |it: &&mut Property| match it.graph.goal.kind {
-            Kind::DeliveriesEnd => method == Method::Cascades && it.ending.is_some(),
+            Kind::DeliveriesEnd => !matches!(method, Method::Liveness(_)) && it.ending.is_some(),
             _ => method == Method::Liveness(it.graph.goal.property),
         };
         let Some(it) = self.properties.iter_mut().find(is_own) else {
             return Finding::Absent(None);
         };
         let within = match (&it.ending, &it.worst) {
+            (Some((_, start)), _) if start.origin.0 > horizon => None,
             (Some((Ending::Grows(steps), start)), _) => {
                 return Finding::Open(
                     GROWS.to_owned(),

@@ -4,7 +4,7 @@
 //! No expiry is further ahead than the longest duration, so there are finitely many zones. They are
 //! compared by equality, because dropping an included zone could lose or invent a cycle.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use foldhash::HashMap;
 
@@ -12,7 +12,7 @@ use crate::search::actors::span::Span;
 use crate::search::actors::table::Id;
 
 /// The pending timers of a configuration, each as the id of its timeout with its range.
-pub type Shape = Rc<[(Id, Span)]>;
+pub type Shape = Arc<[(Id, Span)]>;
 
 /// Position 0 is the present, and position `i + 1` is the expiry of timer `i` of the shape.
 #[derive(Eq, Hash, PartialEq)]
@@ -29,7 +29,7 @@ impl Zone {
     /// The zone without timers.
     fn empty() -> Self {
         Self {
-            shape: Rc::new([]),
+            shape: Arc::new([]),
             bounds: vec![0],
             latest: vec![0],
         }
@@ -54,7 +54,7 @@ impl Zone {
     fn with_first(&self, timer: usize) -> Self {
         let (size, first) = (self.latest.len(), timer + 1);
         let mut part = Self {
-            shape: Rc::clone(&self.shape),
+            shape: Arc::clone(&self.shape),
             bounds: self.bounds.clone(),
             latest: self.latest.clone(),
         };
@@ -68,6 +68,20 @@ impl Zone {
             part.latest[column] = self.latest[column].min(self.bound(column, first) + self.wait());
         }
         part
+    }
+
+    /// The same bounds for other timers. `images` has the timer that replaces each of this zone's, and
+    /// `all` has them in their order.
+    fn renamed(&self, images: &[Id], all: &Shape) -> Self {
+        let source = |id: Id| images.iter().position(|it| *it == id);
+        let shape: Shape = all
+            .iter()
+            .filter(|it| source(it.0).is_some())
+            .copied()
+            .collect();
+        self.moved(0, &shape, |id, span| {
+            source(id).map(|it| it + 1).ok_or(span)
+        })
     }
 
     /// The zone whose present is position `now`. `kept` finds a timer's position in this zone, or
@@ -95,7 +109,7 @@ impl Zone {
         let latest =
             (sources.iter()).map(|(at, _, most)| self.latest[*at] + most - self.latest[now]);
         Self {
-            shape: Rc::clone(shape),
+            shape: Arc::clone(shape),
             bounds,
             latest: latest.collect(),
         }
@@ -119,8 +133,8 @@ pub struct Firing {
 /// The distinct zones and shapes, numbered from 0.
 #[derive(Default)]
 pub struct Zones {
-    zones: Vec<Rc<Zone>>,
-    numbers: HashMap<Rc<Zone>, u32>,
+    zones: Vec<Arc<Zone>>,
+    numbers: HashMap<Arc<Zone>, u32>,
     shapes: Vec<Shape>,
     shape_numbers: HashMap<Shape, u32>,
     successors: HashMap<Firing, u32>,
@@ -137,12 +151,18 @@ fn intern<T: Clone + Eq + std::hash::Hash>(
 }
 
 impl Zones {
-    pub fn get(&self, zone: u32) -> Rc<Zone> {
-        Rc::clone(&self.zones[zone as usize])
+    pub fn get(&self, zone: u32) -> Arc<Zone> {
+        Arc::clone(&self.zones[zone as usize])
+    }
+
+    /// The zone in which each timer is replaced by its image, which is in the shape with this number.
+    pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
+        let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
+        intern((&mut self.zones, &mut self.numbers), Arc::new(image))
     }
 
     pub fn timers(&self, shape: u32) -> Shape {
-        Rc::clone(&self.shapes[shape as usize])
+        Arc::clone(&self.shapes[shape as usize])
     }
 
     pub fn shape(&mut self, shape: Shape) -> u32 {
@@ -178,7 +198,7 @@ impl Zones {
         if firing.restarts {
             next.latest = (0..next.latest.len()).map(|it| next.bound(it, 0)).collect();
         }
-        let number = intern((&mut self.zones, &mut self.numbers), Rc::new(next));
+        let number = intern((&mut self.zones, &mut self.numbers), Arc::new(next));
         self.successors.insert(firing, number);
         number
     }

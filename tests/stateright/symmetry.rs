@@ -1,0 +1,415 @@
+//! Interchangeable actors: the same results from fewer tuples, and a model that breaks each condition.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::{Itertools, iproduct};
+use quorate_actors::mutants::Code;
+use quorate_actors::{paxos, raft, two_phase_commit};
+use quorate_checker::check::AnyModel;
+use quorate_checker::report::Engine;
+use quorate_checker::request::Report;
+use quorate_checker::{
+    Liveness, ModelCheck, PartialSynchrony, Renaming, Running, Search, Settings, actors,
+};
+use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out};
+
+use crate::durations::{GOAL, milliseconds, report_of};
+use crate::scripted::On;
+use crate::{assert_contains, panic_of, property};
+
+#[derive(Clone, Copy, Debug)]
+enum Do {
+    Become(u8),
+    Broadcast(u8),
+    Remember,
+    /// To the remembered peer.
+    Send(u8),
+    Set(u32, u32),
+    Save,
+}
+
+/// A level, and the remembered peer.
+type State = (u8, Option<Id>);
+
+#[derive(Clone, Debug)]
+struct Peer {
+    count: usize,
+    rules: BTreeMap<(u8, On), Vec<Do>>,
+}
+
+impl Peer {
+    fn react(&self, (me, sender): (Id, Id), state: &mut Cow<State>, on: On, out: &mut Out<Self>) {
+        for action in self.rules.get(&(state.0, on)).into_iter().flatten() {
+            match *action {
+                Do::Become(level) => state.to_mut().0 = level,
+                Do::Broadcast(message) => {
+                    let others = (0..self.count).map(Id::from).filter(|it| *it != me);
+                    others.for_each(|it| out.send(it, message));
+                }
+                Do::Remember => state.to_mut().1 = Some(sender),
+                Do::Send(message) => state.1.into_iter().for_each(|it| out.send(it, message)),
+                Do::Set(least, most) => out.set_timer((), milliseconds(least)..milliseconds(most)),
+                Do::Save => out.save(**state),
+            }
+        }
+    }
+}
+
+impl Actor for Peer {
+    type Msg = u8;
+    type Timer = ();
+    type State = State;
+    type Storage = State;
+    type Random = ();
+
+    fn on_start(&self, me: Id, saved: &Option<State>, out: &mut Out<Self>) -> State {
+        let mut state = Cow::Owned(saved.unwrap_or_default());
+        self.react((me, me), &mut state, On::Start, out);
+        *state
+    }
+
+    fn on_msg(&self, me: Id, state: &mut Cow<State>, from: Id, message: u8, out: &mut Out<Self>) {
+        self.react((me, from), state, On::Message(message), out);
+    }
+
+    fn on_timeout(&self, me: Id, state: &mut Cow<State>, (): &(), out: &mut Out<Self>) {
+        self.react((me, me), state, On::Timer(0), out);
+    }
+}
+
+/// The history is the set of the actors that have received the last message.
+type Peers = ActorModel<Peer, (), BTreeSet<Id>>;
+type Check = ModelCheck<PartialSynchrony<Peer, (), BTreeSet<Id>>>;
+
+fn peers(count: usize, rules: BTreeMap<(u8, On), Vec<Do>>) -> Peers {
+    ActorModel::new((), BTreeSet::new())
+        .actors(vec![Peer { count, rules }; count])
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(1)
+        .record_msg_in(|_, history, it| (*it.msg == 1).then(|| history | &[it.dst].into()))
+}
+
+/// The first peer whose timer fires recruits the others, which answer it.
+fn recruiting() -> Peers {
+    use Do::*;
+    let rules = [
+        ((0, On::Start), vec![Set(2, 5)]),
+        ((0, On::Timer(0)), vec![Become(2), Broadcast(0)]),
+        ((0, On::Message(0)), vec![Become(1), Remember, Send(1)]),
+        ((2, On::Message(1)), vec![Become(2)]),
+    ];
+    peers(3, rules.into())
+}
+
+fn all_act() -> Liveness<Peer> {
+    Liveness::eventually_always(GOAL, |running: &Running<'_, Peer>| {
+        running.iter().all(|it| it.1.0 > 0)
+    })
+}
+
+fn timed(model: Peers) -> Check {
+    let check = actors(model).stop_early(false);
+    check.partial_synchrony().with_durations()
+}
+
+fn request(to: usize) -> Envelope<u8> {
+    Envelope {
+        src: Id::from(9),
+        dst: Id::from(to),
+        msg: 0,
+    }
+}
+
+/// The verdicts and the worst cases.
+fn results(report: &Report) -> String {
+    let verdicts = report.properties.iter();
+    let times = report.worst_cases.iter().map(|it| (it.property, it.time));
+    let verdicts = verdicts.map(|it| (it.name, it.holds, it.vacuous));
+    format!("{:?}", (verdicts.collect_vec(), times.collect_vec()))
+}
+
+/// Returns the report with symmetry, which must have the results of the one without.
+#[track_caller]
+fn compared<M: AnyModel>(with: &M, without: &M, case: &str) -> (Report, Report) {
+    let [with, without] = [with, without].map(|it| report_of(it, Search::Automatic));
+    assert_eq!(results(&with), results(&without), "{case}");
+    assert_eq!(without.symmetry, None);
+    (with, without)
+}
+
+#[track_caller]
+fn assert_refuted(make: impl Fn() -> Check, why: &str) {
+    let (with, without) = compared(&make(), &make().without_symmetry(), why);
+    assert_contains(with.symmetry.as_ref().unwrap(), &["not used", why]);
+    assert_eq!(with.tuples(), without.tuples());
+}
+
+#[test]
+fn rewrite_and_closures_give_the_same_results_from_fewer_tuples() {
+    let plain = || timed(recruiting()).liveness(all_act().tolerating(1, 0..3));
+    let closures = plain().interchangeable_by(0..3, |it| {
+        it.state(|state, to| (state.0, state.1.map(|id| to.of(id))))
+            .history(|ids, to| ids.iter().map(|id| to.of(*id)).collect())
+    });
+    let (rewritten, without) = compared(&plain().interchangeable(0..3), &plain(), "Rewrite");
+    let (renamed, _) = compared(&closures, &plain(), "closures");
+    assert_eq!(rewritten.worst_cases[0].time, Some(milliseconds(5)));
+    assert_eq!(rewritten.tuples(), renamed.tuples());
+    assert!(rewritten.tuples().unwrap() * 4 < without.tuples().unwrap());
+    assert_contains(&renamed.symmetry.unwrap(), &["6 permutations"]);
+}
+
+#[test]
+fn a_counterexample_under_symmetry_is_a_run_of_the_model() {
+    let check = actors(recruiting())
+        .always("few answers", |_, answered| answered.len() < 3)
+        .stop_early(false)
+        .partial_synchrony()
+        .with_durations()
+        .interchangeable(0..3)
+        .liveness(all_act().within(milliseconds(4)).tolerating(1, 0..3));
+    let report = report_of(&check, Search::Automatic);
+    assert_contains(report.symmetry.as_ref().unwrap(), &["6 permutations"]);
+    for name in ["few answers", GOAL] {
+        let address = property(&report, name).address.as_ref().unwrap();
+        assert!(check.exhibit(None).confirms(name, address), "{name}");
+    }
+}
+
+#[test]
+fn an_actor_with_other_code_refutes_the_symmetry() {
+    let differing = |on: On, does: &'static [Do]| {
+        move || {
+            let mut model = recruiting();
+            model.actors[2].rules.insert((0, on), does.to_vec());
+            timed(model).interchangeable(0..3).liveness(all_act())
+        }
+    };
+    assert_refuted(differing(On::Timer(0), &[]), "differs from its image");
+    assert_refuted(differing(On::Start, &[Do::Set(2, 6)]), "initial state");
+}
+
+#[test]
+fn a_renaming_that_misses_an_id_refutes_the_symmetry() {
+    let check = || timed(recruiting()).liveness(all_act());
+    let forgetful = || check().interchangeable_by(0..3, |it: Renaming<_, _>| it);
+    assert_refuted(forgetful, "differs from its image");
+}
+
+#[test]
+fn a_renaming_that_loses_a_field_refutes_the_symmetry() {
+    let lossy = || {
+        let check = timed(recruiting()).liveness(all_act());
+        check.interchangeable_by(0..3, |it| {
+            it.state(|state, to| (state.0.min(1), state.1.map(|id| to.of(id))))
+                .history(|ids, to| ids.iter().map(|id| to.of(*id)).collect())
+        })
+    };
+    let (with, _) = compared(&lossy(), &lossy().without_symmetry(), "a lost level");
+    assert_contains(with.symmetry.as_ref().unwrap(), &["not used"]);
+}
+
+#[test]
+fn a_property_that_prefers_an_actor_only_after_stabilisation_refutes_the_symmetry() {
+    for leader in 0..3 {
+        let is_led =
+            move |levels: Vec<u8>| (0..3).all(|it| levels[it] == 1 + u8::from(it == leader));
+        let late = |check: Check| check.postpone("timers", |()| true).interchangeable(0..3);
+        let goal = || {
+            late(timed(recruiting())).with_liveness(|it| {
+                it.eventually_always(GOAL, move |all| {
+                    !is_led(all.iter().map(|it| it.1.0).collect())
+                })
+            })
+        };
+        assert_refuted(goal, "'goal' prefers an actor");
+        let invariant = || {
+            let check = actors(recruiting()).always("other", move |all, _| {
+                !is_led(all.iter().map(|it| it.0).collect())
+            });
+            late(check.partial_synchrony().with_durations()).safety_after_stabilisation()
+        };
+        assert_refuted(invariant, "'other' prefers an actor");
+    }
+}
+
+/// Its timer names itself.
+#[derive(Clone)]
+struct Named;
+
+impl Actor for Named {
+    type Msg = ();
+    type Timer = usize;
+    type State = bool;
+    type Storage = ();
+    type Random = ();
+
+    fn on_start(&self, me: Id, _: &Option<()>, out: &mut Out<Self>) -> bool {
+        out.set_timer(me.into(), milliseconds(1)..milliseconds(2));
+        false
+    }
+
+    fn on_timeout(&self, _: Id, has_fired: &mut Cow<bool>, _: &usize, _: &mut Out<Self>) {
+        *has_fired.to_mut() = true;
+    }
+}
+
+#[test]
+fn postponing_the_timer_of_one_actor_refutes_the_symmetry() {
+    for late in 0..2 {
+        let check = || {
+            actors(ActorModel::new((), ()).actors([Named, Named]))
+                .always("at most one", |all, ()| !(*all[0] && *all[1]))
+                .partial_synchrony()
+                .postpone("one timer", move |timer| *timer == late)
+                .interchangeable_by(0..2, |it| it.timer(|id, to| to.of(Id::from(*id)).into()))
+        };
+        let (with, _) = compared(&check(), &check().without_symmetry(), "postpone");
+        assert_contains(with.symmetry.as_ref().unwrap(), &["`postpone` prefers"]);
+    }
+}
+
+#[test]
+fn each_part_of_a_check_that_prefers_an_actor_refutes_the_symmetry() {
+    let with = |liveness: fn() -> Liveness<Peer>| {
+        move || {
+            timed(recruiting())
+                .interchangeable(0..3)
+                .liveness(liveness())
+        }
+    };
+    let first = || Liveness::eventually_always(GOAL, |all: &Running<'_, Peer>| all[0].1.0 == 2);
+    assert_refuted(with(first), "'goal' prefers an actor");
+    assert_refuted(with(|| all_act().tolerating(1, [0])), "only some actors");
+    let asked = || all_act().with_client(milliseconds(3), [request(0)]);
+    assert_refuted(with(asked), "the client of 'goal'");
+    let due = || with(all_act)().due(|_, id, ()| id != Id::from(0));
+    assert_refuted(due, "`due` prefers an actor");
+    let bound = || with(all_act)().bound(|state| state.1 != Some(Id::from(0)));
+    assert_refuted(bound, "differs from its image");
+    let invariant = || {
+        let check = actors(recruiting()).always("last", |all, _| all[2].0 != 1 || all[0].0 == 2);
+        check.partial_synchrony().interchangeable(0..3)
+    };
+    assert_refuted(invariant, "'last' prefers an actor");
+    let network = || {
+        let model = recruiting().init_network(Network::new_unordered_duplicating([request(1)]));
+        timed(model).interchangeable(0..3).liveness(all_act())
+    };
+    assert_refuted(network, "initial state");
+}
+
+#[test]
+fn an_unknown_or_repeated_interchangeable_actor_is_refused() {
+    let unknown = panic_of(|| timed(recruiting()).interchangeable(0..4));
+    assert_contains(&unknown, &["actor 3", "only 3 actors"]);
+    let twice = panic_of(|| (timed(recruiting()).interchangeable(0..2)).interchangeable(1..3));
+    assert_contains(&twice, &["actor 1 is in two sets"]);
+}
+
+/// A message causes only higher ones, so every exchange ends.
+fn random_check(seed: u64) -> Check {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let mut rules = BTreeMap::new();
+    for (level, on) in iproduct!(0..3, [On::Timer(0), On::Message(0), On::Message(1)]) {
+        let (least, is_timeout) = (random.u32(1..4), on == On::Timer(0));
+        let sent = u8::from(!is_timeout);
+        let sends = u8::from(on != On::Message(1));
+        let possible = [
+            (60, Do::Become(2.min(level + 1))),
+            (8, Do::Become(0)),
+            (if level == 0 { 40 * sent } else { 0 }, Do::Remember),
+            (if is_timeout { 60 } else { 0 }, Do::Broadcast(sent)),
+            (40 * sends, Do::Send(sent)),
+            (60 - 45 * sent, Do::Set(least, least + random.u32(..2))),
+            (5, Do::Save),
+        ];
+        let does = possible.into_iter().filter(|it| random.u8(..100) < it.0);
+        rules.insert((level, on), does.map(|it| it.1).collect());
+    }
+    rules.insert((0, On::Start), vec![Do::Set(1, 3)]);
+    let (count, level) = (2 + usize::from(seed.is_multiple_of(4)), random.u8(2..5));
+    let sum = |running: &Running<'_, Peer>| running.iter().map(|it| it.1.0).sum::<u8>();
+    let mut liveness = Liveness::eventually_always(GOAL, move |running| sum(running) >= level);
+    if random.bool() {
+        liveness = liveness.tolerating(1, 0..count);
+    }
+    if random.bool() {
+        liveness = liveness.with_client(milliseconds(3), (0..count).map(request));
+    }
+    let check = actors(peers(count, rules))
+        .always("somebody is not told", move |_, told| told.len() < count)
+        .every_change("levels rise", |before, after| before.0 <= after.0)
+        .sometimes("two remember one", |all, _| {
+            !all.iter().filter_map(|it| it.1).all_unique()
+        });
+    let check = check.stop_early(false).partial_synchrony().with_durations();
+    let check = check.interchangeable(0..count).liveness(liveness);
+    match random.bool() || count > 2 {
+        true => (check.postpone("timers", |()| true)).safety_after_stabilisation(),
+        false => check,
+    }
+}
+
+fn compare_random(seeds: std::ops::Range<u64>) {
+    let reports = seeds.map(|seed| {
+        let without = random_check(seed).without_symmetry();
+        let (report, _) = compared(&random_check(seed), &without, &format!("seed {seed}"));
+        assert_contains(report.symmetry.as_ref().unwrap(), &["permutations"]);
+        report
+    });
+    let reports = reports.collect_vec();
+    for (name, holds) in iproduct!([GOAL, "levels rise", "somebody is not told"], [false, true]) {
+        let mut verdicts = reports.iter().map(|it| property(it, name).holds);
+        assert!(verdicts.contains(&Some(holds)), "{name}: never {holds}");
+    }
+}
+
+#[test]
+fn random_models_have_the_same_results_with_and_without_symmetry() {
+    compare_random(0..24);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn many_random_models_have_the_same_results_with_and_without_symmetry() {
+    compare_random(24..1000);
+}
+
+#[test]
+fn small_sizes_of_three_models_have_the_same_results_with_and_without_symmetry() {
+    let (mut commit, mut paxos, mut raft) = (
+        two_phase_commit::Size::default(),
+        paxos::Size::default(),
+        raft::Size::default(),
+    );
+    (commit.participants, paxos.proposers) = (2, 1);
+    (raft.terms, raft.commands) = (1, 0);
+    fn assert_fewer<M: AnyModel>(make: impl Fn() -> M, plain: fn(M) -> M, name: &str) {
+        let (with, without) = compared(&make(), &plain(make()), name);
+        assert!(with.tuples().unwrap() < without.tuples().unwrap(), "{name}");
+    }
+    let commit = || two_phase_commit::check(commit, Code::default());
+    assert_fewer(commit, ModelCheck::without_symmetry, "two-phase commit");
+    let paxos = || paxos::check(paxos, Code::default());
+    assert_fewer(paxos, ModelCheck::without_symmetry, "Paxos");
+    let raft = || raft::check(raft, Code::default());
+    assert_fewer(raft, ModelCheck::without_symmetry, "Raft");
+}
+
+#[test]
+fn reports_do_not_depend_on_the_number_of_threads() {
+    for seed in 0..8 {
+        let [one, four] = [1, 4].map(|threads| {
+            let mut settings = Settings::default();
+            settings.options.threads = threads;
+            let named = ("model", String::new(), serde_json::json!({}));
+            let report = random_check(seed).report(named, Engine::Quorate, &settings);
+            let runs = report.properties.iter().map(|it| &it.address).collect_vec();
+            let counts = (report.states.unique, report.tuples());
+            format!("{} {counts:?} {runs:?}", results(&report))
+        });
+        assert_eq!(one, four, "seed {seed}");
+    }
+}
