@@ -311,11 +311,11 @@ fn actor_model_of_a_user(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// The time to decide the properties of states of `cargo actors check raft --servers 2 --early-safety`.
+/// The time to decide the properties of states of Raft's actor model, with two servers and no command.
 fn raft_actors(criterion: &mut Criterion) {
     let mut group = group(criterion, "raft actors");
     let mut size = raft::Size::default();
-    (size.servers, size.early_safety) = (2, true);
+    (size.servers, size.commands, size.early_safety) = (2, 0, true);
     let check = || raft::check(size, Code::default());
     let claims = check().exhibit(None).claims();
     let of_states = claims
