@@ -353,13 +353,21 @@ fn random_check(seed: u64) -> Check {
 }
 
 fn compare_random(seeds: std::ops::Range<u64>) {
-    let reports = seeds.map(|seed| {
-        let without = random_check(seed).without_symmetry();
-        let (report, _) = compared(&random_check(seed), &without, &format!("seed {seed}"));
-        assert_contains(report.symmetry.as_ref().unwrap(), &["permutations"]);
-        report
+    let count = seeds.clone().count();
+    let reports = seeds.filter_map(|seed| {
+        let checks = [random_check(seed), random_check(seed).without_symmetry()];
+        let [with, without] = checks.map(|it| report_of(&it, Search::Automatic));
+        // The search gives up on a long run of new states, and symmetry makes such runs shorter.
+        let mut reasons = without.properties.iter().flat_map(|it| &it.reason);
+        if reasons.any(|it| it.contains("keeps reaching new states")) {
+            return None;
+        }
+        assert_eq!(results(&with), results(&without), "seed {seed}");
+        assert_contains(with.symmetry.as_ref().unwrap(), &["permutations"]);
+        Some(with)
     });
     let reports = reports.collect_vec();
+    assert!(reports.len() * 20 >= count * 19, "{}", reports.len());
     for (name, holds) in iproduct!([GOAL, "levels rise", "somebody is not told"], [false, true]) {
         let mut verdicts = reports.iter().map(|it| property(it, name).holds);
         assert!(verdicts.contains(&Some(holds)), "{name}: never {holds}");
