@@ -44,6 +44,7 @@ pub mod entry;
 mod instances;
 mod keep_alives;
 pub mod ledger;
+mod logs;
 pub mod membership;
 mod multi_paxos;
 pub mod museum;

@@ -1,7 +1,9 @@
 //! Registers that clients write and read, and the history of what they did: for claims of linearizability.
 
 use core::convert::Infallible;
+use std::fmt::{self, Debug};
 
+use itertools::Itertools;
 use quorate::consistency::{
     self, AsRegister, Budget, Consistency, Session, Specification, satisfies,
 };
@@ -59,7 +61,7 @@ impl Specification for Register {
 }
 
 /// The history of a register: the operations of its clients, each of which has a number. A client does one thing after the other.
-#[derive(Clone, Debug, Eq, Hash, PartialEq, Permute)]
+#[derive(Clone, Eq, Hash, PartialEq, Permute)]
 #[permute(no_ids)]
 pub struct History {
     register: Register,
@@ -108,10 +110,67 @@ impl History {
 
     /// Whether each operation seems to have happened at one moment while its client waited: [`Consistency::Linearizable`].
     pub fn is_linearizable(&self) -> bool {
-        let operations = self.operations.operations();
+        self.allows(self.operations.operations())
+    }
+
+    fn allows(&self, operations: &[consistency::Operation<Operation, Value>]) -> bool {
         let linearizable = Consistency::Linearizable;
         let holds = satisfies(linearizable, &self.register, operations, BUDGET);
         let holds = holds.expect("of all objects");
         holds.expect("a history of a model is small")
     }
+
+    /// The position of the latest response without which a wrong history would be linearizable.
+    fn culprit(&self) -> Option<usize> {
+        let all = self.operations.operations();
+        let latest = (0..all.len()).sorted_by_key(|at| all[*at].returned).rev();
+        latest.filter(|_| !self.is_linearizable()).find(|at| {
+            let mut others = all.to_vec();
+            (others[*at].returned, others[*at].response) = (None, None);
+            self.allows(&others)
+        })
+    }
+
+    /// The invocations and the responses, in the order of time. Clients are numbered from 1.
+    fn events<V: Debug>(&self, shown: fn(Value) -> V) -> String {
+        let (culprit, mut events) = (self.culprit(), Vec::new());
+        for (at, it) in self.operations.operations().iter().enumerate() {
+            let client = format!("client {}", it.session + 1);
+            let (invocation, verb, fault) = match it.request {
+                Operation::Write(value) => {
+                    let invocation = format!("{client} writes {:?}", shown(value));
+                    (invocation, "'s write returns", "not linearizable")
+                }
+                Operation::Read => (format!("{client} reads"), "'s read returns", "a stale read"),
+            };
+            events.push((it.invoked, false, invocation));
+            if let Some((moment, value)) = it.returned.zip(it.response) {
+                let mark = culprit
+                    .filter(|it| *it == at)
+                    .map(|_| format!(" ({fault})"));
+                let (value, mark) = (shown(value), mark.unwrap_or_default());
+                events.push((moment, true, format!("{client}{verb} {value:?}{mark}")));
+            }
+        }
+        events.into_iter().sorted().map(|it| it.2).join(", then ")
+    }
+}
+
+impl Debug for History {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.operations.operations() {
+            [] => f.write_str("no operations"),
+            _ => f.write_str(&self.events(|value| value)),
+        }
+    }
+}
+
+/// Continues the text of a view with its history, if that has an operation.
+pub(crate) fn append<V: Debug>(
+    f: &mut fmt::Formatter<'_>,
+    history: Option<&History>,
+    shown: fn(Value) -> V,
+) -> fmt::Result {
+    let history = history.filter(|it| !it.operations.operations().is_empty());
+    history.map_or(Ok(()), |it| write!(f, "; history: {}", it.events(shown)))
 }

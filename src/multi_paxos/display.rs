@@ -1,11 +1,14 @@
 //! The texts of the Explorer, of counterexamples and of logs. A vote is written `ballot:value`.
 
+use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 
 use super::messages::NO_VOTES;
 use super::{Durable, Log, Message, Output, Record, Role, Span, State};
 use crate::replicated_log::probe::{Purpose, is_probe};
-use crate::replicated_log::{Servers, StateMachine, number, write_entries, write_round};
+use crate::replicated_log::{
+    Progress, Sending, Servers, StateMachine, number, write_entries, write_round, write_windows,
+};
 
 impl<M: StateMachine> Debug for Message<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -181,9 +184,18 @@ impl<M: StateMachine> Debug for super::Candidate<M> {
 
 impl<M: StateMachine> Debug for super::Leader<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "durable through {}, acknowledged ", self.durable)?;
-        let acknowledged = self.progress.iter().map(|it| it.matched);
-        f.debug_list().entries(acknowledged).finish()?;
+        let each = |slot: fn(&Progress<M>) -> _| self.progress.iter().map(slot).collect::<Vec<_>>();
+        let (durable, matched, next) = (self.durable, each(|it| it.matched), each(|it| it.next));
+        write!(
+            f,
+            "durable through {durable}, acknowledged {matched:?}, next {next:?}"
+        )?;
+        write_windows(f, &self.progress)?;
+        for (number, progress) in (1..).zip(&self.progress) {
+            if progress.sending == Sending::Probe {
+                write!(f, ", probing {number}")?;
+            }
+        }
         if !self.reads.is_empty() {
             write!(f, ", {} reads pending", self.reads.len())?;
         }

@@ -167,7 +167,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             // A follower needs the whole snapshot, unless the log has what it lacks.
             Message::Accepted { through, .. } if is_sent_snapshot && through < log.begin() => {}
             Message::Accepted { through, .. } if through <= log.last() => {
-                progress.matches_up_to(through);
+                let rules = &self.protocol.rules;
+                progress.matches_up_to(through, |last| rules.frees_window(last, through));
                 match self.learn(through) || is_piped {
                     true => self.send_ahead(from),
                     false => self.send_commit(from),

@@ -86,6 +86,13 @@ pub trait Rules: Send + Sync {
         ballot == current
     }
 
+    /// Whether a response that acknowledges the log up to `acknowledged` frees the window's room
+    /// of a message that ends at `last` (thesis §10.2.2): it frees those of all earlier messages too,
+    /// because their own responses may be lost.
+    fn frees_window(&self, last: Slot, acknowledged: Slot) -> bool {
+        last <= acknowledged
+    }
+
     /// The slot up to which a follower commits, when its leader has committed up to `leader` (§2.3):
     /// no further than it acknowledges. Its later slots may have values that were not chosen.
     fn commits_to(&self, leader: Slot, acknowledged: Slot) -> Slot {

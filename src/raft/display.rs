@@ -8,7 +8,7 @@ use super::{
     StateMachine, Transfer, number,
 };
 use crate::replicated_log::probe::{Purpose, is_probe};
-use crate::replicated_log::{Servers, write_round};
+use crate::replicated_log::{Servers, write_round, write_windows};
 
 impl<M: StateMachine> Debug for Message<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -206,14 +206,10 @@ impl<M: StateMachine> Debug for Leader<M> {
             "leader (durable through {}, matchIndex {matched:?}, nextIndex {next:?}",
             self.durable
         )?;
-        let mut pipelined = Vec::new();
-        for (number, progress) in (1..).zip(&self.progress) {
-            match &progress.sending {
-                Sending::Probe => {}
-                Sending::Pipeline { .. } => pipelined.push(number),
-                Sending::Snapshot(sent) => write!(f, ", chunk {} to {number}", sent.received + 1)?,
-            }
-        }
+        write_windows(f, &self.progress)?;
+        let all = (1..).zip(&self.progress);
+        let pipelined = all.filter(|(_, it)| matches!(it.sending, Sending::Pipeline { .. }));
+        let pipelined: Vec<u32> = pipelined.map(|(number, _)| number).collect();
         if !pipelined.is_empty() {
             write!(f, ", pipelining to {pipelined:?}")?;
         }

@@ -170,7 +170,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         if is_sent_snapshot && matched < log.begin().index || matched > log.last().index {
             return;
         }
-        progress.matches_up_to(matched);
+        let rules = &self.protocol.rules;
+        progress.matches_up_to(matched, |last| rules.frees_window(last, matched));
         let has_committed = self.advance_commit_index(matched);
         match is_piped || has_committed {
             true => self.send_ahead(from),

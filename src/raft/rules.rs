@@ -233,6 +233,13 @@ pub trait Rules: Send + Sync {
         bytes <= message_bytes_max && !concern_members
     }
 
+    /// Whether a response that acknowledges the log up to `acknowledged` frees the window's slot
+    /// of a message that ends at `last` (thesis §10.2.2): it frees those of all earlier messages too,
+    /// because their own responses may be lost.
+    fn frees_window(&self, last: Index, acknowledged: Index) -> bool {
+        last <= acknowledged
+    }
+
     /// The membership that follows once no learner has to catch up (§6): the joint one. A direct
     /// switch would let the old and the new voters form disjoint majorities.
     fn after_catch_up(&self, membership: Membership) -> Membership {

@@ -5,10 +5,10 @@ use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 
 use super::{
-    Batch, Entries, Entry, Installing, Origin, Part, Position, Proposal, Refusal, Snapshot,
-    StateMachine, Term,
+    Batch, Entries, Entry, Installing, Origin, Part, Position, Progress, Proposal, Refusal,
+    Sending, Snapshot, StateMachine, Term,
 };
-use crate::protocol::{ProcessId, ProcessSet};
+use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 
 /// A server's number for people: from 1, as in the paper's figures. Its id counts from 0.
 pub(crate) fn number(server: ProcessId) -> u32 {
@@ -22,6 +22,28 @@ impl Debug for Servers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.0.iter().map(number)).finish()
     }
+}
+
+/// Writes the messages in flight to each follower, and the progress of each snapshot's transfer.
+pub(crate) fn write_windows<M: StateMachine>(
+    f: &mut fmt::Formatter<'_>,
+    progress: &PerProcess<Progress<M>>,
+) -> fmt::Result {
+    for (number, progress) in (1..).zip(progress) {
+        let in_flight = match &progress.sending {
+            Sending::Probe => 0,
+            Sending::Pipeline { in_flight } => in_flight.len(),
+            Sending::Snapshot(sent) => {
+                let (next, all) = (sent.received + 1, sent.snapshot.chunks.len());
+                write!(f, ", chunk {next} of {all} to {number}")?;
+                sent.in_flight.len()
+            }
+        };
+        if in_flight > 0 {
+            write!(f, ", {in_flight} in flight to {number}")?;
+        }
+    }
+    Ok(())
 }
 
 impl Debug for Refusal {

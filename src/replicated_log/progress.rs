@@ -79,13 +79,15 @@ impl<M: StateMachine> Progress<M> {
         is_stale || rejected <= self.matched
     }
 
-    /// The follower's log agrees with the leader's up to `index`.
-    pub(crate) fn matches_up_to(&mut self, index: Index) {
+    /// The follower's log agrees with the leader's up to `index`. `frees` says whether that
+    /// acknowledges a message in flight, given the message's last index.
+    #[inline]
+    pub(crate) fn matches_up_to(&mut self, index: Index, frees: impl Fn(Index) -> bool) {
         self.matched = self.matched.max(index);
         self.next = self.next.max(self.matched + 1);
         match &mut self.sending {
             Sending::Pipeline { in_flight } => {
-                while in_flight.front().is_some_and(|(last, _)| *last <= index) {
+                while in_flight.front().is_some_and(|(last, _)| frees(*last)) {
                     in_flight.pop_front();
                 }
             }

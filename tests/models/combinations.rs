@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::Command;
 use quorate_checker::entry::Entry;
-use quorate_checker::features::uncovered;
+use quorate_checker::features::{uncovered, unexercised};
 use quorate_models::catalogue::{self, MODELS};
 
 /// Whether an instance or a mutant's instance is generated.
@@ -13,12 +13,12 @@ pub fn is_generated(instance: &str) -> bool {
 }
 
 /// The sketches are wrong on purpose, so they guarantee nothing. The flags of `roster` describe
-/// scenarios, which cannot be combined mechanically. `multi-paxos` has only written instances and a swarm.
+/// scenarios, which cannot be combined mechanically.
 fn models() -> impl Iterator<Item = &'static dyn Entry> {
     MODELS
         .iter()
         .copied()
-        .filter(|model| !["sketches", "roster", "multi-paxos"].contains(&model.name()))
+        .filter(|model| !["sketches", "roster"].contains(&model.name()))
 }
 
 #[test]
@@ -46,6 +46,15 @@ fn the_default_run_covers_every_pair_of_features_and_every_feature_with_every_fa
             "run `cargo models coverage {name} --generate`"
         );
     }
+}
+
+#[test]
+fn each_written_instance_exercises_the_features_that_it_switches_on() {
+    let all = models().flat_map(|model| {
+        let found = unexercised(model, 100_000).into_iter();
+        found.map(move |(instance, feature)| format!("{} {instance}: {feature}", model.name()))
+    });
+    assert_eq!(all.collect::<Vec<_>>(), [""; 0]);
 }
 
 /// `mutants.rs` finds each mutant in its instance.

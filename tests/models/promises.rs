@@ -140,3 +140,36 @@ fn each_promise_of_two_phase_commit_is_broken_by_some_bug() {
         Effect::Send { message: Message::Prepare { retired_below, .. }, .. } => retired_below.number += 1);
     assert!(open.is_empty(), "{open:?}");
 }
+
+#[test]
+fn each_promise_of_multi_paxos_is_broken_by_some_bug() {
+    let open = &mut promises(include_str!("../../models/src/multi_paxos/promises/mod.rs"));
+    for (promise, mutant) in [
+        ("a message has", "shared-ballots"),
+        ("a promise reports", "merges-at-wrong-offset"),
+        ("a server names", "names-one-vote-more"),
+        ("a candidate leads", "first-chunk-suffices"),
+        ("a new leader proposes", "ignores-own-ballots"),
+        ("a leader sends", "sends-no-ops"),
+        ("a vote changes", "accepts-below-promise"),
+        ("no step loses", "snapshot-drops-later-votes"),
+        ("an acknowledgement", "acknowledges-any-ballot"),
+        ("a promise, a vote", "votes-not-forced"),
+        (
+            "a leader records",
+            "counts-earlier-responses --forgets-spent false",
+        ),
+        ("a commit has", "commits-old-votes"),
+        ("a server applies", "applies-again"),
+        ("a read is", "reads-without-quorum"),
+        ("a snapshot has", "mixes-snapshot-chunks"),
+        ("a leader's message", "rejection-restarts-timer"),
+        ("a leader resends", "resends-without-asking"),
+        ("a server that has a snapshot", "supports-any-candidate"),
+        ("the target of", "hands-over-early"),
+        ("the transfer of", "obeys-late-transfers"),
+    ] {
+        assert_broken_by("multi-paxos", mutant, take(open, promise));
+    }
+    assert!(open.is_empty(), "{open:?}");
+}

@@ -60,3 +60,18 @@ fn what_is_told_again_is_no_second_answer() {
     history.answer(0, 1);
     assert_eq!(history, once);
 }
+
+#[test]
+fn a_counterexample_of_linearizability_ends_with_the_history_and_its_stale_read() {
+    for model in ["raft", "multi-paxos", "membership", "paxos", "registers"] {
+        let entry = quorate_models::catalogue::model(model).unwrap();
+        let mutants = entry.mutants().into_iter();
+        let reports = (mutants.filter(|it| it.breaks.contains("linearizable")))
+            .map(|it| entry.check_mutant(it.mutant, &Default::default()).unwrap());
+        let mut ends = reports.map(|it| it.reason.join(" "));
+        assert!(
+            ends.any(|it| it.contains("'s read returns") && it.contains("(a stale read)")),
+            "{model}"
+        );
+    }
+}

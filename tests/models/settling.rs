@@ -276,3 +276,55 @@ fn only_a_search_by_subsumption_judges_liveness_on_orbits() {
     let place = ("early-inquiries", "");
     assert!(mutant_in(("paxos", "never-resends"), place, Some(PAXOS), Search::Full).found);
 }
+
+#[test]
+fn only_new_work_shows_a_jammed_window() {
+    for (name, flags) in [("raft", "--terms 1"), ("multi-paxos", "--ballots 1")] {
+        let flags = format!("{flags} --servers 2");
+        let (mutant, place) = ((name, "jams-window"), ("two-commands", &*flags));
+        let settles = mutant_in(mutant, place, Some(RAFT), Search::Subsumption);
+        assert!(settles.complete && !settles.found, "{settles:?}");
+        let serves = mutant_in(mutant, place, None, Search::Subsumption);
+        assert!(serves.counterexample.is_some(), "{serves:?}");
+    }
+}
+
+#[test]
+fn a_window_beyond_the_limits_violates_an_invariant() {
+    let parameters = |in_flight_max| raft::parameters::Parameters {
+        servers: 2,
+        terms: 1,
+        commands: 2,
+        in_flight_max,
+        ..Default::default()
+    };
+    let fits = [1, 2].map(|used| {
+        let checked = raft::model(&parameters(1), raft::mutants::unmutated(&parameters(used)));
+        let found = explore(
+            &checked.model,
+            &checked.properties,
+            &[],
+            &Options::default(),
+        );
+        let verdict = found
+            .verdict(quorate_checker::Growth::WITHIN_LIMITS)
+            .unwrap();
+        (verdict.holds(), verdict.counterexample().is_some())
+    });
+    assert_eq!(fits, [(true, false), (false, true)]);
+}
+
+#[test]
+fn a_coordinator_that_never_commits_leaves_nobody_in_doubt_but_serves_no_new_transaction() {
+    let entry = model("2pc").unwrap();
+    let found = |mutant, goal| {
+        let place = ("new-transaction", "--participants 2");
+        mutant_in(("2pc", mutant), place, Some(goal), Search::Subsumption).found
+    };
+    let serves = "a new transaction of the running participants commits";
+    let all = entry.mutants().into_iter().map(|it| it.mutant);
+    let only_new: Vec<_> = all
+        .filter(|it| found(it, serves) && !found(it, COMMIT))
+        .collect();
+    assert_eq!(only_new, [""; 0]);
+}

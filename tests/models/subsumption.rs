@@ -252,7 +252,7 @@ fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headline
             .any(|it| it.instance == name && it.by_default)
     };
     assert!(
-        ["four-terms", "three-terms", "refinement-three-terms"]
+        ["four-terms", "three-terms", "leads-again-two"]
             .into_iter()
             .all(is_default)
     );
@@ -266,6 +266,10 @@ fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headline
             "heartbeats" => finds(entry, mutant.mutant, "mix-112", None),
             "overlap-crash" => finds(entry, mutant.mutant, "overlap-failover", None),
             "snapshot-late" => finds(entry, mutant.mutant, "snapshot-restart", None),
+            "leads-again" => {
+                let promise = "a leader records only what a follower has reported";
+                finds(entry, mutant.mutant, "leads-again-two", Some(promise));
+            }
             // `settling.rs` finds these in default instances.
             "catches-up" | "catches-up-by-snapshot" | "elected-pre-vote" => {}
             other => assert!(is_default(other), "{other}"),
@@ -274,7 +278,7 @@ fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headline
 }
 
 #[test]
-fn a_default_refinement_instance_finds_the_mutants_of_the_election_and_commit_rules() {
+fn a_refinement_instance_finds_the_mutants_of_the_election_and_commit_rules() {
     for mutant in ["figure-8", "length-before-term"] {
         finds(
             model("raft").unwrap(),

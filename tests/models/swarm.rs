@@ -31,7 +31,10 @@ fn a_swarm_uses_each_flag_of_its_model_or_says_that_it_does_not() {
         let mut declared = BTreeSet::new();
         for line in lines {
             let (kind, words) = line.split_once(": ").expect("a kind and flags");
-            assert!(["always", "sometimes", "never"].contains(&kind), "{line}");
+            assert!(
+                ["reaches", "always", "sometimes", "never"].contains(&kind),
+                "{line}"
+            );
             declared.extend(words.split(' ').filter_map(|word| word.strip_prefix("--")));
         }
         assert_eq!(flags, declared, "{}", model.name());

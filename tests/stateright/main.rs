@@ -14,6 +14,7 @@ mod exact;
 mod fairness;
 mod integer_clocks;
 mod keyed;
+mod new_work;
 mod noraft;
 mod paxos;
 mod pitfalls;

@@ -462,6 +462,55 @@ fn a_counter_that_grows_forever_leaves_the_goal_undecided_with_a_run() {
 }
 
 #[test]
+fn fail_fast_does_not_stop_at_an_undecided_goal() {
+    let is_positive = Condition::eventually_always(|_, state| !has(state, 0, 0));
+    let mut case = pair(&[(0, ANY, TICK, &[Increment])], is_positive);
+    case.client.bound = Some(5);
+    let case = case.with(
+        "second",
+        processes(All, |it| it.id == FIRST || value(it) == Some(0)),
+    );
+    let mut settings = settings(Search::Subsumption);
+    settings.fails_fast = true;
+    let report = case.check_with(&settings);
+    assert_eq!(report.stopped, None);
+    let verdicts = [GOAL, "second"].map(|name| property(&report.check, name).holds);
+    assert_eq!(verdicts, [None, Some(true)]);
+}
+
+#[test]
+fn a_queue_beyond_its_limit_ends_each_search_of_an_infinite_model_with_a_run() {
+    let name = quorate_checker::Growth::WITHIN_LIMITS;
+    let case = Case::new(&[0, 1], &[(0, ANY, TICK, &[Increment])])
+        .with("any", processes(All, |_| true))
+        .with(name, processes(All, |it| value(it) < Some(3)));
+    for search in [Search::Full, Search::Subsumption, Search::Merging] {
+        let report = case.check(search);
+        let run = property(&report.check, name).counterexample.as_ref();
+        assert_eq!(run.unwrap().steps.len(), 3);
+    }
+}
+
+#[test]
+fn each_search_shows_the_step_and_the_process_that_grow_without_bound() {
+    // The values of the other processes make the search large enough to be watched.
+    let mut case = Case::new(&[0, 1, 1, 1], &[(0, ANY, TICK, &[Increment])]);
+    (case.table.rules).extend((0..6).map(|value| ((1, value, TICK), vec![Increment])));
+    let case = case.with("any", processes(All, |_| true));
+    for search in [Search::Full, Search::Subsumption, Search::Merging] {
+        let report = case.check_with(&settings(search).stopping_at_growth());
+        assert!(report.has_grown());
+        let parts = report.growth.join("\n");
+        let (run, growing) = parts.split_once("keeps changing").expect(&parts);
+        assert_contains(run, &["process 0", " times)"]);
+        assert!(
+            growing.contains("process 0") && !growing.contains("process 1"),
+            "{growing}"
+        );
+    }
+}
+
+#[test]
 fn a_violation_that_only_merged_states_reach_is_not_reported() {
     let sending = |second: &[Do]| {
         let rules: [Rule<'_>; 4] = [

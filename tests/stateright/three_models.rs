@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use quorate::protocol::Protocol;
 use quorate_actors::adapter::Node;
 use quorate_actors::mutants::{self, Code};
-use quorate_actors::{Check, paxos, raft, two_phase_commit};
+use quorate_actors::{Check, multi_paxos, paxos, raft, two_phase_commit};
 use quorate_checker::{AsStateright, CheckableActor, PartialSynchrony};
 use stateright::{Checker, Expectation, Model};
 
@@ -101,6 +101,15 @@ fn raft_has_the_tuples_and_the_verdicts_of_staterights_search() {
     size.commands = 0;
     let mutant = mutants::raft().remove(0);
     assert!(compared(raft::check(size, mutant.code)).contains(&mutant.breaks));
+}
+
+#[test]
+fn multi_paxos_has_the_tuples_and_the_verdicts_of_staterights_search() {
+    let mut size = multi_paxos::Size::default();
+    (size.servers, size.ballots, size.commands) = (2, 2, 1);
+    assert!(compared(multi_paxos::check(size, Code::default())).is_empty());
+    let mutant = mutants::multi_paxos().remove(1);
+    assert!(compared(multi_paxos::check(size, mutant.code)).contains(&mutant.breaks));
 }
 
 #[test]

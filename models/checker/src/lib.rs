@@ -133,7 +133,7 @@ pub use {cli::program, families::features, families::request, reports::sequence,
 #[doc(hidden)]
 pub use {reports::facts, search::memory_limit::MemoryLimit, search::subsumption};
 #[doc(hidden)]
-pub use {reports::settled, search::synchronous};
+pub use {reports::settled, search::growth::Growth, search::synchronous};
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {

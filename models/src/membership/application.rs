@@ -14,7 +14,7 @@ use quorate_checker::shown::Fact;
 
 use super::parameters::Parameters;
 use super::{Machine, ModelState, MutatedRaft};
-use crate::raft::features::is_exercised_with_any_machine;
+use crate::logs::features::is_exercised;
 use crate::raft::predicates::record;
 use crate::raft::shown;
 use crate::raft::spent::{is_late, is_rejected};
@@ -360,7 +360,7 @@ impl Application<MutatedRaft> for Operator {
                 "sessions" => !now.applied.machine.machine.0.is_empty(),
                 "read" => leader(now).is_some_and(|(_, round)| round > 0),
                 "transfer" => leader(now).is_some_and(|(is_transferring, _)| is_transferring),
-                _ => is_exercised_with_any_machine(feature, before, now),
+                _ => is_exercised(feature, before, now),
             }
     }
 
@@ -440,6 +440,7 @@ impl Debug for View {
         let outcomes = crate::raft::application::View {
             leaders: self.leaders.clone(),
             committed: self.committed.clone(),
+            history: self.history.clone(),
             ..Default::default()
         };
         outcomes.fmt(f)

@@ -14,9 +14,10 @@ use quorate::replicated_log::{self, Batch, Entry, Register, Request, Timer};
 use quorate_checker::shown::Fact;
 
 use super::parameters::Parameters;
-use super::{Paxos, shown};
-use crate::raft::application as raft;
-use crate::system::{Application, Envelope, Knowledge, Process};
+use super::{Paxos, shown, situations};
+use crate::raft::{application as raft, batches};
+use crate::register;
+use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 
 /// The rule for spent requests. Rule 0 is the one for responses.
 const REQUESTS: usize = 1;
@@ -88,6 +89,9 @@ impl Application<Paxos> for Clients {
 
     fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request<Register>)>) {
         self.shared().requests(&view.clients, requests);
+        if self.parameters.batches {
+            batches::add(&self.shared, &view.clients, requests);
+        }
         let Parameters {
             servers, ballots, ..
         } = self.parameters;
@@ -134,6 +138,14 @@ impl Application<Paxos> for Clients {
 
     fn is_exhausted(&self, view: &View) -> bool {
         self.shared().is_exhausted(&view.clients)
+    }
+
+    fn exercises(&self, feature: &str, before: &State<Register>, now: &State<Register>) -> bool {
+        situations::exercises(feature, before, now)
+    }
+
+    fn recognises(&self, predicate: &str, action: &Action<Paxos>, events: &[Event<Paxos>]) -> bool {
+        situations::recognises(predicate, action, events)
     }
 
     fn facts(&self, _: &Paxos, process: &Process<Paxos>, state: &State<Register>) -> Vec<Fact> {
@@ -241,6 +253,7 @@ impl Debug for View {
         match self.chosen.is_empty() {
             true => write!(f, "nothing chosen"),
             false => write!(f, "chosen: {}", chosen.format(", ")),
-        }
+        }?;
+        register::append(f, self.clients.history.as_ref(), |value| value)
     }
 }

@@ -11,20 +11,19 @@ use serde_json::Value;
 use super::abstraction::Mapping;
 use super::application::Clients;
 use super::mutants::MUTANTS;
-use super::parameters::Parameters;
-use super::properties::{self, AGREEMENT, SETTLES};
-use super::{promises, protocol};
+use super::parameters::{INSTANCES, Parameters};
+use super::properties::{self, AGREEMENT};
+use super::{promises, protocol, situations};
 use crate::actors;
-use crate::declaration::{All, Built, Declaration};
+use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{in_system, right_or_wrong, summaries};
 use crate::instances::{Instances, NothingAdded};
 use crate::keep_alives::announce;
+use crate::logs::{self, goals::SETTLES};
 use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
 use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
-
-static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
 
 /// The keep-alive of a message that may be long.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
@@ -46,6 +45,8 @@ impl Declaration for MultiPaxosEntry {
     const NAME: &'static str = "multi-paxos";
     const SUMMARY: &'static str = "a replicated log on Paxos, with snapshots, reads and sessions";
     const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
+    const FEATURES: &'static str = features!();
+    const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const SWARM: &'static str = include_str!("swarm.txt");
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
@@ -69,6 +70,7 @@ impl Declaration for MultiPaxosEntry {
                 properties: properties::safety(&parameters),
                 fairness: Vec::new(),
             };
+            (checked.properties).extend(situations::witnesses(&parameters));
             promises::add(&mut checked, &parameters);
             parameters.restarts.apply(&mut checked.model);
             if parameters.refinement.refinement {
@@ -88,13 +90,19 @@ impl Declaration for MultiPaxosEntry {
     }
 
     fn presentation() -> Presentation {
-        static TITLES: Titles = Titles::of(&[properties::TITLES, promises::TITLES]);
+        static TITLES: Titles = Titles::of(&[
+            properties::TITLES,
+            promises::TITLES,
+            situations::TITLES,
+            logs::goals::TITLES,
+            logs::situations::TITLES,
+        ]);
         let flags = [
             (Group::Main, "servers ballots commands crashes network"),
             (Group::Processes, "star first-unheard"),
             (
                 Group::Clients,
-                "proposals persistent stranger reads reads-last",
+                "proposals persistent stranger reads reads-last batches",
             ),
             (
                 Group::Protocol,
@@ -123,6 +131,7 @@ impl Declaration for MultiPaxosEntry {
             .other("reads", "read")
             .other("snapshots", "snapshot")
             .other("transfers", "transfer")
+            .when("batches", true, "batches")
             .when("star", true, "star topology")
             .when("first_unheard", true, "no acknowledgement reaches server 1")
             .note(

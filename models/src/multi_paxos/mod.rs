@@ -16,6 +16,7 @@ mod parameters;
 mod promises;
 mod properties;
 mod shown;
+mod situations;
 
 /// The published protocol and its mutants have one type, so that the model is compiled once.
 type Paxos = Mutated<MultiPaxos<Register, &'static dyn Rules>>;

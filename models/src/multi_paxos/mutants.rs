@@ -5,14 +5,17 @@ use quorate::multi_paxos::{
 };
 use quorate::protocol::{DiskState, Effect, ProcessId};
 use quorate::replicated_log::{
-    Batch, ClientId, Entries, Entry, Position, Register, Sending, is_probe,
+    Batch, ClientId, Entries, Entry, Position, Register, Sending, Timer, is_probe,
 };
 
-use super::promises::{ASKS, DEFERS, NO_LATE_TRANSFER, WHOLE_LOG};
+use super::promises::{
+    ASKS, DEFERS, KEEPS_VOTES, NAMES, NO_LATE_TRANSFER, RESTARTS_TIMER, WHOLE_LOG,
+};
 use super::properties::{
     AGREEMENT, APPLIED_ONCE, ENDS, FETCHES, GROWS, LATER_LEADERS, LINEARIZABLE, NOT_FORGED,
-    REPLICAS_AGREE, SETTLES, STAYS, VALIDITY,
+    REPLICAS_AGREE, STAYS, VALIDITY,
 };
+use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, instead, unforced};
 use crate::reduction::SPENT;
 use crate::system::refinement::REFINES;
@@ -142,6 +145,46 @@ fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
         }
         disk.apply(&record);
     }
+}
+
+/// Recovery replays a snapshot as Raft installs a conflicting one: it drops the whole log.
+fn drops_later_votes(_: ProcessId, disk: &mut Durable<Register>) {
+    let has_snapshot = disk.snapshot.is_some();
+    for record in std::mem::take(disk).records() {
+        if !(has_snapshot && matches!(record, Record::Accepted { .. })) {
+            disk.apply(&record);
+        }
+    }
+}
+
+fn names_one_vote_more(_: &State<Register>, _: &State<Register>, all: Effects) -> Effects {
+    instead(all, |message| match *message {
+        Message::PrepareHolding { ballot, mut held } => {
+            held.through += 1;
+            Some(Message::PrepareHolding { ballot, held })
+        }
+        _ => None,
+    })
+}
+
+fn rejection_restarts_timer(
+    _: &State<Register>,
+    now: &State<Register>,
+    mut all: Effects,
+) -> Effects {
+    let is_rejection = |it: &_| {
+        matches!(
+            it,
+            Effect::Send {
+                message: Message::Rejected { .. },
+                ..
+            }
+        )
+    };
+    if all.iter().any(is_rejection) && !matches!(now.role, Role::Leader(_)) {
+        all.push(Effect::SetTimer(Timer::Election));
+    }
+    all
 }
 
 pub(super) const MUTANTS: &[Mutant] = &[
@@ -579,5 +622,41 @@ pub(super) const MUTANTS: &[Mutant] = &[
         ),
         (SETTLES, "snapshot"),
         Bug::Effects(never_probes),
+    ),
+    mutant(
+        (
+            "jams-window",
+            "a lost acknowledgement takes a slot of the leader's window forever",
+        ),
+        (SERVES, "two-commands"),
+        rule!(
+            fn frees_window(&self, last: Slot, acknowledged: Slot) -> bool {
+                last == acknowledged
+            }
+        ),
+    ),
+    mutant(
+        (
+            "snapshot-drops-later-votes",
+            "in recovery, a snapshot erases the votes behind it",
+        ),
+        (KEEPS_VOTES, "snapshot-votes-restart"),
+        Bug::Recovered(drops_later_votes),
+    ),
+    mutant(
+        (
+            "names-one-vote-more",
+            "a candidate claims a vote that it lacks",
+        ),
+        (NAMES, "default"),
+        Bug::Effects(names_one_vote_more),
+    ),
+    mutant(
+        (
+            "rejection-restarts-timer",
+            "a rejected message postpones the receiver's campaign",
+        ),
+        (RESTARTS_TIMER, "three-ballots"),
+        Bug::Effects(rejection_restarts_timer),
     ),
 ];

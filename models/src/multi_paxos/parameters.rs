@@ -4,12 +4,15 @@ use clap::{ArgAction, Args};
 use serde::Serialize;
 
 use crate::framework::Framework;
+use crate::instances::Instances;
 use crate::raft::parameters as raft;
 use crate::refinable::{Refinement, Restarts, Settles};
 use crate::system::Environment;
 
+pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+
 /// The parameters of a model, each a flag on the command line.
-#[derive(Args, Clone, Debug, Serialize)]
+#[derive(Args, Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Parameters {
     /// Number of servers
     #[arg(long, value_name = "COUNT")]
@@ -43,6 +46,9 @@ pub(crate) struct Parameters {
     /// Start reads only after all writes have completed
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub reads_last: bool,
+    /// Also submit several proposals or reads in one request
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub batches: bool,
     /// Maximum number of snapshots, over all servers
     #[arg(long, value_name = "COUNT")]
     pub snapshots: u8,
@@ -111,6 +117,7 @@ impl Default for Parameters {
             stranger: false,
             reads: 0,
             reads_last: false,
+            batches: false,
             snapshots: 0,
             takes_first: false,
             keeps_tail: false,

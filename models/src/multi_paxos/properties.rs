@@ -1,18 +1,20 @@
 //! The invariants, witnesses and goals of Multi-Paxos.
 
 use itertools::Itertools;
-use quorate::multi_paxos::{Leader, Message, Role, State};
-use quorate::protocol::ProcessId;
-use quorate::replicated_log::{Entry, Proposal, Register, Request};
+use quorate::multi_paxos::{Durable, Leader, Message, Record, Role, State};
+use quorate::protocol::{DiskState, ProcessId};
+use quorate::replicated_log::{Entry, Proposal, Register};
 use quorate_checker::{Condition, Property};
 
 use super::application::{Clients, STAR_VOTE, View};
 use super::parameters::Parameters;
 use super::{Model, Paxos};
+use crate::logs::goals::Goals;
+use crate::logs::queues;
 use crate::presentation::properties;
 use crate::raft::application::FORGED;
 use crate::register::History;
-use crate::system::scoped::{self, All, Any, running_eventually_always, without_network};
+use crate::system::scoped::{self, All, Any};
 use crate::system::{Action, Process, Settling, SystemState, Timers};
 
 type Server = Process<Paxos>;
@@ -26,6 +28,7 @@ properties! {
     pub(super) REPLICAS_AGREE = "servers at the same slot have the same state";
     pub(super) GROWS = "a server's promise, log and commit index never shrink";
     pub(super) READS_BACK = "recovery restores exactly the durable state";
+    REWRITES = "a rewritten disk has the same contents, with or without a new snapshot";
     pub(super) LINEARIZABLE = "the replicated register is linearizable";
     pub(super) APPLIED_ONCE = "a session's command is applied at most once";
     pub(super) NOT_FORGED = "a forged command is never applied";
@@ -40,7 +43,6 @@ properties! {
     HANDS_OVER = "a leader tells the target of a transfer to take over";
     READS = "a read completes";
 
-    pub(super) SETTLES = "one leader stays, and all running servers commit its log";
     pub(super) ENDS = "every transfer of leadership ends";
     ANSWERS_READS = "no read waits at a leader forever";
     RESPONDS = "a client that retries eventually gets its response";
@@ -71,6 +73,7 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
         (true, REPLICAS_AGREE, scoped::pairs(All, replicas_agree)),
         (true, GROWS, steps(All, grows as fn(&_, &_) -> _)),
         (true, READS_BACK, scoped::recovery_reads_back()),
+        (true, REWRITES, scoped::processes(All, survives_rewriting)),
         (
             has_sessions,
             LINEARIZABLE,
@@ -129,38 +132,23 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
         ),
     ];
     let applicable = all.into_iter().filter(|(applies, ..)| *applies);
-    (applicable.map(|(_, name, condition)| Property::holds(name, condition))).collect()
+    let own = applicable.map(|(_, name, condition)| Property::holds(name, condition));
+    let limits = crate::raft::limits(&parameters.of_raft());
+    own.chain([queues::within(limits)]).collect()
 }
 
 /// The goals after any faults, with any minority down forever.
 pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<Paxos>) {
-    let goal = |name, holds: fn(&[&Server]) -> bool| {
-        Property::holds(name, running_eventually_always(holds))
+    let commands = parameters.commands;
+    let are_answered = Box::new(move |view: &View| view.clients.has_answers(commands));
+    let goals = Goals {
+        // A star cannot spare its centre.
+        servers: (parameters.servers, parameters.star.into()),
+        transfers_end: (parameters.transfers > 0).then_some(ENDS),
+        reads_end: (parameters.reads > 0).then_some(ANSWERS_READS),
+        retries_end: parameters.persistent.then_some((RESPONDS, are_answered)),
     };
-    let mut goals = vec![goal(SETTLES, all_commit_one_log)];
-    if parameters.reads > 0 {
-        goals.push(goal(ANSWERS_READS, |running| {
-            (running.iter().filter_map(|it| leading(it))).all(|(_, it)| it.reads.is_empty())
-        }));
-    }
-    if parameters.transfers > 0 {
-        goals.push(goal(ENDS, |running| {
-            (running.iter().filter_map(|it| leading(it))).all(|(_, it)| it.transfer.is_none())
-        }));
-    }
-    // A star cannot spare its centre.
-    let spare = (u16::from(parameters.star)..parameters.servers).map(ProcessId);
-    let minority = usize::from(parameters.servers - 1) / 2;
-    let mut settling = Settling::default().merging().tolerating(minority, spare);
-    if parameters.persistent {
-        let is_answered = Condition::eventually_always(|model: &Model, state: &ModelState| {
-            let mut clients = 0..model.application().parameters.commands;
-            clients.all(|client| state.view.clients.has_answer(client))
-        });
-        goals.push(without_network(Property::holds(RESPONDS, is_answered)));
-        settling = settling.retrying(|request| matches!(request, Request::Propose(_)));
-    }
-    (goals, settling)
+    goals.build()
 }
 
 fn of_view(holds: fn(&View) -> bool) -> Condition<Model> {
@@ -224,6 +212,20 @@ fn grows(before: &Server, now: &Server) -> bool {
     now.durable.promised >= before.durable.promised
         && now.durable.log.last() >= before.durable.log.last()
         && commits.is_none_or(|(before, now)| now.commit >= before.commit)
+}
+
+/// A node's store replaces its records by those of `records` or of `durable_with`.
+fn survives_rewriting(server: &Server) -> bool {
+    let mut rewritten = Durable::default();
+    (server.durable.records().iter()).for_each(|record| rewritten.apply(record));
+    let taken = server.state().and_then(|it| Some((it, it.taken.as_ref()?)));
+    rewritten == server.durable
+        && taken.is_none_or(|(state, snapshot)| {
+            let mut expected = server.durable.clone();
+            server.pending().for_each(|it| expected.apply(&it.record));
+            expected.apply(&Record::Snapshot(snapshot.clone()));
+            state.durable_with(snapshot) == expected
+        })
 }
 
 /// The leader that a connected majority follows, unless another server has already got a higher ballot
@@ -311,24 +313,5 @@ fn fetches(before: &Server, now: &Server) -> bool {
 
 fn a_read_completes(model: &Model, view: &View) -> bool {
     let parameters = &model.application().parameters;
-    let first = u16::from(parameters.commands);
-    view.clients.history.as_ref().is_some_and(|history| {
-        (first..first + u16::from(parameters.reads))
-            .any(|client| history.invoked(client) > 0 && !history.waits(client))
-    })
-}
-
-// Liveness
-
-fn all_commit_one_log(running: &[&Server]) -> bool {
-    let mut leaders = running
-        .iter()
-        .filter_map(|it| Some((it.id, leading(it)?.0)));
-    leaders.any(|(id, leader)| {
-        let goal = (leader.promised, Some(id), leader.log.last());
-        (running.iter()).all(|server| {
-            (server.state())
-                .is_some_and(|it| (it.promised, it.leader(server.id), it.commit) == goal)
-        })
-    })
+    (view.clients).has_read(parameters.commands, parameters.reads)
 }

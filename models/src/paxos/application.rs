@@ -17,7 +17,7 @@ use super::other_ballots::with_other_ballots;
 use super::parameters::Parameters;
 use super::shown;
 use crate::framework::RequestOrder;
-use crate::register::{History, Operation, Register};
+use crate::register::{self, History, Operation, Register};
 use crate::steps;
 use crate::system::{Action, Application, Envelope, Event, Interned, Knowledge, Process};
 
@@ -326,7 +326,7 @@ pub(crate) fn is_busy(progress: &Progress<Value>) -> bool {
 impl Debug for View {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.chosen.is_empty() {
-            return write!(f, "no value learned");
+            write!(f, "no value learned")?;
         }
         for (number, (process, value)) in self.chosen.iter().enumerate() {
             let separator = if number == 0 { "" } else { ", " };
@@ -336,6 +336,6 @@ impl Debug for View {
                 "{separator}process {process:?} reports {value:?} as chosen"
             )?;
         }
-        Ok(())
+        register::append(f, self.history.as_ref(), |value| Letter(value.into()))
     }
 }

@@ -138,6 +138,16 @@ impl View {
         history.is_some_and(|history| history.invoked(client) > 0 && !history.waits(client))
     }
 
+    /// Whether each of the clients that write has been answered.
+    pub(crate) fn has_answers(&self, commands: u8) -> bool {
+        (0..commands).all(|client| self.has_answer(client))
+    }
+
+    /// Whether a client that reads has been answered. Their numbers follow those of the writers.
+    pub(crate) fn has_read(&self, commands: u8, reads: u8) -> bool {
+        (commands..commands.saturating_add(reads)).any(|client| self.has_answer(client))
+    }
+
     /// The commands that were proposed in sessions, each with its origin.
     fn commands(&self) -> impl Iterator<Item = (Origin, u8)> {
         let asked = self.asked.iter().map(|(entry, _)| entry);
@@ -276,7 +286,7 @@ impl Clients {
     }
 
     fn may_read(&self, view: &View) -> bool {
-        !self.reads_last || (0..self.commands).all(|client| view.has_answer(client))
+        !self.reads_last || view.has_answers(self.commands)
     }
 }
 
@@ -359,7 +369,7 @@ where
                     }
                 )
             }),
-            _ => super::features::is_exercised_with_any_machine(feature, before, now),
+            _ => crate::logs::features::is_exercised(feature, before, now),
         }
     }
 
@@ -648,6 +658,7 @@ impl Debug for View {
         match committed.is_empty() {
             true => write!(f, "nothing committed"),
             false => write!(f, "committed {}", committed.join(", ")),
-        }
+        }?;
+        register::append(f, self.history.as_ref(), |value| value)
     }
 }

@@ -22,18 +22,21 @@ pub(super) fn validate(parameters: &Parameters) -> Result<(), String> {
 /// Adds batches to the requests of a model's clients.
 pub(super) fn allow<P: AnyRaft>(model: &mut Model<P>) {
     let clients = model.application().clone();
-    model.map_requests(move |view, requests| {
-        for server in (0..clients.servers).map(ProcessId) {
-            let proposals = proposals(&clients, view, server, requests);
-            if proposals.len() > 1 {
-                requests.push((server, Request::Propose(proposals)));
-            }
-            let reads = reads(&clients, view, server, requests);
-            if reads.len() > 1 {
-                requests.push((server, Request::Read(reads)));
-            }
+    model.map_requests(move |view, requests| add(&clients, view, requests));
+}
+
+/// Adds the batches that these single requests allow.
+pub(crate) fn add(clients: &Clients, view: &View, requests: &mut Requests) {
+    for server in (0..clients.servers).map(ProcessId) {
+        let proposals = proposals(clients, view, server, requests);
+        if proposals.len() > 1 {
+            requests.push((server, Request::Propose(proposals)));
         }
-    });
+        let reads = reads(clients, view, server, requests);
+        if reads.len() > 1 {
+            requests.push((server, Request::Read(reads)));
+        }
+    }
 }
 
 /// One proposal for each command that a server may be given now.

@@ -27,6 +27,7 @@ use crate::entry::{
 use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::keep_alives::announce;
+use crate::logs::{self, goals::SETTLES};
 use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles};
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
@@ -234,6 +235,8 @@ impl Declaration for RaftEntry {
             super::sole_candidate::TITLES,
             super::steadiness::TITLES,
             super::transfers::TITLES,
+            logs::goals::TITLES,
+            logs::situations::TITLES,
         ]);
         let flags = [
             (Group::Main, "servers terms commands crashes network"),
@@ -259,7 +262,7 @@ impl Declaration for RaftEntry {
                 .with_bounds_of("three-terms"),
             Headline::holds(STATE_MACHINE_SAFETY, "State Machine Safety")
                 .with_bounds_of("two-commands"),
-            Headline::holds(settling::SETTLES, "one leader commits").with_bounds_of("two-commands"),
+            Headline::holds(SETTLES, "one leader commits").with_bounds_of("two-commands"),
             Headline::violated_in(
                 SPLIT_VOTES,
                 "split-votes",

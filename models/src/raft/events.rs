@@ -1,21 +1,21 @@
 //! What is interesting and does happen: the situations that the paper draws, and those that its rules are for. A model in
 //! which they did not come about would claim little.
 //!
-//! Each is claimed of the instances that are named here, as they are: of other parameters nothing is said.
+//! Each is claimed of the instances that are named here, as they are: of other parameters nothing is said. The situations that
+//! Multi-Paxos has too are in `logs/situations.rs`.
 
 use derive_where::derive_where;
 use itertools::Itertools;
-use quorate::raft::{
-    Durable, Index, Log, Message, Position, Progress, Register, Role, Sending, State, Term,
-};
+use quorate::raft::{Durable, Index, Log, Message, Position, Register, Role, Sending, State, Term};
 use quorate_checker::{Condition, Property};
 
 use super::Model;
 use super::application::View;
-use super::parameters::{Parameters, instances};
+use super::parameters::{INSTANCES, Parameters};
 use super::predicates::{both, leading};
 use super::properties::{AnyRaft, ModelState, leaders, logs};
 use crate::framework::Framework;
+use crate::logs::situations::{self, *};
 use crate::presentation::properties;
 use crate::system::scoped::{self, Any, without_network};
 use crate::system::{Action, Envelope, NetworkKind, Process};
@@ -45,22 +45,11 @@ properties! {
         title "A snapshot replaces a conflicting log (§7)";
     REPLACES_PREFIX = "a snapshot takes the place of a log's beginning, and the rest stays (§7)",
         title "A snapshot replaces only a prefix of a log (§7)";
-    KEEPS_NEWER_COMMITS =
-        "a snapshot replaces a log's beginning, and entries that were committed since it was taken stay (thesis §5.1)",
-        title "Compaction keeps commits newer than the snapshot (thesis §5.1)";
-    LOSES_CHUNKS = "a server crashes that has a part of a snapshot",
-        title "A server crashes while it receives a snapshot";
-    SENDS_OLDER_SNAPSHOT = "a leader takes another snapshot, and goes on sending the one before",
-        title "A leader takes a new snapshot while it sends an older one";
-    SENDS_TAIL = "a follower is sent entries that a snapshot of its leader covers",
-        title "A leader sends entries that its snapshot covers";
     DEPOSED_READ = "a read waits at a leader that another has replaced (thesis §6.4)",
         title "A read waits at a deposed leader (thesis §6.4)";
     STALE_RESPONSE =
         "a read waits at a server that leads again, and an answer to what it asked in its first term is on its way",
         title "A re-elected leader with a pending read gets a stale response";
-    INSTALLS_SESSION = "a snapshot with a session is installed (§8)";
-    RESTORES_SESSION = "a server restarts from a snapshot with a session (§8)";
 }
 
 /// An event: what it is, and in which instances it happens.
@@ -88,10 +77,10 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             parameters.environment.link_max,
         ) = (NetworkKind::Fifo, 1);
     }
-    let instances = instances();
+    let instances = INSTANCES.all();
     let same = |instance: &str| {
         let mut named = instances.iter();
-        named.any(|named| named.name == instance && plain(&named.parameters) == parameters)
+        named.any(|named| named.name == instance && plain(&named.parameters.released) == parameters)
     };
     let happen = events()
         .into_iter()
@@ -105,6 +94,7 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
         property: without_network(Property::holds(name, condition)),
         instances,
     };
+    let shared = |name, instances| event(name, situations::condition(name), instances);
     vec![
         event(
             GIVES_WAY,
@@ -161,26 +151,16 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
             scoped::process_steps(Any, a_snapshot_leaves_the_rest),
             &["snapshot"],
         ),
-        event(
-            KEEPS_NEWER_COMMITS,
-            scoped::process_steps(Any, a_snapshot_was_taken_earlier),
-            &["snapshot-first"],
-        ),
-        event(
+        shared(KEEPS_NEWER_COMMITS, &["snapshot-first"]),
+        shared(
             LOSES_CHUNKS,
-            scoped::process_steps(Any, a_crash_takes_a_part_of_a_snapshot),
-            &["snapshot-cut-short"],
+            &["snapshot-cut-short", "snapshot-restart", "slow-link"],
         ),
-        event(
+        shared(
             SENDS_OLDER_SNAPSHOT,
-            scoped::process_steps(Any, a_transfer_outlasts_a_compaction),
             &["snapshots", "catches-up-by-snapshots"],
         ),
-        event(
-            SENDS_TAIL,
-            scoped::processes(Any, a_follower_is_sent_the_tail),
-            &["snapshots", "catches-up-by-snapshots"],
-        ),
+        shared(SENDS_TAIL, &["snapshots", "catches-up-by-snapshots"]),
         event(
             DEPOSED_READ,
             scoped::processes_with_view(Any, a_read_waits_at_a_deposed_leader),
@@ -189,18 +169,55 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
         event(
             STALE_RESPONSE,
             scoped::messages(Any, an_earlier_answer_comes_to_a_read_that_waits),
-            &["leads-again"],
+            &["leads-again", "leads-again-two"],
         ),
-        event(
-            INSTALLS_SESSION,
-            scoped::process_steps(Any, a_snapshot_brings_a_session),
-            &["snapshot-sessions"],
+        shared(INSTALLS_SESSION, &["snapshot-sessions"]),
+        shared(RESTORES_SESSION, &["snapshot-sessions-crash"]),
+        shared(
+            LOSES_COMMITS,
+            &["crash", "replication-crash", "crash-three"],
         ),
-        event(
-            RESTORES_SESSION,
-            scoped::process_steps(Any, a_session_is_restored),
-            &["snapshot-sessions-crash"],
+        shared(
+            LOSES_RECORD,
+            &[
+                "election-two",
+                "election-crash",
+                "overlap-failover",
+                "refinement-buffered",
+            ],
         ),
+        shared(LOSES_PROPOSAL, &["retry", "persistent"]),
+        shared(LOSES_READ, &["reads-late", "read-restart"]),
+        shared(LOSES_TRANSFER, &["transfer-crash", "transfer-restart"]),
+        shared(RESTORES_MARKS, &["crash-marked", "snapshot-marked"]),
+        shared(
+            RESTORES_SNAPSHOT,
+            &["snapshot-marked", "snapshot-crash", "snapshot-restart"],
+        ),
+        shared(
+            INSTALLS,
+            &[
+                "snapshot-late",
+                "snapshots-two",
+                "catches-up-by-snapshot",
+                "snapshot-restart",
+                "snapshot-two-terms",
+                "slow-link-settles",
+                "refinement-snapshot",
+            ],
+        ),
+        shared(
+            WINS_PRE_VOTE,
+            &[
+                "pre-vote",
+                "steady",
+                "returns",
+                "as-deployed",
+                "refinement-transfer",
+            ],
+        ),
+        shared(STEPS_DOWN, &["one-way", "early-heartbeats"]),
+        shared(READS_IN_TRANSFER, &["transfer-reads"]),
     ]
 }
 
@@ -326,51 +343,6 @@ fn a_snapshot_leaves_the_rest<P: AnyRaft>(before: &Process<P>, now: &Process<P>)
     })
 }
 
-fn a_snapshot_was_taken_earlier<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    both(before, now).is_some_and(|(before, now)| {
-        let taken = before.taken.as_ref().map(|snapshot| snapshot.last);
-        taken.is_some_and(|last| last.index < before.commit && last == now.log.before())
-    })
-}
-
-fn a_crash_takes_a_part_of_a_snapshot<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    crashed(before, now).is_some_and(|(knew, _)| knew.installing.is_some())
-}
-
-/// The progress of each server's log, as its leader knows it. Empty if this server does not lead.
-fn progress(knows: &State<Register>) -> impl Iterator<Item = &Progress<Register>> {
-    let leader = match &knows.role {
-        Role::Leader(leader) => Some(leader),
-        Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => None,
-    };
-    leader.into_iter().flat_map(|leader| &leader.progress)
-}
-
-fn a_transfer_outlasts_a_compaction<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    both(before, now).is_some_and(|(before, now)| {
-        let compacts = before.log.before() < now.log.before();
-        let mut pairs = progress(before).zip(progress(now));
-        compacts
-            && pairs.any(|(before, now)| {
-                matches!(before.sending, Sending::Snapshot(_)) && before.sending == now.sending
-            })
-    })
-}
-
-fn a_follower_is_sent_the_tail<P: AnyRaft>(process: &Process<P>) -> bool {
-    leading(process).is_some_and(|(knows, _)| {
-        let covered = |progress: &Progress<Register>| match &progress.sending {
-            Sending::Pipeline { in_flight } => {
-                let mut last = in_flight.iter().map(|(last, _)| *last);
-                last.next()
-                    .is_some_and(|last| last <= knows.log.before().index)
-            }
-            Sending::Probe | Sending::Snapshot(_) => false,
-        };
-        progress(knows).any(covered)
-    })
-}
-
 fn a_read_waits_at_a_deposed_leader<P: AnyRaft>(process: &Process<P>, view: &View) -> bool {
     let last = view.leaders.keys().max();
     leading(process)
@@ -387,21 +359,6 @@ fn an_earlier_answer_comes_to_a_read_that_waits<P: AnyRaft>(
     };
     leading(receiver)
         .is_some_and(|(knows, leader)| !leader.reads.is_empty() && term < knows.term && round > 0)
-}
-
-/// Whether somebody's session is open at a server.
-fn has_session(knows: &State<Register>) -> bool {
-    knows.applied.sessions.iter().next().is_some()
-}
-
-fn a_snapshot_brings_a_session<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    both(before, now).is_some_and(|(before, now)| {
-        now.log.before().index > before.commit && !has_session(before) && has_session(now)
-    })
-}
-
-fn a_session_is_restored<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
-    !before.is_up() && now.state().is_some_and(has_session)
 }
 
 /// The indexes of a log's entries.

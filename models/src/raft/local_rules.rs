@@ -13,6 +13,7 @@ use super::application::FORGED;
 use super::parameters::Parameters;
 use super::predicates::{both, leading};
 use super::properties::AnyRaft;
+use crate::logs::queues;
 use crate::presentation::properties;
 use crate::system::scoped::{self, All};
 use crate::system::{Envelope, Process};
@@ -30,7 +31,8 @@ properties! {
 
 /// The properties for the features that these parameters enable.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
-    let mut properties = Vec::new();
+    let limits = parameters.replicates.then(|| super::limits(parameters));
+    let mut properties = Vec::from_iter(limits.map(queues::within));
     // This property tries every message in flight, which is too slow if obsolete ones stay.
     if (parameters.transfers > 0 || parameters.pre_vote) && parameters.forgets_spent {
         let condition = scoped::deliveries(All, votes_for_up_to_date_logs);

@@ -13,13 +13,12 @@ mod abstraction;
 #[doc(hidden)]
 pub mod actor_model;
 pub mod application;
-mod batches;
+pub(crate) mod batches;
 pub mod bounded_liveness;
 pub mod cut;
 mod election_timer;
 pub mod entry;
 pub mod events;
-pub(crate) mod features;
 pub mod liveness;
 pub(crate) mod local_rules;
 pub mod mutants;

@@ -12,9 +12,10 @@ use quorate_checker::quotient::SAME_STEPS;
 
 use super::parameters::Parameters;
 use super::{
-    bounded_liveness, election_timer, liveness, local_rules, properties, protocol, settling,
-    steadiness, transfers,
+    bounded_liveness, election_timer, liveness, local_rules, properties, protocol, steadiness,
+    transfers,
 };
+use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
@@ -36,6 +37,13 @@ impl Mutant {
     pub fn protocol(&self, parameters: &Parameters) -> MutatedRaft {
         self.bug
             .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))
+    }
+}
+
+wrong_rule! {
+    JamsWindow,
+    fn frees_window(&self, last: Index, acknowledged: Index) -> bool {
+        last == acknowledged
     }
 }
 
@@ -935,7 +943,7 @@ pub const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "heartbeat-without-commit",
         summary: "a follower takes no commit index from a heartbeat",
-        breaks: settling::SETTLES,
+        breaks: SETTLES,
         instance: "two-commands",
         bug: Bug::Effects(heartbeats_without_commit),
     },
@@ -965,9 +973,16 @@ pub const MUTANTS: &[Mutant] = &[
         bug: Bug::Effects(resends_without_asking),
     },
     Mutant {
+        name: "jams-window",
+        summary: "a lost acknowledgement takes a slot of the leader's window forever",
+        breaks: SERVES,
+        instance: "two-commands",
+        bug: JamsWindow::BUG,
+    },
+    Mutant {
         name: "never-probes",
         summary: "a leader never asks whether a chunk was lost",
-        breaks: settling::SETTLES,
+        breaks: SETTLES,
         instance: "snapshot-restart",
         bug: Bug::Effects(|_, _, effects| {
             unsent(

@@ -1,8 +1,6 @@
 //! What Raft claims of every state and every step: the five properties of Figure 3, over all that ever happened, and
 //! what they rest on.
 
-use std::ops::Range;
-
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate::raft::{Entry, Log, Message, Raft, Register, Role, State};
@@ -181,7 +179,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             properties.push(Property::holds(
                 WRITES,
                 scoped::views(Any, |model: &Model<P>, view| {
-                    is_answered(view, 0..model.application().commands.into())
+                    (0..model.application().commands).any(|client| view.has_answer(client))
                 }),
             ));
         }
@@ -202,8 +200,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
                     READS,
                     scoped::views(Any, |model: &Model<P>, view| {
                         let clients = model.application();
-                        let first = u16::from(clients.commands);
-                        is_answered(view, first..first + u16::from(clients.reads))
+                        view.has_read(clients.commands, clients.reads)
                     }),
                 ),
                 Property::holds(READ_WAITS, scoped::processes(Any, a_read_waits)),
@@ -237,12 +234,6 @@ pub(super) fn leaders<P: AnyRaft>(
 /// The log of each server.
 pub(super) fn logs<P: AnyRaft>(state: &ModelState<P>) -> impl Iterator<Item = &Log<u8>> {
     state.processes().map(|(_, process)| log(process))
-}
-
-fn is_answered(view: &View, mut clients: Range<u16>) -> bool {
-    view.history.as_ref().is_some_and(|history| {
-        clients.any(|client| history.invoked(client) > 0 && !history.waits(client))
-    })
 }
 
 /// The commands that a server has applied: none while it is down.

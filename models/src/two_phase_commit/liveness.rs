@@ -7,6 +7,7 @@ use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{COORDINATOR, Phase, Progress, State, Status, TransactionId};
 use quorate_checker::{Condition, Fairness, Property, Strength};
 
+use super::new_work;
 use super::parameters::Parameters;
 use super::properties::{AnyTwoPhaseCommit, Model, ModelState};
 use crate::atomic_commit::ALL_COMMIT;
@@ -22,6 +23,8 @@ pub(super) const BLOCKS: &str = "A prepared participant may neither commit nor a
 properties! {
     pub(super) DOUBT_ENDS = "no running participant stays in doubt",
         title "No running participant stays in doubt (partial synchrony)";
+    pub(super) SERVES = "a new transaction of the running participants commits",
+        title "A new transaction commits (partial synchrony)";
     /// AC5: if failures are repaired, every prepared participant outputs an outcome and stores it.
     pub IN_DOUBT_DECIDES = "whoever is in doubt decides (AC5)",
         title "Every prepared participant eventually decides (AC5)";
@@ -197,6 +200,10 @@ pub(super) fn goals<P: AnyTwoPhaseCommit>(
     });
     let (half, participants) = (parameters.participants / 2, 1..=parameters.participants);
     let settling = Settling::default().tolerating(half.into(), participants.map(ProcessId));
+    let settling = match parameters.participants {
+        ..=new_work::PARTICIPANTS_MAX => settling.serving(new_work::transaction(SERVES)),
+        _ => settling,
+    };
     (vec![Property::holds(DOUBT_ENDS, is_over)], settling)
 }
 

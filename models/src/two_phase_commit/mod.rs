@@ -9,6 +9,7 @@ pub(crate) mod abstraction;
 pub mod entry;
 pub mod liveness;
 pub mod mutants;
+mod new_work;
 pub mod parameters;
 mod promises;
 pub mod properties;

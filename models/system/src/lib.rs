@@ -65,8 +65,8 @@ pub use model::diagram::{RecordedStep, Recording, sequence_diagram};
 pub use model::script::{Observed, Script};
 pub use model::shown::{OfSystem, Processes};
 pub use model::{
-    Application, InternedView, Settling, Step, System, SystemState, promises, refinement, scoped,
-    settle,
+    Application, InternedView, NewWork, Settling, Step, System, SystemState, promises, refinement,
+    scoped, settle,
 };
 pub use processes::{
     Action, Envelope, Envelopes, Event, InternedProcess, Journal, Knowledge, Network, Outbox,

@@ -266,10 +266,13 @@ impl<'a> Printer<'a> {
             paragraph(&format!("The simulation stopped {why}."));
         }
         self.findings(report, |_| false);
-        let unreached = report.properties.iter();
-        for property in unreached.filter(|p| p.holds.is_none() && kind(p) == "reachability") {
+        for property in (report.properties.iter()).filter(|p| kind(p) == "reachability") {
             let title = self.presentation.title(property.name);
-            paragraph(&format!("Not reached: {title}"));
+            match (property.holds, &property.reason[..]) {
+                (None, _) => paragraph(&format!("Not reached: {title}")),
+                (Some(true), [walks]) => paragraph(&format!("{walks}: {title}")),
+                _ => {}
+            }
         }
         let has_failed = report.outcome() == Outcome::NotAsExpected;
         print_seeds(seeds, has_failed);

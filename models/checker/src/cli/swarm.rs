@@ -36,7 +36,13 @@ impl<'a> ShortSwarm<'a> {
         settings: &Settings<'_>,
     ) -> Result<Self, UsageError> {
         let count = if is_deep { DEEP_COUNT } else { WALKS.count };
-        let (report, taken) = swarm::run(entry, Walks { count, ..WALKS }, settings)?;
+        let (mut report, taken) = swarm::run(entry, Walks { count, ..WALKS }, settings)?;
+        let is_sum = taken == count && report.instance == swarm::NAME;
+        for verdict in report.properties.iter_mut().filter(|_| is_sum) {
+            if swarm::events(entry).contains(&verdict.name) {
+                verdict.holds.get_or_insert(false);
+            }
+        }
         let seeds = Seeds {
             first_seed: 0,
             last_seed: taken - 1,
@@ -61,9 +67,17 @@ impl<'a> ShortSwarm<'a> {
         json::swarm(&self.entry.presentation(), &self.report, self.seeds);
     }
 
-    /// Prints the violation, if there is one, and the command that repeats its walk.
+    /// Prints the violation and the command that repeats its walk, or the events that never occurred.
     pub fn print_violation(&self, line: &CommandLine) {
-        if self.outcome() == Outcome::NotAsExpected {
+        if self.outcome() == Outcome::NotAsExpected && !self.report.shows_bug() {
+            for missing in (self.report.properties.iter()).filter(|it| it.holds == Some(false)) {
+                let title = self.entry.presentation().title(missing.name);
+                paragraph(&format!(
+                    "No walk of {} reached: {title}",
+                    self.entry.name()
+                ));
+            }
+        } else if self.outcome() == Outcome::NotAsExpected {
             Printer::new(line, self.entry).violations(&self.report);
             print(&format!(
                 "To repeat the walk: {} simulate {} --swarm --seed {} --seeds 1 --steps {}\n",
@@ -78,13 +92,20 @@ impl<'a> ShortSwarm<'a> {
 
 /// Prints the swarms' lines of the summary. Swarms with the same result share a line.
 pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
-    let result = |swarm: &ShortSwarm<'_>| (swarm.outcome(), swarm.seeds.last_seed);
+    let result = |swarm: &ShortSwarm<'_>| {
+        (
+            swarm.outcome(),
+            swarm.report.shows_bug(),
+            swarm.seeds.last_seed,
+        )
+    };
     for alike in swarms.chunk_by(|one, other| result(one) == result(other)) {
-        let (outcome, last_seed) = result(&alike[0]);
+        let (outcome, has_bug, last_seed) = result(&alike[0]);
         let result = match outcome {
             Outcome::AsExpected => "no violation",
             Outcome::NotExhausted => "UNFINISHED",
-            Outcome::NotAsExpected => "a VIOLATION",
+            Outcome::NotAsExpected if has_bug => "a VIOLATION",
+            Outcome::NotAsExpected => "a required event NEVER OCCURRED",
         };
         let models = match alike {
             [one] => format!("of {} with random features", one.entry.name()),
@@ -143,8 +164,8 @@ mod tests {
         type Parameters = Counter;
         const NAME: &'static str = "counter";
         const SUMMARY: &'static str = "counts";
-        const SWARM: &'static str =
-            "always: --extra 1\nsometimes: --fast true\nsometimes: --extra 2 | --extra 3";
+        const SWARM: &'static str = "always: --extra 1\nsometimes: --fast true\n\
+                                     sometimes: --extra 2 | --extra 3\nreaches: full";
 
         fn instances() -> Vec<Instance<Counter>> {
             vec![Instance::new(DEFAULT, "no feature", Counter::default())]
@@ -153,10 +174,16 @@ mod tests {
         fn model(&model: &Counter) -> Box<dyn AnyModel> {
             any_model(move || Claimed {
                 model,
-                properties: vec![Property::holds(
+                properties: [Property::holds(
                     "small",
                     Condition::always(|_, n| *n <= MAX),
-                )],
+                )]
+                .into_iter()
+                .chain(
+                    (model.extra > 0)
+                        .then(|| Property::holds("full", Condition::sometimes(|_, n| *n == MAX))),
+                )
+                .collect(),
                 fairness: Vec::new(),
             })
         }
@@ -210,6 +237,23 @@ mod tests {
             outcome(&[&Counters::<4>], &alone).expect("valid flags"),
             Outcome::NotAsExpected
         );
+    }
+
+    #[test]
+    fn a_swarm_counts_the_walks_with_an_event_and_the_default_run_fails_without_one() {
+        let walks = |entry| {
+            let swarm = ShortSwarm::run(entry, false, &Settings::default()).expect("valid flags");
+            let event = swarm.report.properties.last().expect("the event");
+            let number = event.reason[0].split(' ').find_map(|it| it.parse().ok());
+            (swarm.outcome(), number.expect("a count"))
+        };
+        assert!(matches!(
+            walks(&Counters::<5>),
+            (Outcome::AsExpected, 5..25)
+        ));
+        assert_eq!(walks(&Counters::<6>), (Outcome::NotAsExpected, 0));
+        let failed = outcome(&[&Counters::<6>], "").expect("valid flags");
+        assert_eq!(failed, Outcome::NotAsExpected);
     }
 
     #[test]

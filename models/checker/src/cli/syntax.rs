@@ -128,7 +128,7 @@ pub fn search_flags() -> [Arg; 11] {
             .help("Evaluate every property on every state, without caching results")
             .action(ArgAction::SetTrue),
         flag(FAIL_FAST)
-            .help("Stop at the first unexpected verdict")
+            .help("Stop at the first unexpected violation")
             .action(ArgAction::SetTrue),
         flag(DEEP)
             .long("deep")

@@ -232,6 +232,74 @@ fn fail_fast_skips_the_instances_after_an_unexpected_verdict() {
     assert_eq!(checked(MODELS, "test check counter --fail-fast").len(), 1);
 }
 
+/// Counts up to a limit, in each of 1,000 lanes.
+#[derive(Args, Clone, Copy, Default, Serialize)]
+struct Lanes {
+    #[arg(long)]
+    limit: u32,
+    #[arg(long)]
+    safe: u32,
+}
+
+impl Model for Lanes {
+    type State = (u16, u32);
+    type Action = ();
+
+    fn init_states(&self) -> Vec<(u16, u32)> {
+        (0..1000).map(|lane| (lane, 0)).collect()
+    }
+
+    fn actions(&self, (_, count): &(u16, u32), actions: &mut Vec<()>) {
+        actions.extend((*count < self.limit).then_some(()));
+    }
+
+    fn next_state(&self, (lane, count): &(u16, u32), (): ()) -> Option<(u16, u32)> {
+        Some((*lane, count + 1))
+    }
+}
+
+impl Family for Lanes {
+    type Parameters = Self;
+    const NAME: &'static str = "lanes";
+    const SUMMARY: &'static str = "counts";
+
+    fn instances() -> Vec<Instance<Self>> {
+        let sizes = [(DEFAULT, 0), ("violated", 2), ("last", 1)];
+        (sizes.map(|(name, limit)| Instance::new(name, "", Self { limit, safe: 1 }))).into()
+    }
+
+    fn model(&model: &Self) -> Box<dyn AnyModel> {
+        BUILT.with_borrow_mut(|built| built.push(model.limit.into()));
+        any_model(move || Claimed {
+            model,
+            properties: vec![
+                Property::holds("counts", Condition::sometimes(|_, it: &(_, u32)| it.1 == 1)),
+                Property::holds(
+                    "safe",
+                    Condition::always(|model: &Self, it| it.1 <= model.safe),
+                ),
+            ],
+            fairness: Vec::new(),
+        })
+    }
+}
+
+const LANES: &[&dyn Entry] = &[&Lanes { limit: 0, safe: 0 }];
+
+#[test]
+fn fail_fast_goes_on_after_a_missing_witness_and_stops_at_the_next_violation() {
+    assert_eq!(checked(LANES, "test --fail-fast"), [0, 2]);
+}
+
+#[test]
+fn a_search_that_keeps_growing_ends_if_it_has_found_a_bug_and_otherwise_begins_again() {
+    let endless = format!("test check lanes --limit {}", u32::MAX);
+    assert_eq!(checked(LANES, &endless).last(), Some(&u32::MAX.into()));
+    // The violation lies beyond the depth at which the first search stops.
+    let deep = checked(LANES, "test check lanes --limit 300 --safe 299");
+    assert!(deep.ends_with(&[300.into(), 300.into()]), "{deep:?}");
+}
+
 #[test]
 fn fail_fast_stops_a_search_only_at_an_unexpected_violation() {
     let states = |expected, fails_fast| {

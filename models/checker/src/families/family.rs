@@ -104,6 +104,8 @@ pub trait Family: Sync {
     /// # Half of the walks get one of these options.
     /// sometimes: --crashes 3 | --crashes 3 --disk buffered
     /// never: --symmetry
+    /// # A reachability property. The default run fails unless one of its walks has a witness.
+    /// reaches: a log entry is overwritten
     /// ```
     const SWARM: &'static str = "";
 
@@ -199,10 +201,12 @@ impl<P: Serialize> Chosen<P> {
 
 /// The search for an instance. A named instance keeps the search by which its states were counted.
 fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
-    let mut searches = Declaration::of(family).searches.into_iter();
-    let declared = searches.find(|(name, _)| *name == chosen.instance.name);
-    match (wanted, declared) {
-        (Search::Declared | Search::Automatic, Some((_, declared))) => declared,
+    let (declaration, name) = (Declaration::of(family), chosen.instance.name);
+    let declared = declaration.searches.iter().find(|it| it.0 == name);
+    let is_generated = |_: &Search| F::instances().iter().all(|it| it.name != name);
+    let generated = declaration.generated_search.filter(is_generated);
+    match (wanted, declared.map(|it| it.1).or(generated)) {
+        (Search::Declared | Search::Automatic, Some(declared)) => declared,
         (Search::Automatic, None) if chosen.is_changed() => Search::Subsumption,
         (Search::Declared | Search::Automatic, None) => Search::Full,
         (wanted, _) => wanted,

@@ -12,13 +12,16 @@ use stateright::Model;
 
 use crate::properties::{Checkable, Claimed, End, Exploration, Parts, Property, Run};
 use crate::reports::ending::{Stop, Subsumption};
+use crate::reports::growth::diagnosis;
 use crate::reports::listed::{MutantSummary, Named};
 use crate::reports::report::{
-    CheckReport, Engine, MutantReport, Outcome, RunReport, WorstCase, report_of_parts,
+    CheckReport, Engine, MutantReport, Outcome, PropertyReport, RunReport, WorstCase,
+    report_of_parts,
 };
 use crate::reports::settled::Settled;
 use crate::search::Settings;
 use crate::search::erased::check_erased;
+use crate::search::growth::BOUNDED;
 use crate::search::model_stepper::explore_model;
 use crate::search::simulate::take_walks;
 use crate::search::stateright_engine::StaterightSearch;
@@ -87,6 +90,8 @@ pub struct Report {
     pub restrictions: Vec<String>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
+    /// If the search stopped because its depth kept growing: a run, and the parts that grow.
+    pub growth: Vec<String>,
     /// The length of the counterexample to the target.
     steps: Option<usize>,
     walks_taken: Option<u64>,
@@ -109,6 +114,7 @@ impl Report {
             worst_cases: Vec::new(),
             restrictions: Vec::new(),
             symmetry: None,
+            growth: Vec::new(),
             steps: run.map(|run| run.steps.len()),
             walks_taken: None,
         }
@@ -138,6 +144,20 @@ impl Report {
         if self.states.unique > states_max && self.stop == Some(Stop::Search(End::Memory)) {
             self.note_stop(Stop::States);
         }
+    }
+
+    /// Whether the search stopped because its depth kept growing while its frontier did not.
+    pub fn has_grown(&self) -> bool {
+        self.stop == Some(Stop::Growth)
+    }
+
+    /// Whether a run violates a property unexpectedly, or makes the model panic. A missing witness
+    /// is unexpected too, but shows no bug.
+    pub(crate) fn shows_bug(&self) -> bool {
+        let is_bug = |it: &PropertyReport| {
+            it.expected && it.holds == Some(false) && !["sometimes", "some step"].contains(&it.kind)
+        };
+        self.panic.is_some() || self.properties.iter().any(is_bug)
     }
 
     /// See [`CheckReport::tuples`].
@@ -220,6 +240,7 @@ impl From<CheckReport> for Report {
             worst_cases: Vec::new(),
             restrictions: Vec::new(),
             symmetry: None,
+            growth: Vec::new(),
             steps: None,
             walks_taken: None,
         }
@@ -248,11 +269,19 @@ pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
         walks.count = 0;
         reason = Some(NEEDS_SEARCH);
     }
-    let (exploration, walks_taken) = search(&settings);
+    let (mut exploration, walks_taken) = search(&settings);
+    let mut verdicts = exploration.verdicts.iter();
+    let grown = verdicts.position(|it| it.property.name == BOUNDED);
+    let grown = grown.map(|at| exploration.verdicts.remove(at).witness);
     let mut report = Report {
         walks_taken,
-        ..Report::new(request, parts, &exploration, describe)
+        ..Report::new(request, parts, &exploration, &describe)
     };
+    if let Some(run) = grown {
+        let run = run.map(|run| describe(parts.0, &run));
+        report.growth = diagnosis(exploration.progress.depth, run.as_ref());
+        report.note_stop(Stop::Growth);
+    }
     for verdict in &mut report.check.properties {
         verdict.reason.extend(reason.map(str::to_owned));
     }

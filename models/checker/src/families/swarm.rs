@@ -12,7 +12,7 @@ use super::entry::{Entry, parsed_flags};
 use super::instances::DEFAULT;
 use crate::properties::End;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{CheckReport, Engine, Outcome};
+use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Settings, Walks};
 
@@ -89,15 +89,40 @@ pub fn run(
     }
     let count = taken.len() as u64;
     let end = swarm.limit().unwrap_or(End::Walks(count));
+    let counted = events(entry).map(|name| (name, walks_with(name, &taken)));
+    let counted = counted.collect_vec();
     let sum = taken.into_iter().map(|(_, report)| report).reduce(added);
-    let report = CheckReport {
+    let mut report = CheckReport {
         instance: NAME.to_owned(),
         parameters: serde_json::json!({}),
         stopped: end.stopped(),
         seconds: swarm.start.elapsed().as_secs_f64(),
         ..sum.expect("the first walk is always taken")
     };
+    for (name, walks) in counted {
+        report.properties.retain(|it| it.name != name);
+        report.properties.push(PropertyReport {
+            name,
+            kind: "sometimes",
+            expected: true,
+            holds: (walks > 0).then_some(true),
+            vacuous: false,
+            counterexample: None,
+            reason: vec![format!("Reached in {walks} of {count} walks")],
+            address: None,
+        });
+    }
     Ok((report, count))
+}
+
+/// The reachability properties whose witnesses the swarm counts.
+pub fn events(entry: &dyn Entry) -> impl Iterator<Item = &'static str> + use<> {
+    (entry.swarm().lines()).filter_map(|line| line.strip_prefix("reaches: "))
+}
+
+fn walks_with(event: &str, taken: &[(u64, CheckReport)]) -> usize {
+    let verdicts = taken.iter().flat_map(|(_, report)| &report.properties);
+    (verdicts.filter(|it| it.name == event && it.holds == Some(true))).count()
 }
 
 fn is_failure(report: &CheckReport) -> bool {

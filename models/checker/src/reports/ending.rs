@@ -18,6 +18,8 @@ pub(crate) enum Stop {
     Decided,
     /// It reached the user's bound on the number of steps.
     Depth(usize),
+    /// Its depth kept growing while its frontier did not.
+    Growth,
 }
 
 impl Stop {
@@ -39,7 +41,12 @@ impl Stop {
             End::Boundary(number),
             End::Walks(number as u64),
         ];
-        let others = [Self::States, Self::Decided, Self::Depth(number)];
+        let others = [
+            Self::States,
+            Self::Decided,
+            Self::Depth(number),
+            Self::Growth,
+        ];
         let mut all = ends.map(Self::Search).into_iter().chain(others);
         all.find(|stop| stop.to_string() == text)
     }
@@ -52,6 +59,7 @@ impl Display for Stop {
             Self::Search(end) => f.write_str(&end.stopped().unwrap_or_default()),
             Self::States => f.write_str("at the limit on states"),
             Self::Decided => f.write_str("when every property was decided"),
+            Self::Growth => f.write_str("because a part of the state may grow without bound"),
             Self::Depth(1) => f.write_str("at the depth bound of 1 step"),
             Self::Depth(steps) => write!(f, "at the depth bound of {steps} steps"),
         }

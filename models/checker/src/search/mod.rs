@@ -19,6 +19,7 @@ pub(crate) mod erased;
 pub(crate) mod explore;
 pub(crate) mod fingerprint;
 mod graph;
+pub(crate) mod growth;
 pub(crate) mod identities;
 pub(crate) mod limits;
 mod liveness;

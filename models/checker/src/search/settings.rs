@@ -76,6 +76,8 @@ pub struct Settings<'a> {
     pub(crate) depth_max: usize,
     /// Whether the search stops once every property has a witness.
     pub(crate) stops_when_decided: bool,
+    /// Whether the search stops to show a run if its depth keeps growing while its frontier does not.
+    pub(crate) stops_at_growth: bool,
     /// Whether a step with several results gets a verdict. Otherwise the search panics.
     pub(crate) names_nondeterminism: bool,
     pub(crate) comparison: Comparison,
@@ -103,6 +105,14 @@ impl Settings<'_> {
     pub fn with_states_max(self, states_max: usize) -> Self {
         let states_max = states_max.min(self.states_max);
         Self { states_max, ..self }
+    }
+
+    /// The same settings for a search that stops if its depth keeps growing while its frontier does not.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stopping_at_growth(mut self) -> Self {
+        self.stops_at_growth = true;
+        self
     }
 
     /// The same settings for a model whose step properties can tell a stuttering step from a
@@ -157,6 +167,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             states_max: usize::MAX,
             depth_max: usize::MAX,
             stops_when_decided: false,
+            stops_at_growth: false,
             names_nondeterminism: false,
             comparison: Comparison::WhileMemoryLasts,
             judges_stuttering: false,

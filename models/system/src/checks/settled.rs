@@ -188,9 +188,10 @@ fn assumptions(tables: &Tables) -> (usize, Vec<String>) {
         .max()
         .unwrap_or(0);
     let clauses = [
-        match settles.retries {
-            true => "faults and duplication end, and clients retry",
-            false => "faults, duplication and new requests end",
+        match (settles.retries, settles.last_stage) {
+            (true, _) => "faults and duplication end, and clients retry",
+            (false, 0) => "faults, duplication and new requests end",
+            (false, _) => "faults and duplication end, and one new client makes requests",
         },
         &match down_max {
             0 => "every process recovers".to_owned(),

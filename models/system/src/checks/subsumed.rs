@@ -1,15 +1,16 @@
 //! The result of a search by subsumption as verdicts, each witness replayed on the model.
 
+use quorate_checker::subsumption::Number;
 use quorate_checker::{
-    Answer, Condition, End, Exploration, Memory, Property, Settings, Verdict, validate,
+    Answer, Condition, End, Exploration, Growth, Memory, Property, Settings, Verdict, validate,
 };
 use stateright::Model;
 
 use super::settled;
 use crate::ids::model::{IdModel, IdRun, Parts, Reduction, lifted};
-use crate::ids::stepper;
 use crate::ids::subsumption::admission::{Declined, Method};
 use crate::ids::subsumption::{self, Mode, Subsumed, probe, replay};
+use crate::ids::{Scratch, stepper};
 
 /// The most states of the full search that looks for a shortest counterexample.
 const SHORTEST_STATES_MAX: usize = 200_000;
@@ -90,6 +91,10 @@ pub(super) fn explore<'a>(
         let parts = (model, properties, fairness);
         notes.liveness = settled::add_verdicts(parts, liveness, mode, &mut verdicts);
     }
+    if let Some(deepest) = subsumed.grown {
+        let run = (mode != Mode::Merging).then(|| beginning(model, &subsumed, deepest));
+        verdicts.push(Growth::verdict(run.flatten().map(|it| lifted(model, it))));
+    }
     let mut progress = subsumed.progress;
     progress.elapsed += start.elapsed();
     let exploration = Exploration {
@@ -103,6 +108,17 @@ pub(super) fn explore<'a>(
         panic: None,
     };
     Ok((exploration, notes))
+}
+
+/// The first steps of a run to a kept state.
+fn beginning(model: &IdModel<'_>, subsumed: &Subsumed<'_>, number: Number) -> Option<IdRun> {
+    let (initial, _, mut actions) = replay::way(model.model.0, &subsumed.kept, number)?;
+    actions.truncate(Growth::STEPS_MAX);
+    let (system, mut states) = (model.model.0.system(), vec![initial]);
+    for action in &actions {
+        states.push(system.after(states.last()?, *action, &mut Scratch::default())?);
+    }
+    Some(IdRun::of(states, actions))
 }
 
 fn confirmed(
@@ -183,13 +199,16 @@ pub(super) fn search_instead<'a>(
     settings: &Settings<'_>,
 ) -> Exploration<IdModel<'a>> {
     let mut exploration = search_in_full(parts, settings);
-    let left_out = properties.iter().skip(exploration.verdicts.len());
-    exploration.verdicts.extend(left_out.map(|it| Verdict {
-        property: it.clone(),
-        answer: Answer::Undecided,
-        is_vacuous: false,
-        witness: None,
-    }));
+    let left_out = (properties.iter()).filter(|it| exploration.verdict(it.name).is_none());
+    let left_out: Vec<_> = left_out.collect();
+    exploration
+        .verdicts
+        .extend(left_out.into_iter().map(|it| Verdict {
+            property: it.clone(),
+            answer: Answer::Undecided,
+            is_vacuous: false,
+            witness: None,
+        }));
     exploration
 }
 

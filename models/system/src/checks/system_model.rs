@@ -12,7 +12,7 @@ use quorate_checker::features::Sign;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{Engine, PropertyReport, RunReport};
 use quorate_checker::request::{Report, Request, run, run_model, walk_or};
-use quorate_checker::{Claimed, Options, Run, Search, Settings};
+use quorate_checker::{Claimed, End, Options, Run, Search, Settings};
 
 use super::subject::{Searchable, Typed, explore_ids};
 use super::subsumed::{self, Notes};
@@ -321,6 +321,10 @@ impl SystemModel {
     /// invariant failed after stabilisation, because only the search for liveness goes there.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
+        // Only an exact search has a run that shows the growth, or the queue beyond its limit.
+        if merged.is_merged() && (merged.has_grown() || merged.stopped == End::Found.stopped()) {
+            return self.run_instance(request, Some(Mode::Exact));
+        }
         if merged.tuples().is_none() || !merged.exhausted {
             return merged;
         }

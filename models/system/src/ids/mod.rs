@@ -172,6 +172,12 @@ pub trait Code {
     /// See [`crate::Settling::retrying`].
     fn is_retried(&self, request: Id) -> bool;
 
+    /// Adds the requests of [new work](crate::NewWork) in a state.
+    fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
+
+    /// The same view at another [stage](tables::ViewRecord::stage).
+    fn view_at(&self, view: Id, stage: u8) -> Id;
+
     /// [`crate::Application::is_recorded`].
     fn is_recorded(&self, message: Id) -> bool;
 
@@ -225,7 +231,7 @@ pub struct Scratch {
     pub notes: Option<Vec<Note>>,
     /// Whether states lack messages, so that guards must not read the network.
     hides_network: bool,
-    /// Whether the view stays as it is after the system has settled.
+    /// Whether the view stays as it is after the system has settled, apart from its stage.
     keeps_view: bool,
     /// Whether messages to processes that are down stay in flight after the system has settled.
     holds_messages: bool,

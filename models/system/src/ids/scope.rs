@@ -16,7 +16,7 @@ pub enum Reads {
     Everything,
     /// The processes, the view and the counters, together.
     AllButNetwork,
-    /// The processes that are up, together. Only the goals of liveness have this scope.
+    /// The processes that are up and the stage of new work, together. Only goals have this scope.
     Running,
     View,
     EachProcess,

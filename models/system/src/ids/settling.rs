@@ -5,7 +5,8 @@
 //! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
 //! 4. From then on, each message to a running process arrives once, in any order. Timers are accurate
 //!    ([`super::time`]), and no guard bounds them. A retried request waits for quiescence, as a timer
-//!    does. There are no other requests, and no faults.
+//!    does, and so does a request of [new work](crate::NewWork). There are no other requests, and no
+//!    faults.
 //!
 //! A message that would arrive between stabilisation and the next timeout can as well arrive just
 //! before stabilisation, so the loss in step 3 leaves out no run's tail.
@@ -57,6 +58,21 @@ impl IdSystem<'_> {
             && (self.tables).has_left_bounds(Counters::read(state), self.down(state).len())
     }
 
+    /// The progress of new work.
+    #[inline]
+    pub fn stage(&self, state: &[Id]) -> u8 {
+        self.view(state[VIEW]).stage
+    }
+
+    /// Whether an action in step 4 is a request of new work.
+    #[inline]
+    pub fn is_new_work(&self, state: &[Id], action: Action) -> bool {
+        let Action::Submit(to, request) = action else {
+            return false;
+        };
+        !(self.code.is_retried(request) && self.view(state[VIEW]).requests.contains(&(to, request)))
+    }
+
     /// The processes that are down.
     pub fn down(&self, state: &[Id]) -> ProcessSet {
         let processes = parts(state).0.iter().map(|id| self.process(*id));
@@ -73,7 +89,13 @@ impl IdSystem<'_> {
     ) {
         if Counters::read(state).stable {
             self.arrivals(state, actions);
-            if actions.is_empty() {
+            if !actions.is_empty() {
+                return;
+            }
+            let mut new = Vec::new();
+            self.code.new_requests(state, &mut new);
+            // A client that has begun is faster than the timers.
+            if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();
                 if settles.retries {
@@ -83,7 +105,7 @@ impl IdSystem<'_> {
                     |it: &Action| matches!(it, Action::Submit(_, id) if self.code.is_retried(*id));
                 actions.extend(requests.into_iter().filter(is_retried));
             }
-            return;
+            return actions.extend(new);
         }
         if !self.has_left_bounds(state) {
             self.bounded_actions(state, scratch, actions);
@@ -125,7 +147,14 @@ impl IdSystem<'_> {
             let outbox = &mut parts_mut(state).1[message.from.index()];
             *outbox = self.without(*outbox, message);
         }
-        if let Some((id, input)) = self.apply_to_environment(state, action, scratch) {
+        let input = match self.is_new_work(state, action) {
+            true => {
+                state[VIEW] = self.code.view_at(state[VIEW], self.stage(state) + 1);
+                action.input()
+            }
+            false => self.apply_to_environment(state, action, scratch),
+        };
+        if let Some((id, input)) = input {
             self.step_settled(state, id, input, scratch);
         }
     }
@@ -157,7 +186,9 @@ impl IdSystem<'_> {
                 }
             }
         }
-        if let Some(outputs) = outcome.outputs.filter(|_| !scratch.keeps_view) {
+        if let Some(outputs) = outcome.outputs
+            && (!scratch.keeps_view || self.stage(state) > 0)
+        {
             state[VIEW] = self.view_after(state[VIEW], News::Outputs(outputs));
         }
     }

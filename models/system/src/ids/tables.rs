@@ -49,6 +49,8 @@ pub struct Settles {
     pub tolerated: Vec<ProcessSet>,
     /// Whether some requests are retried.
     pub retries: bool,
+    /// The last [stage](ViewRecord::stage) of new work, or 0 if there is none.
+    pub last_stage: u8,
     /// Whether the search for safety should merge states.
     pub prefers_merging: bool,
     /// Whether the steps that lead to stabilisation are withheld.
@@ -103,6 +105,8 @@ pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
+    /// The progress of [new work](crate::NewWork), from 0.
+    pub stage: u8,
     pub derived: Row<1, 4>,
 }
 
@@ -199,10 +203,11 @@ impl ProcessRecord {
 }
 
 impl ViewRecord {
-    pub fn new(hash: u128, requests: &[(ProcessId, Id)]) -> Self {
+    pub fn new(hash: u128, requests: &[(ProcessId, Id)], stage: u8) -> Self {
         Self {
             hash,
             requests: requests.into(),
+            stage,
             derived: Row::default(),
         }
     }

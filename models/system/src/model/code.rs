@@ -7,13 +7,13 @@ use quorate::protocol::{self, Effect, EffectList, Permutation, ProcessId, Protoc
 use quorate_checker::panic_message;
 
 use super::store::{Reported, Stores};
-use super::{Application, System};
+use super::{Application, Stage, System};
 use crate::ids::inquiry::{Fault, Probed};
 use crate::ids::interned::{content_hash, size};
 use crate::ids::model::Network;
-use crate::ids::state::cut_set;
+use crate::ids::state::{VIEW, cut_set, parts};
 use crate::ids::tables::Tables;
-use crate::ids::{Code, Id, Input, News, Note, Outcome, Part, Party};
+use crate::ids::{Action, Code, Id, Input, News, Note, Outcome, Part, Party};
 use crate::processes::process::Observer;
 use crate::processes::text::Notation;
 use crate::processes::{Envelope, Event, Process};
@@ -48,6 +48,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
         let (before, stores) = (self.views.get(view), &self.stores);
         let refined = self.refinement.as_ref().zip(before.memo().2.as_ref());
         let (mut after, history);
+        let mut stage = before.memo().3;
         match news {
             News::Submitted(id) => {
                 let (process, request) = (stores.requests.owner(id), stores.requests.get(id));
@@ -58,17 +59,26 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                for output in outputs {
+                // Once new work has begun, only a client that retries needs the view.
+                let is_needed = !stage.has_begun() || self.is_retried.is_some();
+                let by = stores.outputs.owner(id);
+                for output in outputs.iter().filter(|_| is_needed) {
                     let view = after.as_ref().unwrap_or(&*before);
-                    let next = (self.application).told(view, stores.outputs.owner(id), output);
-                    after = next.or(after);
+                    after = self.application.told(view, by, output).or(after);
+                }
+                if let Some(work) = &self.new_work {
+                    stage = (outputs.iter()).fold(stage, |stage, it| work.after(stage, by, it));
                 }
             }
         }
-        if after.is_none() && history == before.memo().2 {
+        if after.is_none() && history == before.memo().2 && stage == before.memo().3 {
             return view;
         }
-        self.view_id_with(after.unwrap_or_else(|| A::View::clone(&before)), history)
+        self.view_id_with(
+            after.unwrap_or_else(|| A::View::clone(&before)),
+            history,
+            stage,
+        )
     }
 
     fn exercises(&self, feature: &str, before: Id, after: Id) -> bool {
@@ -108,6 +118,23 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
 
     fn is_retried(&self, request: Id) -> bool {
         (self.is_retried).is_some_and(|is_retried| is_retried(&self.stores.requests.get(request)))
+    }
+
+    fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>) {
+        let Some(work) = &self.new_work else {
+            return;
+        };
+        let processes = parts(state).0.iter();
+        let all: Vec<_> = processes.map(|id| self.stores.processes.get(*id)).collect();
+        let running: Vec<_> = all.iter().map(|it| &**it).filter(|it| it.is_up()).collect();
+        for (to, request) in work.requests(self.views.get(state[VIEW]).memo().3, &running) {
+            actions.push(Action::Submit(to, self.stores.requests.intern(to, request)));
+        }
+    }
+
+    fn view_at(&self, view: Id, stage: u8) -> Id {
+        let view = self.views.get(view);
+        self.view_id_with(A::View::clone(&view), view.memo().2.clone(), Stage(stage))
     }
 
     fn is_recorded(&self, message: Id) -> bool {

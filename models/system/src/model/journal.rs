@@ -165,10 +165,14 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         for process in &state.processes {
             processes.push(process.text(&narrator));
         }
+        let view = narrator.notation.words(&*state.view);
+        let work = (self.new_work.as_ref()).and_then(|it| it.words(state.view.memo().3));
         narrator.beliefs(&StateText {
             processes,
             links: state.network.links_in_words(narrator.notation),
-            view: narrator.notation.words(&*state.view),
+            view: work
+                .into_iter()
+                .fold(view, |view, work| format!("{view}; {work}")),
             counters: state.counters(),
         })
     }

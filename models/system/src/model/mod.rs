@@ -16,6 +16,7 @@ mod code;
 pub(crate) mod diagram;
 pub(crate) mod fairness;
 mod journal;
+mod new_work;
 pub(crate) mod numbering;
 pub mod promises;
 pub mod refinement;
@@ -27,6 +28,8 @@ pub(crate) mod state;
 pub(crate) mod store;
 
 pub use application::Application;
+pub use new_work::NewWork;
+pub(crate) use new_work::Stage;
 use numbering::{Numbering, Renumbered};
 use promises::Promises;
 use refinement::Refinement;
@@ -105,6 +108,8 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) promises: Promises<P>,
     /// See [`Settling::retrying`].
     pub(crate) is_retried: Option<fn(&P::Request) -> bool>,
+    /// See [`Settling::serving`].
+    pub(crate) new_work: Option<NewWork<P>>,
     /// Set by [`System::map_requests`].
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
 }
@@ -160,6 +165,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             refinement: None,
             promises: Promises::default(),
             is_retried: None,
+            new_work: None,
             more_requests: None,
         }
     }
@@ -314,7 +320,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }
         let mut states = Vec::new();
         for view in self.application.initials() {
-            let view = self.view_id_with(view, self.refinement.as_ref().map(Refinement::initial));
+            let history = self.refinement.as_ref().map(Refinement::initial);
+            let view = self.view_id_with(view, history, Stage::default());
             states.push((self.on_ids()).initial(view, &mut Scratch::default()));
         }
         states

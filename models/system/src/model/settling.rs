@@ -9,19 +9,20 @@ use quorate_checker::{Claimed, Condition, Fairness, OnState, OnStep, Property, S
 use stateright::Model;
 
 use super::scoped::map_functions;
-use super::{Application, System, SystemState};
+use super::{Application, NewWork, System, SystemState};
 use crate::environment::{Disk, Environment, NetworkKind, Timers};
-use crate::ids::scope::{Reply, address, ask, scoped};
+use crate::ids::scope::{Reads, Reply, address, ask, scoped};
 use crate::ids::tables::Settles;
 use crate::processes::Action;
 
-/// What may go on after a system has [settled](settle). By default, every process recovers and no
-/// request is retried.
+/// What may go on after a system has [settled](settle). By default, every process recovers, and no
+/// request is made or retried.
 #[derive_where(Clone, Debug)]
 #[must_use]
 pub struct Settling<P: Protocol> {
     tolerated: Vec<ProcessSet>,
     is_retried: Option<fn(&P::Request) -> bool>,
+    new_work: Option<NewWork<P>>,
     prefers_merging: bool,
 }
 
@@ -30,6 +31,7 @@ impl<P: Protocol> Default for Settling<P> {
         Self {
             tolerated: vec![ProcessSet::default()],
             is_retried: None,
+            new_work: None,
             prefers_merging: false,
         }
     }
@@ -56,6 +58,13 @@ impl<P: Protocol> Settling<P> {
     /// and none is put off forever.
     pub fn retrying(mut self, is_retried: fn(&P::Request) -> bool) -> Self {
         self.is_retried = Some(is_retried);
+        self
+    }
+
+    /// Adds a client that appears after stabilisation, and the liveness property that it gets all its
+    /// responses. Its requests must differ from the application's.
+    pub fn serving(mut self, work: NewWork<P>) -> Self {
+        self.new_work = Some(work);
         self
     }
 
@@ -95,7 +104,7 @@ impl Environment {
 
 /// Lets a system stabilise at any moment, and judges its liveness properties by the runs that do.
 ///
-/// After stabilisation there are no faults, no duplicates and no new requests. Timers are accurate,
+/// After stabilisation there are no faults, no duplicates and only the requests of [`Settling`]. Timers are accurate,
 /// and [`Application::permits`] and [`Application::withholds`] no longer bound them. This replaces the
 /// fairness assumptions.
 ///
@@ -126,10 +135,25 @@ pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
     system.tables.settles = Some(Settles {
         tolerated: settling.tolerated,
         retries: settling.is_retried.is_some(),
+        last_stage: settling.new_work.as_ref().map_or(0, |it| it.last().0),
         prefers_merging: settling.prefers_merging,
         is_paused: AtomicBool::new(false),
     });
     checked.fairness = fairness(system.environment(), settling.is_retried);
+    if let Some(work) = &settling.new_work {
+        let last = work.last();
+        let is_served = Condition::EventuallyAlways(scoped!(
+            |_system: &System<P, A>, state: &SystemState<P, A>| state.view.memo().3 == last,
+            Reads::Running.into()
+        ));
+        (checked.properties).push(Property::holds(work.property, is_served));
+        checked.fairness.push(Fairness {
+            name: "each request of the new client",
+            strength: Strength::Strong,
+            ..System::requests()
+        });
+    }
+    checked.model.new_work = settling.new_work;
     let properties = std::mem::take(&mut checked.properties).into_iter();
     checked.properties = properties.map(within_bounds).collect();
     // A search for safety alone takes the first properties.

@@ -8,7 +8,7 @@ use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use smallvec::SmallVec;
 
 use super::refinement::History;
-use super::{Application, journal};
+use super::{Application, Stage, journal};
 use crate::ids::interned::{Identity, Interned};
 use crate::ids::state::{Counters, cut_bits, cut_set};
 use crate::processes::process::InternedProcess;
@@ -18,12 +18,14 @@ use crate::processes::{Network, Process, text};
 /// A view as states have it.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The identity of a view in a system of these types, and the abstract state if it is refined.
+/// The identity of a view in a system of these types, the abstract state if it is refined, and the
+/// progress of [new work](super::NewWork).
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
     pub(crate) Identity,
     pub(crate) PhantomData<fn() -> (P, A)>,
     pub(crate) Option<History>,
+    pub(crate) Stage,
 );
 
 /// A state of a [`System`](super::System): handles to its parts, which read like the parts themselves.

@@ -13,7 +13,7 @@ use smallvec::SmallVec;
 
 use super::refinement::History;
 use super::state::ViewMemo;
-use super::{Application, InternedView, System, SystemState};
+use super::{Application, InternedView, Stage, System, SystemState};
 use crate::ids::derived::Derived;
 use crate::ids::index::Index;
 use crate::ids::interned::{Identity, Interned, content_hash};
@@ -311,15 +311,18 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     pub(crate) fn view_id(&self, view: A::View) -> Id {
-        self.view_id_with(view, None)
+        self.view_id_with(view, None, Stage::default())
     }
 
-    /// Equal views with different abstract states are told apart by their hashes.
-    pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>) -> Id {
-        let hash = match &history {
+    /// Equal views with different abstract states or stages are told apart by their hashes.
+    pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
+        let mut hash = match &history {
             Some(history) => content_hash(&(&view, history)),
             None => content_hash(&view),
         };
+        if stage.has_begun() {
+            hash = content_hash(&(hash, stage));
+        }
         if let Some(id) = self.views.find(NOBODY, hash, &view) {
             return id;
         }
@@ -332,8 +335,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             requests.push((process, self.stores.requests.intern(process, request)));
         }
         self.views.add(NOBODY, hash, view, &mut |id| {
-            self.tables.views.push(ViewRecord::new(hash, &requests));
-            ViewMemo(self.stores.identity(id), PhantomData, history.clone())
+            self.tables
+                .views
+                .push(ViewRecord::new(hash, &requests, stage.0));
+            ViewMemo(
+                self.stores.identity(id),
+                PhantomData,
+                history.clone(),
+                stage,
+            )
         })
     }
 
@@ -350,7 +360,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     pub(crate) fn id_of_view(&self, view: InternedView<P, A>) -> Id {
         let own = self.stores.own(&view.memo().0);
-        own.unwrap_or_else(|| self.view_id_with(A::View::clone(&view), view.memo().2.clone()))
+        own.unwrap_or_else(|| {
+            self.view_id_with(A::View::clone(&view), view.memo().2.clone(), view.memo().3)
+        })
     }
 
     fn id_of_outbox(&self, outbox: InternedOutbox<P::Message>) -> Id {

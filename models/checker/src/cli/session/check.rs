@@ -23,7 +23,7 @@ use crate::families::request::Report;
 use crate::properties::Progress;
 use crate::reports::listed::UsageError;
 use crate::reports::report::{AddedTable, Engine, Outcome};
-use crate::search::Listener;
+use crate::search::{Listener, Settings};
 
 /// The most instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
@@ -64,8 +64,8 @@ impl Session<'_> {
             }
         })?;
         let mut outcomes: Vec<Outcome> = reports.iter().map(Report::outcome).collect();
-        let has_failed = outcomes.contains(&Outcome::NotAsExpected);
-        let cells = match self.fails_fast && has_failed || interrupt::is_set() {
+        let has_bug = reports.iter().any(Report::shows_bug);
+        let cells = match self.fails_fast && has_bug || interrupt::is_set() {
             true => Cells::default(),
             false => Cells::check(self.line, cells, &self.settings(&|_| ()), self.format)?,
         };
@@ -244,7 +244,7 @@ impl Session<'_> {
                 // There the limit is for the cells.
                 settings.states_max = usize::MAX;
             }
-            let report = planned.check(engine, settings);
+            let report = check_with_diagnosis(planned, engine, settings, &what);
             let samples = watch.finish();
             if let Ok(report) = &report
                 && count > 1
@@ -261,7 +261,7 @@ impl Session<'_> {
             let Ok(report) = report.map_err(|why| error = Some(why)) else {
                 return ControlFlow::Break(());
             };
-            let stops = self.stops_after(report.outcome());
+            let stops = self.stops_after(report.outcome(), report.shows_bug());
             if report.outcome() == Outcome::NotExhausted && !report.properties.is_empty() {
                 self.undecided.get_or_init(|| (reports.len(), samples));
             }
@@ -279,6 +279,26 @@ impl Session<'_> {
         });
         error.map_or(Ok(reports), Err)
     }
+}
+
+/// Checks an instance. If its depth keeps growing while its frontier does not, this shows what grows.
+/// The model may still be finite, so the search then begins again, unless it has found a bug.
+fn check_with_diagnosis(
+    planned: &Planned<'_>,
+    engine: Engine,
+    settings: Settings<'_>,
+    what: &str,
+) -> Result<Report, UsageError> {
+    let report = planned.check(engine, settings.clone().stopping_at_growth())?;
+    if !report.has_grown() {
+        return Ok(report);
+    }
+    progress::print_between(|| eprintln!("{what}: {}", report.growth.join("\n")));
+    if report.shows_bug() {
+        return Ok(report);
+    }
+    progress::print_between(|| eprintln!("{what}: searching again, until a limit or Ctrl-C."));
+    planned.check(engine, settings)
 }
 
 /// The reports of each model that has any. They are in the order of the models.

@@ -70,10 +70,11 @@ impl<'a> Session<'a> {
         Part::begin(self.line, self.matches, work, total)
     }
 
-    /// Counts a search that has ended, and decides whether the run ends with it.
-    pub fn stops_after(&self, outcome: Outcome) -> bool {
+    /// Counts a search that has ended, and decides whether the run ends with it. `is_fatal` says
+    /// whether it does so with `--fail-fast`.
+    pub fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
         interrupt::note(outcome);
-        interrupt::is_set() || self.fails_fast && outcome == Outcome::NotAsExpected
+        interrupt::is_set() || self.fails_fast && is_fatal
     }
 
     fn settings<'b>(&self, progress: &'b (dyn Fn(&Progress) + Sync)) -> Settings<'b> {

@@ -99,7 +99,8 @@ impl Session<'_> {
                 Format::Json => json::mutant(&entry.presentation(), &report, None),
                 Format::Table => Printer::new(self.line, entry).mutant(&report, flags),
             }
-            let stops = self.stops_after(report.outcome());
+            let outcome = report.outcome();
+            let stops = self.stops_after(outcome, outcome == Outcome::NotAsExpected);
             reports.push(report);
             if stops {
                 break;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use clap::ValueEnum;
 use itertools::Itertools;
 
 use super::Combination;
@@ -21,6 +22,15 @@ pub struct Item {
     signs: Vec<Sign>,
 }
 
+impl Item {
+    /// Whether these flags include all of its own.
+    pub fn is_in(&self, given: &str) -> bool {
+        let given = given.split_whitespace().tuple_windows().collect_vec();
+        let mut own = self.flags.iter();
+        own.all(|(flag, values)| values.iter().all(|value| given.contains(&(*flag, *value))))
+    }
+}
+
 /// The parsed form of [`Family::FEATURES`](crate::entry::Family::FEATURES).
 #[derive(Default)]
 pub struct Declaration {
@@ -32,6 +42,8 @@ pub struct Declaration {
     pub deep_instances: Vec<&'static str>,
     /// The written instances that do not use the full search.
     pub searches: Vec<(&'static str, Search)>,
+    /// The search of the generated instances, if it is not the full one.
+    pub generated_search: Option<Search>,
     /// The most states of one instance of the default run.
     pub instance_states_max: usize,
     /// The generator stops adding optional instances to a column at this number of states.
@@ -109,6 +121,7 @@ impl Declaration {
             ("deep", "instances") => self.deep_instances.extend(rest.split_whitespace()),
             ("subsumption", "instances") => self.declare(rest, Search::Subsumption),
             ("merging", "instances") => self.declare(rest, Search::Merging),
+            ("search", "") => self.generated_search = Some(Search::from_str(rest, false)?),
             ("states", "per instance") => self.instance_states_max = states()?,
             ("states", "per column") => self.column_states_max = states()?,
             (_, "") => return Err("unknown keyword, or a missing name".to_owned()),

@@ -269,6 +269,7 @@ impl Column<'_> {
         }
         let mut settings = Settings::default();
         (settings.options.threads, settings.states_max) = (1, limit);
+        settings.search = (self.given.declaration.generated_search).unwrap_or_default();
         let named = (
             self.given.entry.name(),
             String::new(),

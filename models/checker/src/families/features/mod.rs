@@ -46,3 +46,27 @@ pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
         .map(|cell| cell.names(declaration).join(","))
         .collect()
 }
+
+/// The declared features that a written instance of the default run switches on, but that no run of it
+/// was found to exercise within so many states. Each comes with the name of its instance.
+pub fn unexercised(entry: &dyn Entry, states_max: usize) -> Vec<(&'static str, &'static str)> {
+    let (declaration, array) = &declared(entry);
+    let is_written = |name| array.rows.iter().all(|row| row.name != name);
+    let mut found = Vec::new();
+    for listed in entry.instances() {
+        let model = (listed.by_default && is_written(listed.instance))
+            .then(|| entry.model_with(&listed.flags).ok());
+        let Some(model) = model.flatten() else {
+            continue;
+        };
+        for (at, feature) in declaration.features.iter().enumerate() {
+            let signs = declaration.signs(Combination::default().with(at));
+            if feature.is_in(&listed.flags)
+                && model.occur_together(&signs, states_max) != Some(true)
+            {
+                found.push((listed.instance, feature.name));
+            }
+        }
+    }
+    found
+}

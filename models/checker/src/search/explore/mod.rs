@@ -14,6 +14,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock};
 use stateright::Model;
 
 use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
+use super::growth::Growth;
 use super::monitor::{Monitor, REPORT_EVERY};
 use super::segmented::{BitSet, Segmented};
 use super::stepper::{Fingerprint, Plane, Stepper, Successors};
@@ -132,6 +133,7 @@ impl ClaimOutline {
             cases: property.condition.cases(),
             has_bound: property.bound.is_some(),
             ends_search: settings.options.stop_at == Some(property.name)
+                || Growth::ends_search(settings, property.name)
                 || settings.fails_fast && is_unexpected,
             refutes: (!property.condition.witness_is_example()).then_some(property.expected),
         }
@@ -243,6 +245,8 @@ struct Explored {
     parents: Segmented<Number>,
     graph: Graph,
     planes: Vec<BitSet>,
+    /// Whether [`Growth`] has stopped the search.
+    grows: bool,
 }
 
 impl<'a> Search<'a> {
@@ -336,6 +340,7 @@ impl<'a> Search<'a> {
         model.begin();
         explored.initial = self.generated.load(Ordering::Relaxed);
         let mut level = self.settle(explored, Vec::new());
+        let mut growth = Growth::new(self.settings);
         loop {
             let states = model.advance();
             if states > 0 {
@@ -362,6 +367,10 @@ impl<'a> Search<'a> {
             }
             if self.depth.load(Ordering::Relaxed) > self.settings.depth_max {
                 return End::Boundary(states);
+            }
+            if growth.is_suspected(&self.progress()) {
+                explored.grows = true;
+                return End::Interrupted;
             }
             // A small level is not worth waking anybody.
             let others = if states <= CHUNK { &[] } else { &others[..] };

@@ -12,6 +12,7 @@ use crate::properties::{
 };
 use crate::search::fingerprint::Fingerprint;
 use crate::search::graph::KnownClasses;
+use crate::search::growth::Growth;
 use crate::search::liveness::Lasso;
 use crate::search::visited::Number;
 
@@ -92,7 +93,12 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             })
         };
         let verdicts: Result<Vec<_>, _> = (0..self.properties.len()).map(verdict).collect();
-        let verdicts = verdicts.unwrap_or_else(|diverged| self.nondeterministic(diverged));
+        let mut verdicts = verdicts.unwrap_or_else(|diverged| self.nondeterministic(diverged));
+        if explored.grows {
+            let mut way = way_to(explored.parents.len() as Number - 1, &explored);
+            way.truncate(Growth::STEPS_MAX + 1);
+            verdicts.push(Growth::verdict(self.follow_way(&way).ok()));
+        }
         Exploration {
             progress: self.search.progress(),
             end,

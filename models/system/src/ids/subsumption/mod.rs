@@ -12,7 +12,7 @@ use std::sync::{Mutex, PoisonError};
 
 use quorate_checker::stepper::Monitor;
 use quorate_checker::subsumption::{Antichains, Candidate, Number, Queue};
-use quorate_checker::{End, Progress, Settings};
+use quorate_checker::{End, Growth, Progress, Settings};
 
 use super::model::{Kind, Outline, Subject, outlines};
 
@@ -55,6 +55,8 @@ pub struct Subsumed<'a> {
     pub kept: Antichains,
     /// The search from tuples, if there is a liveness property.
     pub liveness: Option<Liveness<'a>>,
+    /// The deepest state, if [`Growth`] has stopped the search.
+    pub grown: Option<Number>,
 }
 
 /// What the expansion of some states has produced.
@@ -111,6 +113,7 @@ pub fn search<'a>(
             methods,
             kept: Antichains::default(),
             liveness,
+            grown: None,
         },
     };
     search.result.end = search.run(inspect.is_none())?;
@@ -143,16 +146,19 @@ pub fn search<'a>(
     Ok(search.result)
 }
 
-/// Whether a witness of this property ends an exact search.
-fn ends_search(settings: &Settings<'_>, outline: &Outline) -> bool {
+/// Whether a finding about this property ends an exact search. One that leaves the property undecided
+/// ends only the search for that property.
+fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
-        || settings.fails_fast && !outline.expects_witness()
+        || is_witness && Growth::ends_search(settings, outline.name)
+        || settings.fails_fast && is_witness && !outline.expects_witness()
 }
 
 impl Search<'_> {
     fn run(&mut self, judges_liveness: bool) -> Result<End, Declined> {
         let initial = probe::guarded(|| self.expanders[0].begin())?;
         self.insert(initial);
+        let mut growth = Growth::new(self.settings);
         loop {
             let progress = &mut self.result.progress;
             (progress.unique, progress.frontier) =
@@ -163,6 +169,11 @@ impl Search<'_> {
             }
             if self.has_found_enough() {
                 return Ok(End::Found);
+            }
+            if growth.is_suspected(&self.result.progress) {
+                let kept = &self.result.kept;
+                self.result.grown = (0..kept.next_number()).max_by_key(|it| kept.depth(*it));
+                return Ok(End::Interrupted);
             }
             let batch = self.queue.batch(&self.result.kept);
             if batch.is_empty() {
@@ -197,8 +208,9 @@ impl Search<'_> {
             });
             monitor.limit(states, 0)
         };
-        let is_enough = |index: usize| {
-            self.mode == Mode::Exact && ends_search(self.settings, &self.outlines[index])
+        let is_enough = |(index, is_witness): (usize, bool)| {
+            self.mode == Mode::Exact
+                && ends_search(self.settings, &self.outlines[index], is_witness)
         };
         liveness.advance(kept, witnesses, &limit, &is_enough)
     }
@@ -210,17 +222,18 @@ impl Search<'_> {
             liveness,
             ..
         } = &self.result;
-        let is_found = |index: &usize| {
-            let mut found = liveness.iter().flat_map(Liveness::found);
-            witnesses[*index].is_some() || found.any(|found| found == *index)
+        let found = || {
+            let witnessed = (0..witnesses.len()).filter(|it| witnesses[*it].is_some());
+            (witnessed.map(|it| (it, true))).chain(liveness.iter().flat_map(Liveness::found))
         };
-        let mut indexes = 0..witnesses.len();
         match self.mode {
-            Mode::Exact => {
-                (indexes.filter(is_found)).any(|it| ends_search(self.settings, &self.outlines[it]))
+            Mode::Exact => found()
+                .any(|(it, is_witness)| ends_search(self.settings, &self.outlines[it], is_witness)),
+            Mode::Confirming => (0..witnesses.len())
+                .all(|index| found().any(|it| it.0 == index) || methods[index] == Method::Sample),
+            Mode::Merging => {
+                found().any(|it| Growth::ends_search(self.settings, self.outlines[it.0].name))
             }
-            Mode::Confirming => indexes.all(|it| is_found(&it) || methods[it] == Method::Sample),
-            Mode::Merging => false,
         }
     }
 

@@ -145,7 +145,10 @@ where
                 self.process_id(permuted_process(&self.stores.processes.get(id), to))
             }
             Part::Message(id) => self.message_id(self.envelope(id).permuted(to)),
-            Part::View(id) => self.view_id(self.views.get(id).permuted(to)),
+            Part::View(id) => {
+                let view = self.views.get(id);
+                self.view_id_with(view.permuted(to), None, view.memo().3)
+            }
         }
     }
 

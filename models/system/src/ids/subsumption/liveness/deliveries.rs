@@ -10,7 +10,7 @@ use super::goals::{Goals, Marks, Seen};
 use crate::ids::cache::{Cache, Key};
 use crate::ids::invariants::Invariants;
 use crate::ids::judge::{all_but_network, whole_key};
-use crate::ids::state::{Counters, State, parts, parts_mut};
+use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
 /// So many deliveries and flushes without a timeout suggest that they never end.
@@ -150,10 +150,14 @@ impl<'a> Deliveries<'a> {
             self.ends.clear();
         }
         // If every goal is due already, the states on the way say nothing more.
-        let is_blind = self.goals.blanks.is_some() && marks.reached == 0;
+        let is_blind = self.goals.blanks.is_some()
+            && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
         let mut ends = match by_parts.flatten() {
-            Some(ends) => ends.into_iter().map(|end| (end, marks.due())).collect_vec(),
+            Some(ends) => ends
+                .into_iter()
+                .map(|end| (end, self.goals.lasting))
+                .collect_vec(),
             None => {
                 self.way.clear();
                 let list = match self.search(context, Mode::Whole(marks), action, next) {
@@ -199,6 +203,7 @@ impl<'a> Deliveries<'a> {
             for (end, _) in unpacked(tables.list(list)) {
                 let (processes, outboxes) = parts(tables.list(end));
                 let mut whole = State::from_slice(state);
+                whole[VIEW] = tables.list(end)[VIEW];
                 let (own, own_outboxes) = parts_mut(&mut whole);
                 own_outboxes.fill(self.goals.empty_outbox);
                 (before.iter()).for_each(|id| own[id.index()] = processes[id.index()]);
@@ -211,6 +216,7 @@ impl<'a> Deliveries<'a> {
                     let outcome = system.outcome(receiver, Input::Receive(message.id));
                     let changes = outcome.process != receiver;
                     if outcome.sent.is_some()
+                        || self.goals.concern_client(system, state, outcome.outputs)
                         || system.process(outcome.process).has_pending
                         || changes && held().any(|it| it.to == to && it != message)
                     {
@@ -312,7 +318,10 @@ impl<'a> Deliveries<'a> {
                 if let Some((first, (id, input))) = inputs.find(|(_, it)| unchanging.contains(it.0))
                 {
                     let process = parts(state).0[id.index()];
-                    if system.outcome(process, input).process != process {
+                    let outcome = system.outcome(process, input);
+                    if outcome.process != process
+                        || self.goals.concern_client(system, state, outcome.outputs)
+                    {
                         return Err(Halt::Changes(id));
                     }
                     actions.clear();

@@ -8,7 +8,7 @@ use crate::ids::model::{Class, Kind, Network, Predicate, Subject, outlines};
 use crate::ids::scope::Reads;
 use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
-use crate::ids::{Id, IdSystem};
+use crate::ids::{Id, IdSystem, News};
 
 /// In a larger group, the goals are compared only under the exchanges of two processes.
 const PERMUTATIONS_MAX: usize = 6;
@@ -62,8 +62,8 @@ pub struct Goals<'a> {
     pub with_trigger: Mask,
     /// The bits of *eventually always*. A cycle violates any other only if it is due in all states.
     pub lasting: Mask,
-    /// If nothing reads them: the view and the down processes that stand for all others.
-    pub blanks: Option<(Id, Vec<Id>)>,
+    /// If nothing reads them: the views, by stage, and the down processes that stand for all others.
+    pub blanks: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
 
@@ -107,7 +107,9 @@ impl<'a> Goals<'a> {
         }
         if let Some(initial) = subject.init_states().first().filter(|_| !reads_all) {
             let blanks = system.tables.process_ids().map(|id| system.code.blank(id));
-            this.blanks = Some((initial[VIEW], blanks.collect()));
+            let last = system.tables.settles.as_ref().map_or(0, |it| it.last_stage);
+            let views = (0..=last).map(|stage| system.code.view_at(initial[VIEW], stage));
+            this.blanks = Some((views.collect(), blanks.collect()));
         }
         Ok(this)
     }
@@ -169,12 +171,22 @@ impl<'a> Goals<'a> {
         (first | second) & self.lasting | first & second
     }
 
+    /// Whether a step's outputs can concern the new client, in an exchange that begins in this state.
+    #[inline]
+    pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
+        let (Some(outputs), Some((views, _))) = (outputs, &self.blanks) else {
+            return false;
+        };
+        let changes = |view: &Id| system.view_after(*view, News::Outputs(outputs)) != *view;
+        system.stage(state) > 0 && views[1..].iter().any(changes)
+    }
+
     /// Removes from a stable state what no goal and no step can read.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
-        let Some((view, blanks)) = &self.blanks else {
+        let Some((views, blanks)) = &self.blanks else {
             return;
         };
-        state[VIEW] = *view;
+        state[VIEW] = views[usize::from(system.stage(state))];
         Counters::update(state, |it| (it.crashes, it.partitions) = (0, 0));
         for (process, blank) in parts_mut(state).0.iter_mut().zip(blanks) {
             if !system.process(*process).is_up {

@@ -148,7 +148,7 @@ impl Graph {
                     }
                     edges.push(Edge {
                         to,
-                        is_timeout: true,
+                        is_timeout: leap.is_timeout,
                         is_campaign: leap.is_campaign,
                         class: Some(leap.class),
                     });

@@ -135,10 +135,11 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// The index of each property that has a finding or a violation.
-    pub fn found(&self) -> impl Iterator<Item = usize> {
-        let findings = self.findings().map(|(index, _)| index);
-        findings.chain(self.violations.keys().copied())
+    /// The index of each property that has a finding or a violation, and whether a run shows a bug.
+    pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
+        let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
+        let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
+        findings.chain((self.violations.iter()).map(|(index, run)| (*index, run.is_some())))
     }
 
     /// The number of quiescent states.
@@ -152,14 +153,14 @@ impl<'a> Liveness<'a> {
     }
 
     /// Judges the starts of the states that were kept since the last call, until `is_enough` accepts
-    /// the index of a property with a finding or a violation. Returns why it stopped early. An
+    /// a result of [`Self::found`]. Returns why it stopped early. An
     /// invariant that has one of the `witnesses` is already violated before stabilisation.
     pub fn advance(
         &mut self,
         kept: &Antichains,
         witnesses: &[Option<Number>],
         limit: &(dyn Fn(usize) -> Option<End> + Sync),
-        is_enough: &dyn Fn(usize) -> bool,
+        is_enough: &dyn Fn((usize, bool)) -> bool,
     ) -> Result<Option<End>, Declined> {
         while self.next < kept.next_number() && self.findings.iter().any(Option::is_none) {
             // Small batches come first, so that an early violation costs little.

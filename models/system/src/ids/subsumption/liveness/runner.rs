@@ -21,13 +21,15 @@ pub struct Place {
     pub due: Mask,
 }
 
-/// A timeout or a retry, with all deliveries and flushes that it causes.
+/// A timeout or a request, with all deliveries and flushes that it causes.
 pub struct Leap {
     pub to: Place,
     /// See [`End`](super::deliveries::End).
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
+    /// False for a request of new work, which a verdict does not count.
+    pub is_timeout: bool,
 }
 
 pub struct Runner<'a> {
@@ -231,6 +233,7 @@ impl Steps<'_> {
                         due: self.deliveries.goals.joined(from.due, *due),
                         class: Class { permutes, ..class },
                         is_campaign: campaigner.is_some(),
+                        is_timeout: !system.is_new_work(state, action),
                     });
                 }
             }

@@ -1,0 +1,69 @@
+//! The diagnosis of a long run: the steps that recur, and the parts of the state that never repeat.
+
+use itertools::Itertools;
+
+use super::facts::parts;
+use super::run::{RunReport, listed};
+
+/// The most distinct steps that are listed.
+const ACTIONS_MAX: usize = 30;
+
+/// A part grows if it has a new value after at least one in so many steps.
+const STEPS_PER_VALUE: usize = 8;
+
+/// The diagnosis of a search that has reached this depth, line by line.
+pub(crate) fn diagnosis(depth: usize, run: Option<&RunReport>) -> Vec<String> {
+    let mut lines = vec![format!(
+        "The depth has reached {depth} while the frontier has not grown with it, so a part of the \
+         state may grow without bound."
+    )];
+    if let Some(run) = run {
+        lines.extend(actions(run));
+        lines.extend(growing(run));
+    }
+    lines
+}
+
+/// Each action once, at its first step.
+fn actions(run: &RunReport) -> Vec<String> {
+    let all = || run.steps.iter().map(|step| &step.action);
+    let counts = all().counts();
+    let first = (1..).zip(all()).unique_by(|(_, action)| *action);
+    let lines = first.map(|(number, action)| match counts[action] {
+        1 => format!("{number:>3}. {action}"),
+        times => format!("{number:>3}. {action} ({times} times)"),
+    });
+    let steps = run.steps.len();
+    let heading = format!("The first {steps} steps of a deepest run, without repetitions:");
+    let omitted = counts.len().checked_sub(ACTIONS_MAX + 1);
+    let end = omitted.map(|more| format!("     and {} other steps", more + 1));
+    ([heading]
+        .into_iter()
+        .chain(lines.take(ACTIONS_MAX))
+        .chain(end))
+    .collect()
+}
+
+/// Two values of each part that grows. The first column of the state names its parts.
+fn growing(run: &RunReport) -> Vec<String> {
+    let states = (0..=run.steps.len()).map(|steps| (steps, run.state(steps)));
+    let all = states.flat_map(|(steps, state)| {
+        let name = |part: &[String]| part[0].split("  ").next().map(str::to_owned);
+        let is_single = parts(state).count() == 1;
+        parts(state).map(move |part| (name(part).filter(|_| !is_single), (steps, part)))
+    });
+    let by_name = all.into_group_map().into_iter().sorted();
+    let shown = by_name.flat_map(|(_, values)| {
+        let values = values.into_iter().unique_by(|it| it.1).collect_vec();
+        let grows = values.len() * STEPS_PER_VALUE >= run.steps.len();
+        let both = [values[values.len() / 2], values[values.len() - 1]];
+        let headings = ["This part keeps changing. After step", "After step"];
+        (headings.into_iter().zip(both).filter(move |_| grows))
+            .flat_map(|(heading, (steps, part))| listed(&format!("{heading} {steps}:"), [part]))
+    });
+    let mut lines = shown.collect_vec();
+    if lines.is_empty() {
+        lines.push("No printed part keeps changing: look for a field that `Debug` omits.".into());
+    }
+    lines
+}

@@ -1,0 +1,97 @@
+//! Notices a search whose depth keeps growing while its frontier does not.
+//!
+//! A finite model can have that shape too, so it is a reason for a diagnosis, and no verdict.
+
+use stateright::Model;
+
+use super::Settings;
+use crate::properties::{Condition, Progress, Property, Run, Verdict};
+
+/// The name of the verdict that carries the run from a search to its report. No report lists it.
+pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
+
+/// A smaller search is not worth interrupting.
+const GENERATED_MIN: usize = 100_000;
+/// The frontier is first measured at this depth, and then whenever the depth has doubled.
+const FIRST_DEPTH: usize = 128;
+/// Meanwhile, three counters that grow independently multiply the frontier by less than this.
+const FACTOR_MAX: usize = 8;
+
+/// The frontier of a search at its last measurement.
+#[derive(Debug)]
+pub struct Growth {
+    next_depth: usize,
+    frontier: Option<usize>,
+}
+
+impl Growth {
+    /// The most steps of the run that shows the growth.
+    pub const STEPS_MAX: usize = 2 * FIRST_DEPTH;
+
+    /// The name of an invariant whose violation ends a search, because the states beyond it are
+    /// probably without end.
+    pub const WITHIN_LIMITS: &'static str = "queues stay within their limits";
+
+    /// Whether a witness of the property with this name ends a search for all properties.
+    pub fn ends_search(settings: &Settings<'_>, property: &str) -> bool {
+        property == Self::WITHIN_LIMITS && settings.options.stop_at.is_none()
+    }
+
+    /// It notices nothing unless the settings ask for that.
+    pub fn new(settings: &Settings<'_>) -> Self {
+        Self {
+            next_depth: match settings.stops_at_growth {
+                true => FIRST_DEPTH,
+                false => usize::MAX,
+            },
+            frontier: None,
+        }
+    }
+
+    /// Whether the search should stop, and show a run to its deepest state.
+    pub fn is_suspected(&mut self, progress: &Progress) -> bool {
+        if progress.depth < self.next_depth {
+            return false;
+        }
+        self.next_depth = progress.depth.saturating_mul(2);
+        let before = self.frontier.replace(progress.frontier);
+        progress.generated >= GENERATED_MIN
+            && before.is_some_and(|it| (it / 2..=it * FACTOR_MAX).contains(&progress.frontier))
+    }
+
+    /// The verdict that a search adds after all others when it stops for this reason.
+    pub fn verdict<M: Model>(run: Option<Run<M>>) -> Verdict<M> {
+        let property = Property::holds(BOUNDED, Condition::always(|_, _| true));
+        Verdict {
+            witness: run,
+            ..Verdict::new(property, None, false)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn first_suspicion(frontier: fn(usize) -> usize) -> Option<usize> {
+        let mut growth = Growth::new(&Settings::default().stopping_at_growth());
+        (1..600).find(|&depth| {
+            growth.is_suspected(&Progress {
+                depth,
+                frontier: frontier(depth),
+                generated: (1..=depth).map(frontier).sum(),
+                ..Progress::default()
+            })
+        })
+    }
+
+    #[test]
+    fn only_a_large_search_with_a_steady_or_polynomial_frontier_is_suspected() {
+        assert_eq!(first_suspicion(|_| 1000), Some(256));
+        assert_eq!(first_suspicion(|depth| depth * depth), Some(256));
+        assert_eq!(first_suspicion(|_| 200), Some(512));
+        assert_eq!(first_suspicion(|_| 1), None);
+        assert_eq!(first_suspicion(|depth| 1 << (depth / 16)), None);
+        assert_eq!(first_suspicion(|depth| 1 << (40 - depth / 16)), None);
+    }
+}

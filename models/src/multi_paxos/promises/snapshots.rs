@@ -1,0 +1,74 @@
+//! The promises about snapshots: how they are taken, sent and assembled.
+
+use quorate::multi_paxos::Message;
+use quorate::protocol::{Input, ProcessId};
+use quorate::replicated_log::{Chunk, Part, Register, Sending, Snapshot};
+
+use super::learner::contents;
+use super::{Step, current, current_from, in_ballot, leader};
+
+type Chunks = Vec<Chunk<Register>>;
+
+/// The received chunk with its sender, and the chunks of the same snapshot up to it.
+fn assembled<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Part<Register>, Chunks)> {
+    let (from, Message::Install { part, .. } | Message::Compacted { part, .. }) = current(step)?
+    else {
+        return None;
+    };
+    let so_far = in_ballot(step).and_then(|it| it.installing.as_ref());
+    let same = so_far.filter(|(sender, it)| (*sender, it.last) == (from, part.last));
+    let mut chunks = same.map_or_else(Vec::new, |(_, it)| it.chunks.clone());
+    chunks.extend((part.number == chunks.len() as u64).then(|| part.chunk.clone()));
+    Some((from, part, chunks))
+}
+
+pub(super) fn are_whole(step: &Step<'_>) -> bool {
+    let (before, after, assembled) = (step.before, step.after, assembled(step));
+    let is_applied_state = |it: &Snapshot<Register>| {
+        it.last.index == after.commit && contents(&it.chunks) == after.applied
+    };
+    let is_taken = after.taken.iter().all(|it| {
+        it.last.index > after.log.before() && (after.taken == before.taken || is_applied_state(it))
+    });
+    let is_stored = match (step.input, &after.snapshot) {
+        (Input::Start(disk), own) => *own == disk.snapshot,
+        (_, own) if *own == before.snapshot => true,
+        (Input::Submit(_), Some(own)) => after.snapshot == before.taken || is_applied_state(own),
+        (_, Some(own)) => assembled.iter().any(|(_, part, chunks)| {
+            (own.last, &own.chunks, chunks.len() as u64) == (part.last, chunks, part.chunks)
+                && is_applied_state(own)
+        }),
+        (_, None) => false,
+    };
+    let is_arriving = after.installing.iter().all(|(sender, own)| {
+        in_ballot(step).is_some_and(|it| it.installing == after.installing)
+            || (assembled.iter())
+                .any(|it| (it.0, it.1.last, &it.2) == (*sender, own.last, &own.chunks))
+    });
+    let covered = after.snapshot.as_ref().map_or(0, |it| it.last.index);
+    is_taken && is_stored && is_arriving && covered == after.log.before() && sends_own_chunks(step)
+}
+
+fn sends_own_chunks(step: &Step<'_>) -> bool {
+    let after = step.after;
+    let has = |snapshot: &Snapshot<Register>, part: &Part<Register>| {
+        snapshot.part(part.number).as_ref() == Some(part)
+    };
+    step.sent().all(|(to, message)| match message {
+        Message::Compacted { part, .. } => after.snapshot.iter().any(|it| has(it, part)),
+        Message::Install { part, .. } => leader(after).is_some_and(|it| {
+            matches!(&it.progress[to].sending, Sending::Snapshot(sent) if has(&sent.snapshot, part))
+        }),
+        Message::Received { last, next, .. } => {
+            let held = (after.installing.as_ref()).filter(|(_, it)| it.last == *last);
+            matches!(current_from(step, to), Some(Message::Install { part, .. }) if part.last == *last)
+                && *next == held.map_or(0, |(_, it)| it.chunks.len() as u64)
+        }
+        _ => true,
+    })
+}
+
+pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
+    !matches!(step.input, Input::Timeout(_))
+        || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
+}

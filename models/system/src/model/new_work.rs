@@ -1,0 +1,105 @@
+//! [`NewWork`]: a client that appears after stabilisation, and must get its responses.
+
+use derive_where::derive_where;
+use quorate::protocol::{ProcessId, Protocol};
+
+use crate::processes::Process;
+
+type Requests<P> = fn(&[&Process<P>]) -> Vec<(ProcessId, <P as Protocol>::Request)>;
+type Recognises<P> = fn(ProcessId, &<P as Protocol>::Output) -> bool;
+
+/// The most requests of a client.
+const REQUESTS_MAX: usize = 100;
+
+/// A client that makes one request after another once a system has [settled](super::settle).
+///
+/// A system that can never serve a request again looks settled, unless a client makes one. The
+/// client acts only while no message is in flight. It may put off its first request for any finite
+/// time, and makes each further one before the next timer fires.
+#[derive_where(Clone, Debug)]
+#[must_use]
+pub struct NewWork<P: Protocol> {
+    pub(super) property: &'static str,
+    #[derive_where(skip(Debug))]
+    asks_again: Recognises<P>,
+    #[derive_where(skip(Debug))]
+    calls: Vec<(Requests<P>, Recognises<P>)>,
+}
+
+impl<P: Protocol> NewWork<P> {
+    /// A client without requests. `property` names the liveness property that it gets all responses.
+    /// It stops waiting for a response, and makes the request again, at an output that `asks_again`
+    /// accepts.
+    pub fn new(property: &'static str, asks_again: Recognises<P>) -> Self {
+        Self {
+            property,
+            asks_again,
+            calls: Vec::new(),
+        }
+    }
+
+    /// Adds a request. `choices` sees the running processes, and returns each way to make it: none
+    /// while the client should wait. With symmetry, it must treat interchangeable processes alike.
+    ///
+    /// # Panics
+    ///
+    /// If the client has 100 requests.
+    pub fn then(mut self, choices: Requests<P>, is_response: Recognises<P>) -> Self {
+        assert!(
+            self.calls.len() < REQUESTS_MAX,
+            "a client has at most {REQUESTS_MAX} requests"
+        );
+        self.calls.push((choices, is_response));
+        self
+    }
+
+    /// The stage after the last response.
+    pub(crate) fn last(&self) -> Stage {
+        Stage(2 * self.calls.len() as u8)
+    }
+
+    pub(super) fn requests(
+        &self,
+        stage: Stage,
+        running: &[&Process<P>],
+    ) -> Vec<(ProcessId, P::Request)> {
+        let call = self.calls.get(stage.responses()).filter(|_| !stage.waits());
+        call.map_or_else(Vec::new, |(choices, _)| choices(running))
+    }
+
+    pub(super) fn after(&self, stage: Stage, by: ProcessId, output: &P::Output) -> Stage {
+        match self.calls.get(stage.responses()).filter(|_| stage.waits()) {
+            Some((_, is_response)) if is_response(by, output) => Stage(stage.0 + 1),
+            Some(_) if (self.asks_again)(by, output) => Stage(stage.0 - 1),
+            _ => stage,
+        }
+    }
+
+    /// A clause about the client, once it has begun.
+    pub(super) fn words(&self, stage: Stage) -> Option<String> {
+        let (responses, all) = (stage.responses(), self.calls.len());
+        let waits = if stage.waits() { ", and waits" } else { "" };
+        (stage.has_begun())
+            .then(|| format!("the new client has {responses} of {all} responses{waits}"))
+    }
+}
+
+/// The progress of the client: the number of its requests that were made, plus that of its responses.
+///
+/// It is stored beside the application's view, because a system's state cannot gain a field.
+#[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
+pub(crate) struct Stage(pub u8);
+
+impl Stage {
+    pub fn has_begun(self) -> bool {
+        self.0 > 0
+    }
+
+    fn responses(self) -> usize {
+        usize::from(self.0 / 2)
+    }
+
+    fn waits(self) -> bool {
+        self.0 % 2 == 1
+    }
+}
