@@ -215,3 +215,22 @@ fn the_released_families_keep_the_types_of_their_parameters() {
         two_phase_commit::parameters::Parameters::default()
     ));
 }
+
+#[test]
+fn the_refinement_of_multi_paxos_fails_for_bugs_of_snapshots_and_of_buffered_disks() {
+    let entry = quorate_models::catalogue::model("multi-paxos").unwrap();
+    for (mutant, instance) in [
+        ("promise-omits-compacted", "refinement-snapshot"),
+        ("votes-not-forced", "refinement-buffered"),
+        ("promise-not-forced", "refinement-snapshot-buffered"),
+    ] {
+        let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
+        let moved = quorate_checker::entry::MutantSummary {
+            instance,
+            breaks: quorate_models::system::refinement::REFINES,
+            ..listed.unwrap()
+        };
+        let report = entry.check_mutant_in(&moved, "", &Default::default());
+        assert!(report.unwrap().counterexample.is_some(), "{mutant}");
+    }
+}

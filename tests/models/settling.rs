@@ -278,15 +278,47 @@ fn only_a_search_by_subsumption_judges_liveness_on_orbits() {
 }
 
 #[test]
-fn only_new_work_shows_a_jammed_window() {
-    for (name, flags) in [("raft", "--terms 1"), ("multi-paxos", "--ballots 1")] {
-        let flags = format!("{flags} --servers 2");
-        let (mutant, place) = ((name, "jams-window"), ("two-commands", &*flags));
-        let settles = mutant_in(mutant, place, Some(RAFT), Search::Subsumption);
-        assert!(settles.complete && !settles.found, "{settles:?}");
-        let serves = mutant_in(mutant, place, None, Search::Subsumption);
-        assert!(serves.counterexample.is_some(), "{serves:?}");
-    }
+fn a_jammed_window_lets_all_servers_commit_one_log_until_a_new_client_writes() {
+    let parameters = raft::parameters::Parameters {
+        servers: 2,
+        terms: 1,
+        commands: 2,
+        ..Default::default()
+    };
+    let jams = raft::mutants::MUTANTS
+        .iter()
+        .find(|it| it.name == "jams-window");
+    let mut checked = raft::model(&parameters, jams.unwrap().protocol(&parameters));
+    let all_commit =
+        running_eventually_always(|running: &[&Process<raft::mutants::MutatedRaft>]| {
+            let states = || running.iter().filter_map(|it| it.state());
+            let last = states().map(|it| it.log.last().index).max();
+            last > Some(0) && states().all(|it| Some(it.commit) == last)
+        });
+    checked.properties = vec![Property::holds("goal", all_commit)];
+    settle(&mut checked, Settling::default());
+    let found = explore(
+        &checked.model,
+        &checked.properties,
+        &checked.fairness,
+        &Options::default(),
+    );
+    assert!(found.verdicts[0].holds());
+
+    let place = ("two-commands", "--servers 2 --terms 1");
+    let report = mutant_in(("raft", "jams-window"), place, None, Search::Subsumption);
+    let last = report
+        .counterexample
+        .unwrap()
+        .steps
+        .pop()
+        .unwrap()
+        .state
+        .join("\n");
+    assert!(
+        last.contains("2 in flight") && last.contains("responses, and waits"),
+        "{last}"
+    );
 }
 
 #[test]
@@ -315,16 +347,16 @@ fn a_window_beyond_the_limits_violates_an_invariant() {
 }
 
 #[test]
-fn a_coordinator_that_never_commits_leaves_nobody_in_doubt_but_serves_no_new_transaction() {
-    let entry = model("2pc").unwrap();
-    let found = |mutant, goal| {
-        let place = ("new-transaction", "--participants 2");
-        mutant_in(("2pc", mutant), place, Some(goal), Search::Subsumption).found
-    };
-    let serves = "a new transaction of the running participants commits";
-    let all = entry.mutants().into_iter().map(|it| it.mutant);
-    let only_new: Vec<_> = all
-        .filter(|it| found(it, serves) && !found(it, COMMIT))
-        .collect();
-    assert_eq!(only_new, [""; 0]);
+fn some_bugs_leave_nobody_in_doubt_but_keep_a_new_transaction_from_committing() {
+    for mutant in ["epoch-reused", "no-with-work"] {
+        let found = [
+            "a new transaction of the running participants commits",
+            COMMIT,
+        ]
+        .map(|goal| {
+            let place = ("new-transaction", "");
+            mutant_in(("2pc", mutant), place, Some(goal), Search::Subsumption).found
+        });
+        assert_eq!(found, [true, false], "{mutant}");
+    }
 }

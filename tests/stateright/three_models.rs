@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 use std::fmt::Debug;
-use std::hash::Hash;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use std::sync::Mutex;
 
 use quorate::protocol::Protocol;
@@ -15,7 +15,7 @@ use stateright::{Checker, Expectation, Model};
 use crate::property;
 
 /// Notes the tuple of each state that Stateright's checker generates.
-struct Noting<A: CheckableActor, H: History>(Phases<A, H>, Mutex<HashSet<String>>);
+struct Noting<A: CheckableActor, H: History>(Phases<A, H>, Mutex<HashSet<u64>>);
 
 type Phases<A, H> = AsStateright<PartialSynchrony<A, (), H>>;
 
@@ -34,8 +34,10 @@ impl<A: CheckableActor, H: History> Model for Noting<A, H> {
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
         let it = &state.actors;
         if !it.crashed.contains(&true) {
-            let tuple = format!("{:?}", (&it.actor_states, &it.actor_storages, &it.history));
-            self.1.lock().unwrap().insert(tuple);
+            // `Debug` omits some fields of Multi-Paxos.
+            let tuple = (&it.actor_states, &it.actor_storages, &it.history);
+            let hasher = BuildHasherDefault::<DefaultHasher>::new();
+            self.1.lock().unwrap().insert(hasher.hash_one(tuple));
         }
         self.0.actions(state, actions);
     }
@@ -124,4 +126,12 @@ fn larger_sizes_have_the_tuples_and_the_verdicts_of_staterights_search() {
     assert!(compared(two_phase_commit::check(commit, Code::default())).is_empty());
     assert!(compared(paxos::check(paxos, Code::default())).is_empty());
     assert!(compared(raft::check(raft, Code::default())).is_empty());
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn multi_paxos_with_two_commands_has_the_tuples_and_the_verdicts_of_staterights_search() {
+    let mut size = multi_paxos::Size::default();
+    (size.servers, size.ballots, size.commands) = (2, 2, 2);
+    assert!(compared(multi_paxos::check(size, Code::default())).is_empty());
 }

@@ -12,9 +12,13 @@ pub(super) fn facts(me: ProcessId, state: &State<Register>, disk: &Durable<Regis
     let role = match &state.role {
         Role::Leader(leader) => {
             let others = (1..).zip(&leader.progress).filter(|it| it.0 != me.0 + 1);
-            marks.extend(others.map(|(number, progress)| {
-                mark(progress.matched, format!("acknowledged[server {number}]"))
-            }));
+            for (number, progress) in others {
+                marks.push(mark(
+                    progress.matched,
+                    format!("acknowledged[server {number}]"),
+                ));
+                marks.push(mark(progress.next, format!("next[server {number}]")));
+            }
             "leader".to_owned()
         }
         role => words(role),

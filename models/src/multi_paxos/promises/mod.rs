@@ -23,8 +23,8 @@ mod learner;
 mod snapshots;
 
 properties! {
-    BALLOTS = "a message has its sender's promised ballot, and only its owner proposes in it";
-    REPORTS = "a promise reports the acceptor's votes, and omits only those that the candidate shares";
+    BALLOTS = "a message has the promised ballot, and only its owner proposes in it";
+    REPORTS = "a promise reports each vote that the candidate does not share";
     pub(super) NAMES = "a server names only votes that it holds";
     COUNTS = "a candidate leads only with the complete promises of a quorum";
     ADOPTS = "a new leader proposes, in each slot, the highest vote that was reported";
@@ -36,7 +36,7 @@ properties! {
     TRACKS = "a leader records only progress that was reported in its ballot";
     COMMITS = "a commit has a quorum of durable votes in one ballot, or the leader's word";
     APPLIES = "a server applies the chosen entries in order, and responds only to those";
-    READS = "a read is answered after a quorum has confirmed a later round, or else is refused";
+    READS = "a read is answered only after a quorum has confirmed a later round";
     SNAPSHOTS = "a snapshot has the applied state, and is installed from its own chunks";
     pub(super) RESTARTS_TIMER = "a leader's message restarts the election timer, unless it is rejected";
     pub(super) ASKS = "a leader resends a chunk only after a response, and never at a timeout";
