@@ -265,7 +265,7 @@ fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headline
             }
             "heartbeats" => finds(entry, mutant.mutant, "mix-112", None),
             "overlap-crash" => finds(entry, mutant.mutant, "overlap-failover", None),
-            "snapshot-late" => finds(entry, mutant.mutant, "snapshot-restart", None),
+            "snapshot-late" => finds(entry, mutant.mutant, "snapshot-two-terms", None),
             "leads-again" => {
                 let promise = "a leader records only what a follower has reported";
                 finds(entry, mutant.mutant, "leads-again-two", Some(promise));

@@ -109,6 +109,8 @@ fn raft_has_the_tuples_and_the_verdicts_of_staterights_search() {
 fn multi_paxos_has_the_tuples_and_the_verdicts_of_staterights_search() {
     let mut size = multi_paxos::Size::default();
     (size.servers, size.ballots, size.commands) = (2, 2, 1);
+    // Stateright's search ends at stabilisation, and the mutant violates more with a later ballot.
+    size.early_safety = true;
     assert!(compared(multi_paxos::check(size, Code::default())).is_empty());
     let mutant = mutants::multi_paxos().remove(1);
     assert!(compared(multi_paxos::check(size, mutant.code)).contains(&mutant.breaks));

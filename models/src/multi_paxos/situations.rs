@@ -70,9 +70,12 @@ const PROMISED: &[(&str, &[&str])] = &[
     ("slow-link-three", &[KEEPS_ALIVE]),
     ("transfer", &[LOSES_TRANSFER]),
     ("transfer-late", &[LATE_TRANSFER]),
-    ("refinement-snapshot", &[INSTALLS, RESTORES_SNAPSHOT]),
+    ("refinement-snapshot", &[INSTALLS]),
     ("refinement-buffered", &[LOSES_RECORD]),
-    ("refinement-snapshot-buffered", &[INSTALLS, LOSES_SNAPSHOT]),
+    (
+        "refinement-snapshot-buffered",
+        &[INSTALLS, LOSES_SNAPSHOT, RESTORES_SNAPSHOT],
+    ),
 ];
 
 /// The reachability properties under these parameters.
