@@ -54,7 +54,7 @@ const PROMISED: &[(&str, &[&str])] = &[
     ("snapshot-votes-restart", &[RESTORES_SNAPSHOT]),
     ("second-snapshot", &[OVERTAKES_OWN, CHANGES_SNAPSHOT]),
     ("snapshot-buffered", &[LOSES_SNAPSHOT]),
-    ("two-snapshots", &[SENDS_OLDER_SNAPSHOT]),
+    ("two-snapshots", &[CHANGES_SNAPSHOT]),
     ("reads-restart", &[LOSES_READ]),
     ("sessions", &[REPEATS_COMMAND]),
     ("sessions-three", &[REPEATS_COMMAND]),

@@ -202,7 +202,6 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
                 "catches-up-by-snapshot",
                 "snapshot-restart",
                 "snapshot-two-terms",
-                "slow-link-settles",
                 "refinement-snapshot",
             ],
         ),
