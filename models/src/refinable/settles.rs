@@ -17,8 +17,9 @@ pub(crate) const SETTLES: &str = "--settles true";
 pub(crate) struct Settles {
     /// Check liveness on an unreliable network that eventually becomes synchronous
     ///
-    /// After stabilisation there are no faults, duplicates or new requests, all timers run and are
-    /// accurate, and no bound applies. A tolerated minority may stay down forever.
+    /// After stabilisation there are no faults or duplicates, all timers run and are accurate, and no
+    /// bound applies. A tolerated minority may stay down forever. The logs and two-phase commit must
+    /// serve one new client.
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub settles: bool,
 }

@@ -47,7 +47,7 @@ fn the_flag_keeps_the_unreliable_network_and_reports_the_most_timeouts_with_the_
     let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
     for part in [
         "network that delays, duplicates and reorders",
-        "the goal takes at most 2 timeouts (2 campaigns)",
+        "the goal takes at most 4 timeouts (2 campaigns)",
         "at most 1 process that the model tolerates stays down",
     ] {
         assert!(words.contains(part), "{text}");
@@ -58,7 +58,7 @@ fn the_flag_keeps_the_unreliable_network_and_reports_the_most_timeouts_with_the_
             .collect::<Vec<_>>(),
     );
     let settled = &super::json_lines(&output)[0]["settled"][0];
-    for (field, value) in [("timeouts", 2), ("campaigns", 2), ("down_max", 1)] {
+    for (field, value) in [("timeouts", 4), ("campaigns", 2), ("down_max", 1)] {
         assert_eq!(settled[field], value, "{settled}");
     }
     assert_eq!(settled["assumptions"][3], "campaigns take turns");
