@@ -10,7 +10,7 @@ use derive_where::derive_where;
 use metrics::{Gauge, Histogram, gauge, histogram};
 use serde::Serialize;
 
-use crate::environment::{Tunable, elapsed, now};
+use crate::environment::{Levels, Tunable, elapsed, now};
 use crate::storage::DiskSpace;
 use crate::transport::Caller;
 use crate::window::{ACCEPTED, Arrival, STARTED, Window, count_shed};
@@ -211,6 +211,15 @@ impl<R> PendingRequests<R> {
         self.bytes -= accepted.bytes;
         self.latency.record(elapsed(accepted.arrival.since));
         accepted.caller.answer(answer);
+    }
+
+    pub(crate) fn add_levels(&self, levels: &mut Levels) {
+        levels.at_most("pending requests", self.len(), 0);
+        levels.empty("bytes of pending requests", self.bytes);
+        levels.empty(
+            "requests in lanes",
+            self.lanes.values().map(Lane::len).sum(),
+        );
     }
 
     /// Updates the metric of their number.

@@ -13,7 +13,7 @@ use quorate_models::mutant::{Mutated, unforced};
 use quorate_node::key_value::{
     self, KeyValueSettings, Map, MemberRequest, MemberService, MemberSettings, PROTOCOL,
 };
-use quorate_node::runtime::{self, Assembly, Readiness, Service, Site, Trace};
+use quorate_node::runtime::{self, Assembly, Inspection, Readiness, Service, Site, Trace};
 use quorate_node::storage::{self, Store, Version1Log};
 use quorate_node::transport::{self, Outbox};
 use serde::{Deserialize, Serialize};
@@ -178,6 +178,12 @@ impl Service<Mutated<Server>> for MutatedService {
 
     fn leave(&mut self, state: &State<Map>) -> bool {
         self.service.leave(state)
+    }
+
+    fn inspect(&mut self, inspection: Inspection<'_, Mutated<Server>>) {
+        if let Inspection::Levels(state, levels) = inspection {
+            self.service.inspect(Inspection::Levels(state, levels));
+        }
     }
 
     fn duration(&mut self, timer: &raft::Timer) -> Duration {

@@ -12,22 +12,24 @@ use quorate_node::environment::sleep;
 use quorate_node::runtime::{self, Assembly, Readiness, Service, Site};
 use quorate_node::storage::{self, DiskSpace, FILE_NAME, Identity, LOG_FILE_NAME, Store};
 use quorate_node::transport::{Address, Listener, listen};
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
+use crate::durability::Records;
 use crate::events::Event;
+use crate::observer::{Observed, Observer};
 use crate::outcome::{Violation, count, violate};
 use crate::plan::Plan;
+use crate::world::disk::DIRECTORY;
 use crate::world::machine::{HARNESS, Machine, Undo};
 use crate::world::{disk, network, pipe, scheduler, triggers, tuning};
 
 /// The name of the cluster.
 pub const CLUSTER: &str = "simulated";
-pub(crate) const DIRECTORY: &str = "/data";
 /// The time between two looks of the harness at a condition that it waits for.
 pub(crate) const POLL: Duration = Duration::from_millis(10);
 /// The time after which a supervisor restarts a node that has exited with an error.
-const RESTART_DELAY: Duration = Duration::from_millis(300);
+pub(crate) const RESTART_DELAY: Duration = Duration::from_millis(300);
 
 /// Why a node has exited.
 #[derive(Debug)]
@@ -80,7 +82,7 @@ pub type Running = LocalBoxFuture<'static, Result<(), Exit>>;
 pub(crate) struct Node {
     pub(crate) id: Machine,
     /// The number of faults that keep the node down.
-    holds: Cell<usize>,
+    holds: watch::Sender<usize>,
     /// The signal to stop, while the node has a process.
     pub(crate) stop: RefCell<Option<CancellationToken>>,
     /// Whether the node has ever got past its introduction.
@@ -96,8 +98,8 @@ impl Node {
     /// Keeps the supervisor from starting the node.
     pub(crate) fn hold(self: &Rc<Self>) -> Undo {
         let node = Rc::clone(self);
-        node.holds.update(|holds| holds + 1);
-        Undo::new(move || node.holds.update(|holds| holds - 1))
+        node.holds.send_modify(|holds| *holds += 1);
+        Undo::new(move || node.holds.send_modify(|holds| *holds -= 1))
     }
 
     pub(crate) fn request_stop(&self) {
@@ -114,7 +116,7 @@ impl Node {
         let has_disk_failed = disk::take_failure(self.id);
         match exit {
             Exit::Retry(_) => {}
-            Exit::Disk(_) if has_disk_failed => count(Event::DiskError),
+            Exit::Disk(_) if has_disk_failed => triggers::announce(self.id, Event::DiskError),
             Exit::Panicked => violate(Violation::Panic, format!("a worker of node {}", self.id)),
             Exit::OtherDisk | Exit::DataLoss(_) if self.is_wiped.get() => {
                 count(Event::WipedNodeRefused);
@@ -211,6 +213,11 @@ impl Cluster {
         self.nodes().into_iter().find(|node| node.id == id)
     }
 
+    /// Whether no node has lost its data.
+    pub(crate) fn is_intact(&self) -> bool {
+        self.all().iter().all(|node| !node.is_damaged.get())
+    }
+
     /// Whether the first nodes have all met. Until then, the cluster needs all of them.
     pub(crate) fn is_founded(&self) -> bool {
         let mut first = self.all().into_iter().take(self.addresses.len());
@@ -220,7 +227,7 @@ impl Cluster {
     async fn supervise(self: Rc<Self>, node: Rc<Node>) {
         loop {
             sleep(Duration::from_micros(fastrand::u64(1..5000))).await;
-            until(|| node.holds.get() == 0).await;
+            drop(node.holds.subscribe().wait_for(|holds| *holds == 0).await);
             if node.is_retired.get() {
                 return;
             }
@@ -236,10 +243,8 @@ impl Cluster {
                 }
                 None => {
                     tracing::info!("node {} has crashed", node.id);
-                    interrupted
-                        .into_iter()
-                        .chain([Event::Crash])
-                        .for_each(count);
+                    interrupted.into_iter().for_each(count);
+                    triggers::announce(node.id, Event::Crash);
                 }
             }
         }
@@ -319,11 +324,7 @@ impl Boot {
     pub async fn site(&self, handshake: &str) -> Result<Site, Exit> {
         let listener = listen(&self.cluster.addresses[self.me().index()], false).await;
         let listener = listener.map_err(|error| Exit::Retry(error.to_string()))?;
-        let identity = Identity {
-            cluster: CLUSTER.to_owned(),
-            node: self.node.id.into(),
-            protocol: handshake.to_owned(),
-        };
+        let identity = self.identity(handshake);
         let (directory, room) = (Path::new(DIRECTORY), self.cluster.plan.settings.room);
         let store = match self.is_new() {
             true => Store::create(directory, &identity, room)?,
@@ -341,8 +342,27 @@ impl Boot {
 
     /// Runs the node until it is stopped.
     pub async fn run<P: Protocol, S: Service<P>>(&self, node: Assembly<P, S>) -> Result<(), Exit> {
+        self.run_observed(node, ()).await
+    }
+
+    pub(crate) async fn run_observed<P: Protocol, S: Service<P>>(
+        &self,
+        node: Assembly<P, S>,
+        observer: impl Observer<P>,
+    ) -> Result<(), Exit> {
         self.node.has_run.set(true);
         triggers::count_on_crash(Event::CrashInStart, false);
+        triggers::announce(self.node.id, Event::Started);
+        let records = Records::of::<P>(self.identity(&node.node.hello.protocol));
+        let node = node.map(|protocol, service| (protocol, Observed(service, observer, records)));
         Ok(node.run(self.stop.clone(), &Readiness::default()).await?)
+    }
+
+    fn identity(&self, handshake: &str) -> Identity {
+        Identity {
+            cluster: CLUSTER.to_owned(),
+            node: self.node.id.into(),
+            protocol: handshake.to_owned(),
+        }
     }
 }

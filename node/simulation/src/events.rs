@@ -81,4 +81,42 @@ events! {
     LaterChunk: "fourth or later snapshot chunk received",
     Forgetting: "memory of shards checked",
     SnapshotInPromise: "snapshot chunk received by a candidate",
+    Started: "node started",
+    Paused: "node paused",
+    Partitioned: "network partitioned",
+    SlowLink: "link slowed",
+    SlowDisk: "disk slowed",
+    LowDisk: "disk filled",
+    FaultEnded: "fault ended",
+    Crowd: "overload during faults",
+    CopyRecovered: "copy of a disk recovered",
+    AtRest: "state at rest checked",
+    Failover: "failover timed",
+    LongOutage: "outage of hours checked",
+    DistantBurst: "burst on distant links checked",
+    SlowCatchUp: "traffic of a catch-up checked",
+    SlowRestart: "traffic of a restart checked",
+    LaggingCandidate: "lagging candidate checked",
+}
+
+impl Event {
+    /// The events whose pairs a run counts.
+    pub const RARE: &[Self] = &[
+        Self::Crash,
+        Self::Started,
+        Self::Paused,
+        Self::Partitioned,
+        Self::SlowLink,
+        Self::SlowDisk,
+        Self::LowDisk,
+        Self::DiskError,
+        Self::Overloaded,
+        Self::BacklogFull,
+        Self::Vote,
+        Self::SnapshotTaken,
+        Self::SnapshotChunk,
+        Self::CheckpointBegun,
+        Self::JointConfiguration,
+        Self::Forwarded,
+    ];
 }

@@ -43,7 +43,25 @@ pub(crate) enum Kind {
     LaggingThread,
     Reset,
     Burst,
+    Throttle,
+    Overload,
     Operator(Command),
+}
+
+impl Kind {
+    /// The rare event that lasts as long as the fault.
+    pub(crate) fn event(self) -> Option<Event> {
+        Some(match self {
+            Self::Pause => Event::Paused,
+            Self::Isolate | Self::Split | Self::Deafen | Self::Mute | Self::CutLink => {
+                Event::Partitioned
+            }
+            Self::Clog | Self::Throttle | Self::Overload => Event::SlowLink,
+            Self::SlowDisk | Self::LaggingThread => Event::SlowDisk,
+            Self::NearlyFullDisk | Self::FullDisk | Self::TightDisk => Event::LowDisk,
+            _ => return None,
+        })
+    }
 }
 
 /// An action of the operator of a Raft cluster.
@@ -69,6 +87,10 @@ pub(crate) enum Target {
     Leader,
     /// The node at which this event occurs next.
     After(Event),
+    /// Another node than that.
+    Beside(Event),
+    /// The leader at that time.
+    LeaderAfter(Event),
 }
 
 impl Display for Target {
@@ -77,6 +99,8 @@ impl Display for Target {
             Self::Any => write!(f, "a node"),
             Self::Leader => write!(f, "the leader"),
             Self::After(event) => write!(f, "the node of the next \"{event}\""),
+            Self::Beside(event) => write!(f, "another node at the next \"{event}\""),
+            Self::LeaderAfter(event) => write!(f, "the leader at the next \"{event}\""),
         }
     }
 }
@@ -110,6 +134,8 @@ impl Fault {
             Kind::TightDisk => format!("leave {node} little more disk space than its reserve"),
             Kind::LaggingThread => format!("delay one disk thread of {node}"),
             Kind::Reset => format!("reset connections instead of responses of {node}"),
+            Kind::Throttle => format!("limit the bandwidth of {node}"),
+            Kind::Overload => "slow all links between nodes, and overload them".to_owned(),
             Kind::Burst => return "send a burst of requests".to_owned(),
             Kind::InterruptStart => return format!("crash {node} during a start"),
             Kind::DamageDisk => return format!("flip a bit on the disk of {node}"),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
+use bytes::Bytes;
 use quorate::consistency::{
     self, Budget, Consistency, Counter, CounterRequest, CounterResponse, Moment, Register,
     RegisterRequest, RegisterResponse, Specification, Verdict, judge,
@@ -15,6 +16,11 @@ const BUDGET: Budget = Budget { steps: 50_000_000 };
 pub(crate) type Key = u32;
 /// The number in a register, or `None` if it has no value.
 pub(crate) type Value = Option<u64>;
+
+/// The name of a key in the key-value store.
+pub(crate) fn name(key: Key) -> Bytes {
+    key.to_string().into()
+}
 
 /// An operation, with its result if it has returned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

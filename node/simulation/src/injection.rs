@@ -12,15 +12,17 @@ use crate::cluster::{Cluster, Node, until};
 use crate::events::Event;
 use crate::faults::{Command, Fault, Kind, Target};
 use crate::outcome::count;
-use crate::settings::pick;
+use crate::settings::{Settings, pick};
 use crate::world::disk::Condition::{Fails, FailsSyncs, Lags, NearlyFull, Slow};
 use crate::world::machine::{FIRST_CLIENT, HARNESS, MACHINES, Machine, OPERATOR, Undo};
-use crate::world::network::Condition::{Delayed, Partitioned, Resets};
+use crate::world::network::Condition::{Delayed, Partitioned, Resets, Throttled};
 use crate::world::network::{Link, links_of};
 use crate::world::{clock, disk, network, scheduler, triggers};
 
 /// How long a crash waits for a write that it can interrupt.
 const FUSE: Duration = Duration::from_millis(50);
+/// The time for each byte at 200 kbit/s, which is about 400 short writes a second.
+pub(crate) const CONGESTED: Duration = Duration::from_micros(40);
 
 /// The parts of faults that depend on the protocol. The defaults suit fixed members.
 pub(crate) trait Subject: Clone + 'static {
@@ -32,10 +34,7 @@ pub(crate) trait Subject: Clone + 'static {
 
     /// Whether a majority remains if one more node loses its data.
     fn can_lose_node(&self) -> bool {
-        self.cluster()
-            .all()
-            .iter()
-            .all(|node| !node.is_damaged.get())
+        self.cluster().is_intact()
     }
 
     /// Prepares to start a node on an empty disk. `None` if nothing could detect that.
@@ -73,7 +72,11 @@ pub(crate) async fn inject_all(subject: &impl Subject) {
                         "{number}: {}",
                         fault.describe(format_args!("node {}", node.id))
                     );
+                    let id = node.id;
+                    let event = (fault.kind.event()).map(|it| triggers::announce_lasting(id, it));
                     let is_done = inject(&subject, &fault, node, rng).await.is_some();
+                    drop(event);
+                    triggers::announce(id, Event::FaultEnded);
                     tracing::info!("{number}: {}", if is_done { "ended" } else { "skipped" });
                 }
             }),
@@ -89,10 +92,25 @@ async fn choose(subject: &impl Subject, target: Target, rng: &mut Rng) -> Option
     let id = match target {
         Target::Any => rng.choice(subject.cluster().nodes())?.id,
         Target::Leader => subject.leader()?,
-        Target::After(event) => {
-            let id = triggers::next(event).await;
-            sleep(subject.cluster().plan.settings.disk_latency * pick(rng, &[0, 0, 1, 3])).await;
-            id
+        Target::After(event) | Target::Beside(event) | Target::LeaderAfter(event) => {
+            let (id, cluster) = (triggers::next(event).await, subject.cluster());
+            let Settings {
+                disk_latency,
+                network_latency,
+                ..
+            } = cluster.plan.settings;
+            let round = disk_latency + 2 * network_latency;
+            sleep(pick(
+                rng,
+                &[Duration::ZERO, Duration::ZERO, disk_latency, 3 * round],
+            ))
+            .await;
+            let others = cluster.nodes().into_iter().filter(|node| node.id != id);
+            match target {
+                Target::Beside(_) => rng.choice(Vec::from_iter(others))?.id,
+                Target::LeaderAfter(_) => subject.leader()?,
+                _ => id,
+            }
         }
     };
     subject.cluster().node(id)
@@ -165,6 +183,11 @@ async fn inject(
             triggers::announce(id, Event::Burst);
             return Some(());
         }
+        Kind::Throttle => network::impose(Throttled(CONGESTED / pick(rng, &[1, 10])), links_of(id)),
+        Kind::Overload => {
+            triggers::announce(id, Event::Crowd);
+            network::impose(Throttled(CONGESTED), all_peer_links())
+        }
         Kind::DamageDisk => return damage(subject, &node, rng),
         Kind::Wipe => wipe(subject, node, rng)?,
         Kind::Operator(command) => {
@@ -222,6 +245,10 @@ pub(crate) fn peer_links(node: Machine) -> impl Iterator<Item = Link> {
     links_of(node).filter(|(from, to)| *from < HARNESS && *to < HARNESS)
 }
 
+pub(crate) fn all_peer_links() -> impl Iterator<Item = Link> {
+    (0..HARNESS).flat_map(|from| (0..HARNESS).map(move |to| (from, to)))
+}
+
 /// The links between two random halves of the machines.
 fn split(cluster: &Cluster, rng: &mut Rng) -> Vec<Link> {
     let machines = cluster
@@ -270,7 +297,7 @@ fn wipe(subject: &impl Subject, node: Rc<Node>, rng: &mut Rng) -> Option<Undo> {
     ]))
 }
 
-/// Kills, pauses or partitions a node that is not among the healed majority.
+/// Kills, pauses or partitions a node.
 pub(crate) fn disable(node: &Rc<Node>) -> Undo {
     count(Event::Unhealed);
     let (how, undo) = match fastrand::u8(..3) {

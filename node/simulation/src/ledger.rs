@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use quorate::consistency::Moment;
-use quorate::ledger::{Amount, Change, Ledger, Output, Role, State};
+use quorate::ledger::{Amount, Change, Ledger, Output, Role, State, shard_of};
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_node::environment::sleep;
@@ -18,16 +18,18 @@ use quorate_node::ledger::{Accounts, Client, Timed};
 use quorate_node::transport::CallError;
 
 use crate::cluster::{Boot, CLUSTER, Cluster, Exit};
+use crate::drills;
 use crate::events::Event;
 use crate::history::{Action, History, Key};
-use crate::injection::{disable, inject_faults, power_cycle};
-use crate::observer::{Observed, Observer};
+use crate::injection::{Subject, disable, inject_faults, power_cycle};
+use crate::observer::Observer;
 use crate::outcome::Violation::{Growth, LostWrite, Unavailable, WrongBalance};
 use crate::outcome::{count, history, violate};
-use crate::overload::{check_throughput, start_crowd};
+use crate::overload::start_crowd;
 use crate::plan::Plan;
-use crate::workload::{RECOVERY, Workload, eventually, record, settle, start_clients, think};
-use crate::world::machine::{self, Undo};
+use crate::service::{PATIENCE, Service, limit_bandwidth};
+use crate::workload::{Workload, record, settle, start_clients, think};
+use crate::world::machine::{self, Machine, Undo};
 use crate::world::triggers;
 
 const HANDSHAKE: &str = <TwoPhaseCommit>::NAME;
@@ -46,99 +48,98 @@ struct Bank {
     transfers: RefCell<BTreeMap<Key, Transfer>>,
 }
 
+impl Subject for Rc<Bank> {
+    fn cluster(&self) -> &Rc<Cluster> {
+        &self.cluster
+    }
+}
+
+impl Service for Rc<Bank> {
+    type Client = Client;
+
+    fn workload(&self) -> &Rc<Workload> {
+        &self.workload
+    }
+
+    fn connect(&self, patience: Duration) -> Client {
+        Client::new(CLUSTER, HANDSHAKE, self.cluster.addresses.clone(), patience)
+    }
+
+    async fn write(&self, client: &Client) -> Result<(), CallError> {
+        let [receipt, account] = [(); 2].map(|()| self.new_account().0);
+        self.transfer(client, receipt, vec![(account, 1)]).await
+    }
+
+    /// A transfer needs the coordinator and its own shards, but no others.
+    fn spare(&self) -> Vec<Machine> {
+        (1..self.cluster.plan.settings.nodes).collect()
+    }
+}
+
 pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
+    let _slow = limit_bandwidth(&plan);
     let cluster = Cluster::start(plan, size, |boot| Box::pin(serve(boot)));
     let bank = Rc::new(Bank {
         cluster: Rc::clone(&cluster),
-        workload,
+        workload: Rc::clone(&workload),
         transfers: RefCell::default(),
     });
     let clients = start_clients(&cluster.plan, |_, rng| Rc::clone(&bank).work(rng));
-    let connect = |patience: Duration| {
-        let nodes = cluster.addresses.clone();
-        move || Client::new(CLUSTER, HANDSHAKE, nodes.clone(), patience)
-    };
-    let of_crowd = Rc::clone(&bank);
-    let crowd = start_crowd(connect(cluster.plan.settings.patience), move |client| {
-        let bank = Rc::clone(&of_crowd);
-        async move {
-            let [receipt, account] = [(); 2].map(|()| bank.workload.unique_key());
-            drop(bank.transfer(&client, receipt, vec![(account, 1)]).await);
-        }
-    });
+    let crowd = start_crowd(&bank);
     inject_faults(&cluster).await;
 
-    // A transfer needs the coordinator and its own shards, but no others.
-    let absent = fastrand::u16(1..size);
-    let disabled = Undo::all(
-        cluster
-            .node(absent)
-            .iter()
-            .filter(|_| cluster.is_founded())
-            .map(disable),
-    );
-    let client = connect(RECOVERY / 4)();
-    let account = || loop {
-        let key = bank.workload.unique_key();
-        if client.shard(&key.to_string()).0 != absent {
-            break key;
-        }
-    };
-    let probe = async || {
-        bank.transfer(&client, account(), vec![(account(), 1)])
-            .await
-    };
-    eventually(Unavailable, "a transfer between healed shards", probe).await?;
-
-    drop((clients, crowd));
-    if cluster.is_founded() && fastrand::u8(..4) == 0 {
-        let shard = client.shard(&account().to_string());
-        check_forgetting(&cluster, &client, shard, probe).await?;
+    let absent = cluster.node(fastrand::choice(bank.spare())?);
+    let absent = absent.filter(|_| cluster.is_founded());
+    let disabled = Undo::all(absent.iter().map(disable));
+    workload.absent.set(absent.map(|node| node.id));
+    let client = bank.connect(PATIENCE);
+    let probe = async || bank.write(&client).await;
+    workload
+        .recovers(Unavailable, "a transfer between healed shards", probe)
+        .await?;
+    drop(crowd);
+    if workload.absent.get().is_some() && fastrand::u8(..4) == 0 {
+        drop(clients);
+        check_forgetting(&bank, &client).await?;
+        drop(disabled);
+    } else {
+        drop(disabled);
+        workload.check_clients().await;
+        drop(clients);
     }
 
-    drop(disabled);
+    workload.absent.set(None);
+    drop(client);
+    drills::run(&bank, async { None }).await;
     power_cycle(&cluster);
-    bank.audit(&client).await?;
-
-    let deposit = async move |client: &Client| {
-        let change = |()| Change {
-            account: bank.workload.unique_key().to_string(),
-            by: 1,
-        };
-        client.transfer([(); 2].map(change).into()).await.is_ok()
-    };
-    check_throughput(&cluster, connect(RECOVERY), deposit).await;
-    Some(())
+    bank.audit(&bank.connect(PATIENCE)).await
 }
 
 /// Checks that a healthy shard forgets finished transfers, whatever the absent one has missed.
-async fn check_forgetting(
-    cluster: &Cluster,
-    client: &Client,
-    shard: ProcessId,
-    transfer: impl AsyncFn() -> Result<(), CallError>,
-) -> Option<()> {
+async fn check_forgetting(bank: &Rc<Bank>, client: &Client) -> Option<()> {
     const TRANSFERS: u64 = 30;
     count(Event::Forgetting);
+    let (workload, (_, shard)) = (&bank.workload, bank.new_account());
+    let transfer = async || bank.write(client).await;
     // The coordinator has then given up all transfers that need the absent shard.
-    sleep(4 * cluster.plan.settings.ledger.deadline).await;
+    sleep(4 * bank.cluster.plan.settings.ledger.deadline).await;
     for _ in 0..TRANSFERS {
-        eventually(Unavailable, "a transfer between healed shards", &transfer).await?;
+        workload
+            .recovers(Unavailable, "a transfer between healed shards", transfer)
+            .await?;
     }
     let has_forgotten = async || {
         transfer().await.map_err(|error| error.to_string())?;
-        match client
-            .status(shard)
-            .await
-            .map_err(|it| it.to_string())?
-            .remembered
-        {
+        let status = client.status(shard).await.map_err(|it| it.to_string())?;
+        match status.remembered {
             ..5 => Ok(()),
             remembered => Err(format!("it remembers {remembered}")),
         }
     };
-    eventually(Growth, "a shard to forget its transactions", has_forgotten).await
+    workload
+        .recovers(Growth, "a shard to forget its transactions", has_forgotten)
+        .await
 }
 
 async fn serve(boot: Boot) -> Result<(), Exit> {
@@ -146,7 +147,7 @@ async fn serve(boot: Boot) -> Result<(), Exit> {
     let protocol = Ledger::new(protocol.expect("the plan has shards"));
     let service = Accounts::new(boot.cluster.plan.settings.ledger.clone()).with_disk(boot.disk());
     let site = boot.site(HANDSHAKE).await?;
-    boot.run(site.assemble(protocol, Observed(service, Doubts)).await?)
+    boot.run_observed(site.assemble(protocol, service).await?, Doubts)
         .await
 }
 
@@ -166,22 +167,36 @@ impl Observer<Ledger<TwoPhaseCommit>> for Doubts {
 }
 
 impl Bank {
+    /// An unused account on a shard that is not absent.
+    fn new_account(&self) -> (Key, ProcessId) {
+        loop {
+            let key = self.workload.unique_key();
+            let shard = shard_of(&key.to_string(), self.cluster.plan.settings.nodes - 1);
+            if Some(shard.0) != self.workload.absent.get() {
+                return (key, shard);
+            }
+        }
+    }
+
     async fn work(self: Rc<Self>, mut rng: Rng) {
-        let (plan, nodes) = (&self.cluster.plan, self.cluster.addresses.clone());
-        let client = Client::new(CLUSTER, HANDSHAKE, nodes, plan.settings.patience);
+        let plan = &self.cluster.plan;
+        let client = self.connect(plan.settings.patience);
         loop {
             think(plan, &mut rng).await;
             let [from, to] = [(); 2].map(|()| self.workload.shared_key(&mut rng, 6, 10));
             let (amount, receipt) = (rng.i64(1..100), self.workload.unique_key());
-            // The history has the result.
-            let _ = match rng.bool() {
-                true => balance(&client, from).await.map(drop),
-                false if from == to => self.transfer(&client, receipt, vec![(to, 500)]).await,
-                false => {
-                    self.transfer(&client, receipt, vec![(from, -amount - 1), (to, amount)])
-                        .await
+            let operation = async {
+                match rng.bool() {
+                    true => balance(&client, from).await.map(drop),
+                    false if from == to => self.transfer(&client, receipt, vec![(to, 500)]).await,
+                    false => {
+                        self.transfer(&client, receipt, vec![(from, -amount - 1), (to, amount)])
+                            .await
+                    }
                 }
             };
+            // The history has the result.
+            let _ = self.workload.timed(operation).await;
         }
     }
 
@@ -223,10 +238,11 @@ impl Bank {
 
     async fn audit(&self, client: &Client) -> Option<()> {
         let read = async |key: Key| {
-            eventually(Unavailable, "a final balance", async || {
-                balance(client, key).await
-            })
-            .await
+            self.workload
+                .recovers(Unavailable, "a final balance", async || {
+                    balance(client, key).await
+                })
+                .await
         };
         let mut sums = BTreeMap::<Key, Amount>::new();
         for (receipt, transfer) in self.transfers.take() {

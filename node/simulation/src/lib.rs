@@ -12,7 +12,10 @@
 //! assert_eq!(outcome.digest, run(&plan).digest);
 //! ```
 
+mod bounds;
 mod cluster;
+mod drills;
+mod durability;
 mod events;
 mod faults;
 mod history;
@@ -20,13 +23,16 @@ mod injection;
 mod ledger;
 mod mix;
 mod observer;
+mod outages;
 mod outcome;
 mod overload;
 mod paxos;
 mod plan;
 mod protocol;
 mod raft;
+mod rest;
 mod scenarios;
+mod service;
 mod settings;
 mod shrink;
 mod workload;

@@ -7,8 +7,8 @@
 use fastrand::Rng;
 
 use crate::events::Event::{
-    self, CheckpointBegun, Forwarded, JointConfiguration, LogReplaced, Prepared, SnapshotChunk,
-    SnapshotTaken, Vote,
+    self, CheckpointBegun, Forwarded, JointConfiguration, LogReplaced, Overloaded, Prepared,
+    SnapshotChunk, SnapshotTaken, Started, Vote,
 };
 use crate::faults::Command::{
     AbandonReplacement, Add, Backup, Cancel, Move, MoveWrongly, Remove, Replace, ReplaceLost,
@@ -16,10 +16,10 @@ use crate::faults::Command::{
 };
 use crate::faults::Kind::{self, *};
 use crate::protocol::Protocol;
-use crate::settings::pick;
+use crate::settings::{Climate, pick};
 
 /// The faults of machines and links, which apply to every protocol.
-const COMMON: [Kind; 24] = [
+const COMMON: [Kind; 26] = [
     Stop,
     Kill,
     PowerCut,
@@ -44,6 +44,27 @@ const COMMON: [Kind; 24] = [
     LaggingThread,
     Reset,
     Burst,
+    Throttle,
+    Overload,
+];
+
+/// The faults that restart no node.
+const WITHOUT_RESTART: [Kind; 15] = [
+    Isolate,
+    Split,
+    Deafen,
+    Mute,
+    CutLink,
+    Clog,
+    Pause,
+    Drift,
+    SlowDisk,
+    NearlyFullDisk,
+    LaggingThread,
+    Reset,
+    Burst,
+    Throttle,
+    Overload,
 ];
 
 const RAFT_SIZES: &[u16] = &[1, 2, 3, 3, 3, 3, 4, 5];
@@ -127,8 +148,26 @@ pub(crate) struct Mix {
 }
 
 impl Mix {
-    pub(crate) fn draw(rng: &mut Rng, protocol: Protocol) -> Self {
-        let (mut kinds, mut triggers) = (COMMON.to_vec(), vec![CheckpointBegun, LogReplaced]);
+    pub(crate) fn draw(rng: &mut Rng, protocol: Protocol, climate: Climate) -> Self {
+        let mut mix = Self::draw_usual(rng, protocol);
+        match (climate, protocol) {
+            (Climate::SlowLinks, Protocol::Raft | Protocol::MultiPaxos) => {
+                mix.nodes = pick(rng, &[3, 5]);
+            }
+            (Climate::LongUptime, _) => {
+                mix.kinds
+                    .retain(|it| matches!(it, Operator(Add | Move | Transfer | Backup)));
+                let others = WITHOUT_RESTART.into_iter().filter(|_| rng.bool());
+                mix.kinds.extend(others.chain([Isolate]));
+            }
+            _ => {}
+        }
+        mix
+    }
+
+    fn draw_usual(rng: &mut Rng, protocol: Protocol) -> Self {
+        let mut kinds = COMMON.to_vec();
+        let mut triggers = vec![CheckpointBegun, LogReplaced, Started, Overloaded];
         let sizes: &[u16] = match protocol {
             Protocol::Raft if rng.bool() => {
                 let (kinds, trigger, sizes) = pick(rng, &THEMES);

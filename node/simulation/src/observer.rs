@@ -3,23 +3,29 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use quorate::protocol::{ProcessId, Protocol, RecordOf};
-use quorate_node::runtime::Service;
+use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
+use quorate_node::runtime::{Inspection, Service};
 use quorate_node::storage::{self, DiskSpace, Version1Log};
 use quorate_node::transport::{Outbox, Wire};
+
+use crate::durability::Records;
 
 pub(crate) trait Observer<P: Protocol>: Send + 'static {
     /// Called after each iteration of the event loop. The state may not be durable yet.
     fn on_state(&mut self, _state: &P::State) {}
     fn on_message(&mut self, _from: ProcessId, _message: &P::Message) {}
     fn on_output(&mut self, _output: &P::Output) {}
+    /// Called when the harness reads the node's levels.
+    fn on_inspection(&mut self, _state: &P::State) {}
 }
 
-/// A service and its observer.
-pub(crate) struct Observed<S, O>(pub(crate) S, pub(crate) O);
+impl<P: Protocol> Observer<P> for () {}
+
+/// A service, its observer, and the records of its process.
+pub(crate) struct Observed<S, O, D: DiskState>(pub(crate) S, pub(crate) O, pub(crate) Records<D>);
 
 #[deny(clippy::missing_trait_methods)]
-impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O> {
+impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O, P::Durable> {
     type Request = S::Request;
 
     fn turned(&mut self, state: &P::State) {
@@ -35,6 +41,17 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O> {
     fn tell(&mut self, output: P::Output) {
         self.1.on_output(&output);
         self.0.tell(output);
+    }
+
+    fn inspect(&mut self, inspection: Inspection<'_, P>) {
+        match inspection {
+            Inspection::Recovered(durable) => self.2.on_recovered(durable),
+            Inspection::Written(record) => self.2.on_written(record),
+            Inspection::Durable(count) => self.2.on_durable(count),
+            Inspection::Levels(state, _) => self.1.on_inspection(state),
+            _ => {}
+        }
+        self.0.inspect(inspection);
     }
 
     fn starts(&mut self, protocol: &P) {

@@ -1,6 +1,6 @@
 //! The result of a run, and the functions that record it.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
@@ -50,6 +50,16 @@ pub enum Violation {
     Collapse,
     /// A healthy shard remembers ever more transactions while another is down.
     Growth,
+    /// A disk lacks a record that its node has reported as durable, or would after a power cut.
+    LostRecord,
+    /// A node at rest still holds a resource, or is still busy.
+    Leak,
+    /// A request, a failover, a reconnection or a stop has exceeded its bound.
+    Late,
+    /// A link carries far more than its receiver lacks.
+    ExcessTraffic,
+    /// A node that is not overloaded has refused a request as if it were.
+    NeedlessRefusal,
 }
 
 impl fmt::Display for Violation {
@@ -73,6 +83,11 @@ impl fmt::Display for Violation {
             Self::ReserveUsedUp => "reserve used up",
             Self::Collapse => "collapse",
             Self::Growth => "growth",
+            Self::LostRecord => "lost record",
+            Self::Leak => "leak",
+            Self::Late => "late",
+            Self::ExcessTraffic => "excess traffic",
+            Self::NeedlessRefusal => "needless refusal",
         })
     }
 }
@@ -81,10 +96,12 @@ impl fmt::Display for Violation {
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Outcome {
-    /// The first evidence of each violation. Violations of safety come first.
+    /// The first evidence of each violation. Those that clients can see come first.
     pub violations: BTreeMap<Violation, String>,
     /// How often each event has occurred.
     pub events: BTreeMap<Event, u64>,
+    /// How often the second of two [rare events](Event::RARE) has occurred during or just after the first.
+    pub pairs: BTreeMap<(Event, Event), u64>,
     /// The operations of the clients.
     pub history: History,
     /// The simulated time.
@@ -94,7 +111,17 @@ pub struct Outcome {
 }
 
 thread_local! {
-    pub(crate) static OUTCOME: RefCell<Outcome> = RefCell::default();
+    static OUTCOME: RefCell<Outcome> = RefCell::default();
+    static DIGEST: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Removes the result of the run that has ended.
+pub(crate) fn take(duration: Duration) -> Outcome {
+    Outcome {
+        duration,
+        digest: DIGEST.take(),
+        ..OUTCOME.take()
+    }
 }
 
 /// Records a violation. The run continues, so that clients can observe its consequences.
@@ -109,9 +136,26 @@ pub(crate) fn count(event: Event) {
     OUTCOME.with_borrow_mut(|outcome| *outcome.events.entry(event).or_default() += 1);
 }
 
+pub(crate) fn count_pair(first: Event, second: Event) {
+    OUTCOME.with_borrow_mut(|outcome| *outcome.pairs.entry((first, second)).or_default() += 1);
+}
+
+pub(crate) fn counted(event: Event) -> u64 {
+    OUTCOME.with_borrow(|outcome| outcome.events.get(&event).copied().unwrap_or(0))
+}
+
 pub(crate) fn trace(bytes: &[u8]) {
-    let hash = XxHash3_64::oneshot(bytes).to_le_bytes();
-    OUTCOME.with_borrow_mut(|it| it.digest = XxHash3_64::oneshot_with_seed(it.digest, &hash));
+    mix(XxHash3_64::oneshot(bytes));
+}
+
+pub(crate) fn trace_step(time: Duration, task: u64) {
+    mix(time.as_nanos() as u64);
+    mix(task);
+}
+
+/// For each word, this is a bijection of the digest, so a difference cannot vanish by itself.
+fn mix(word: u64) {
+    DIGEST.set((DIGEST.get().rotate_left(29) ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15));
 }
 
 pub(crate) fn history<T>(access: impl FnOnce(&mut History) -> T) -> T {

@@ -1,80 +1,82 @@
-//! More requests than a service can serve: bursts during the faults, and a check of throughput.
+//! More requests than a service can serve. All of them are part of the history.
 
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use quorate_node::environment::sleep;
 
-use crate::cluster::Cluster;
+use crate::cluster::POLL;
 use crate::events::Event;
-use crate::injection::peer_links;
-use crate::outcome::{Violation, count, violate};
+use crate::injection::{CONGESTED, all_peer_links, disable};
+use crate::outcome::{Violation, count, counted, violate};
+use crate::service::{PATIENCE, Service};
 use crate::world::machine::{CROWD, Undo};
-use crate::world::network::Condition::Throttled;
+use crate::world::network::Condition::{Delayed, Throttled};
 use crate::world::{network, scheduler, triggers};
 
-/// Steps take no time, so slow links between the nodes stand in for a busy processor. They carry
-/// about 400 writes a second.
-const TIME_OF_BYTE: Duration = Duration::from_micros(40);
-/// The clients that nearly saturate those links.
+/// The clients that nearly saturate congested links.
 const CLIENTS_AT_PEAK: usize = 32;
 /// The clients whose requests would wait for several resend timeouts.
 const CLIENTS_IN_OVERLOAD: usize = 640;
+/// A burst that even the smallest window of accepted requests holds.
+const DISTANT_BURST: usize = 250;
 
-/// Starts many operations at each [`Event::Burst`]. They share a client, or each has its own.
-pub(crate) fn start_crowd<C: 'static, F: Future<Output = ()> + 'static>(
-    connect: impl Fn() -> C + 'static,
-    operation: impl Fn(Rc<C>) -> F + 'static,
-) -> Undo {
-    let crowd = async move {
-        loop {
-            triggers::next(Event::Burst).await;
-            let shared = fastrand::bool().then(|| Rc::new(connect()));
-            for _ in 0..[10, 30, 80][fastrand::usize(..3)] {
-                let client = shared.clone().unwrap_or_else(|| Rc::new(connect()));
-                scheduler::spawn(CROWD, Box::pin(operation(client)));
+/// Starts many clients at each [`Event::Burst`] and [`Event::Crowd`]. They share a connection, or
+/// each has its own.
+pub(crate) fn start_crowd(service: &impl Service) -> Undo {
+    for (event, sizes, writes) in [
+        (Event::Burst, [10, 30, 80], 1),
+        (Event::Crowd, [20, 40, 100], 3),
+    ] {
+        let service = service.clone();
+        let crowd = async move {
+            let connect = || Rc::new(service.connect(service.cluster().plan.settings.patience));
+            // Further ones would cost time, and find the cluster in a similar state.
+            for _ in 0..6 / writes {
+                triggers::next(event).await;
+                let shared = fastrand::bool().then(connect);
+                for _ in 0..sizes[fastrand::usize(..3)] {
+                    let (service, client) =
+                        (service.clone(), shared.clone().unwrap_or_else(connect));
+                    let work = async move {
+                        for _ in 0..writes {
+                            drop(service.write(&client).await);
+                        }
+                    };
+                    scheduler::spawn(CROWD, Box::pin(work));
+                }
             }
-        }
-    };
-    scheduler::spawn(CROWD, Box::pin(crowd));
+        };
+        scheduler::spawn(CROWD, Box::pin(crowd));
+    }
     Undo::new(|| scheduler::kill(CROWD))
 }
 
-/// In some runs with default limits, checks that overload leaves at least half of the throughput.
-/// `write` returns whether it has succeeded.
-pub(crate) async fn check_throughput<C: 'static>(
-    cluster: &Cluster,
-    connect: impl Fn() -> C,
-    write: impl AsyncFn(&C) -> bool + 'static,
-) {
-    let is_intact = cluster.all().iter().all(|node| !node.is_damaged.get());
-    if cluster.plan.settings.percent_lowered > 0 || !is_intact || fastrand::bool() {
-        return;
-    }
+/// Checks that overload leaves at least half of the throughput, and then adds a fault to it. Steps
+/// take no time, so slow links between the nodes stand in for a busy processor.
+pub(crate) async fn check_throughput(service: &impl Service) -> Option<()> {
     count(Event::ThroughputChecked);
-    // One long value that is still under way would occupy the slow links for seconds.
-    sleep(Duration::from_secs(3)).await;
     tracing::warn!("the links between the nodes are slow, and clients overload them");
-    let links = cluster
-        .all()
-        .into_iter()
-        .flat_map(|node| peer_links(node.id));
-    let _slow = network::impose(Throttled(TIME_OF_BYTE), links);
-    let connections = [(); 8].map(|()| Rc::new(connect()));
-    let (write, done) = (Rc::new(write), Rc::new(Cell::new(0)));
+    let _slow = network::impose(Throttled(CONGESTED), all_peer_links());
+    let _crowd = Undo::new(|| scheduler::kill(CROWD));
+    let connections = [(); 8].map(|()| Rc::new(service.connect(6 * PATIENCE)));
+    let done = Rc::new(Cell::new(0));
     let throughput_with = async |more_clients: usize, seconds: u32| {
         for client in connections.iter().cycle().take(more_clients) {
-            let (client, write, done) = (Rc::clone(client), Rc::clone(&write), Rc::clone(&done));
+            let (service, client, done) = (service.clone(), Rc::clone(client), Rc::clone(&done));
             let work = async move {
                 loop {
-                    let has_succeeded = write(&client).await;
-                    done.update(|done| done + u32::from(has_succeeded));
+                    match service.write(&client).await {
+                        Ok(()) => done.update(|done| done + 1),
+                        Err(_) => sleep(POLL).await,
+                    }
                 }
             };
             scheduler::spawn(CROWD, Box::pin(work));
         }
-        sleep(Duration::from_secs(1)).await;
+        sleep(Duration::from_millis(500) * seconds.min(2)).await;
         done.set(0);
         sleep(Duration::from_secs(seconds.into())).await;
         done.get() / seconds
@@ -90,4 +92,28 @@ pub(crate) async fn check_throughput<C: 'static>(
             ),
         );
     }
+    let fault = disable(&fastrand::choice(service.cluster().nodes())?);
+    sleep(Duration::from_millis(700)).await;
+    drop(fault);
+    sleep(Duration::from_millis(300)).await;
+    Some(())
+}
+
+/// Checks that nodes do not mistake the latency of their links for load.
+pub(crate) async fn check_distant_burst(service: &impl Service) -> Option<()> {
+    count(Event::DistantBurst);
+    tracing::warn!("the nodes are 50 ms apart, and get a burst of writes");
+    let _distant = network::impose(Delayed(Duration::from_millis(50)), all_peer_links());
+    let client = service.connect(PATIENCE);
+    service.write(&client).await.ok()?;
+    let before = counted(Event::Overloaded);
+    join_all((0..DISTANT_BURST).map(|_| service.write(&client))).await;
+    let refused = counted(Event::Overloaded) - before;
+    if refused > 0 {
+        let evidence = format!(
+            "idle nodes 50 ms apart have refused {refused} requests in a burst of {DISTANT_BURST}"
+        );
+        violate(Violation::NeedlessRefusal, evidence);
+    }
+    Some(())
 }

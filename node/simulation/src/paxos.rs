@@ -6,36 +6,74 @@ use std::time::Duration;
 use fastrand::Rng;
 use quorate::protocol::ProcessId;
 use quorate::registers::Registers;
-use quorate_node::environment::now;
+use quorate::timing::STRETCH_MAX;
+use quorate_node::environment::{now, sleep};
 use quorate_node::registers::{Answer, Client, Operation, PROTOCOL, Service};
 use quorate_node::transport::{CallError, Calls};
 
 use crate::cluster::{Boot, CLUSTER, Cluster, Exit};
+use crate::drills;
 use crate::events::Event;
 use crate::history::{Action, Key};
-use crate::injection::{disable, inject_faults, power_cycle};
+use crate::injection::{Subject, disable, inject_faults, power_cycle};
 use crate::outcome::Violation::{self, Unavailable};
 use crate::outcome::{count, history, violate};
-use crate::overload::{check_throughput, start_crowd};
+use crate::overload::start_crowd;
 use crate::plan::Plan;
-use crate::workload::{RECOVERY, Workload, check_kept, eventually, record, start_clients, think};
-use crate::world::machine::Undo;
+use crate::service::{self, PATIENCE, Service as _, limit_bandwidth};
+use crate::workload::{Workload, check_kept, record, start_clients, think};
+use crate::world::machine::{Machine, Undo};
+
+#[derive(Clone)]
+struct Run(Rc<Cluster>, Rc<Workload>);
+
+impl Subject for Run {
+    fn cluster(&self) -> &Rc<Cluster> {
+        &self.0
+    }
+}
+
+impl service::Service for Run {
+    type Client = Client;
+
+    fn workload(&self) -> &Rc<Workload> {
+        &self.1
+    }
+
+    fn connect(&self, patience: Duration) -> Client {
+        Client::new(CLUSTER, self.0.addresses.clone(), patience)
+    }
+
+    async fn write(&self, client: &Client) -> Result<(), CallError> {
+        let (key, number) = (self.1.unique_key(), self.1.short_number());
+        write(client, &self.1, key, number).await.map(drop)
+    }
+
+    async fn visit_all(&self) {
+        let calls = Calls::<Answer>::new(CLUSTER, PROTOCOL, self.0.addresses.clone());
+        // A node times one decree at once, and may still be timing one that nobody proposes.
+        for _ in 0..2 {
+            sleep(self.0.plan.settings.registers.resend * STRETCH_MAX).await;
+            for node in self.members() {
+                let (name, value) = (format!("visit {}", self.1.number()), "value".into());
+                let (write, deadline) = (Operation::Write { name, value }, now() + PATIENCE);
+                drop(calls.ask(ProcessId(node), write, deadline.into()).await);
+            }
+        }
+    }
+
+    fn spare(&self) -> Vec<Machine> {
+        self.members()
+    }
+}
 
 pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
+    let _slow = limit_bandwidth(&plan);
     let cluster = Cluster::start(plan, size, |boot| Box::pin(serve(boot)));
-    let clients = start_clients(&cluster.plan, |_, rng| {
-        work(Rc::clone(&cluster), Rc::clone(&workload), rng)
-    });
-    let connect = |patience: Duration| {
-        let nodes = cluster.addresses.clone();
-        move || Client::new(CLUSTER, nodes.clone(), patience)
-    };
-    let of_crowd = Rc::clone(&workload);
-    let crowd = start_crowd(connect(cluster.plan.settings.patience), move |client| {
-        let workload = Rc::clone(&of_crowd);
-        async move { drop(write(&client, &workload, workload.unique_key()).await) }
-    });
+    let run = Run(Rc::clone(&cluster), Rc::clone(&workload));
+    let clients = start_clients(&cluster.plan, |_, rng| work(run.clone(), rng));
+    let crowd = start_crowd(&run);
     inject_faults(&cluster).await;
 
     let mut nodes = cluster.nodes();
@@ -43,20 +81,18 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     nodes.sort_by_key(|node| node.is_damaged.get());
     let others = nodes.iter().skip(usize::from(size / 2 + 1));
     let disabled = Undo::all(others.filter(|_| cluster.is_founded()).map(disable));
-    let client = connect(RECOVERY)();
-    let probe = async || write(&client, &workload, workload.unique_key()).await;
-    eventually(Unavailable, "a write by a majority", probe).await?;
+    let client = run.connect(workload.bounds().recovery());
+    let probe = async || run.write(&client).await;
+    workload
+        .recovers(Unavailable, "a write by a majority", probe)
+        .await?;
 
-    drop((disabled, clients, crowd));
+    drop((disabled, client));
+    workload.check_clients().await;
+    drop((clients, crowd));
+    drills::run(&run, async { None }).await;
     power_cycle(&cluster);
-    audit(&cluster, &workload).await?;
-
-    let write = async move |client: &Client| {
-        let name = workload.unique_key().to_string();
-        client.write(name, "value".into()).await.is_ok()
-    };
-    check_throughput(&cluster, connect(RECOVERY), write).await;
-    Some(())
+    audit(&cluster, &workload).await
 }
 
 async fn serve(boot: Boot) -> Result<(), Exit> {
@@ -66,12 +102,9 @@ async fn serve(boot: Boot) -> Result<(), Exit> {
     boot.run(site.assemble(protocol, service).await?).await
 }
 
-async fn work(cluster: Rc<Cluster>, workload: Rc<Workload>, mut rng: Rng) {
-    let client = Client::new(
-        CLUSTER,
-        cluster.addresses.clone(),
-        cluster.plan.settings.patience,
-    );
+async fn work(run: Run, mut rng: Rng) {
+    let Run(cluster, workload) = &run;
+    let client = run.connect(cluster.plan.settings.patience);
     loop {
         think(&cluster.plan, &mut rng).await;
         let key = workload.shared_key(&mut rng, 2, 3);
@@ -82,15 +115,23 @@ async fn work(cluster: Rc<Cluster>, workload: Rc<Workload>, mut rng: Rng) {
         };
         // The history has the result.
         let _ = match rng.bool() {
-            true => write(&client, &workload, key).await,
-            false => record(key, None, read).await,
+            true => {
+                workload
+                    .timed(write(&client, workload, key, workload.number()))
+                    .await
+            }
+            false => workload.timed(record(key, None, read)).await,
         };
     }
 }
 
 /// A write is a swap from no value. If it finds another value, it is a read.
-async fn write(client: &Client, workload: &Workload, key: Key) -> Result<Action, CallError> {
-    let number = workload.number();
+async fn write(
+    client: &Client,
+    workload: &Workload,
+    key: Key,
+    number: u64,
+) -> Result<Action, CallError> {
     let swap = Action::Swap(None, Some(number));
     let call = async {
         let held = client
@@ -114,10 +155,7 @@ async fn audit(cluster: &Cluster, workload: &Workload) -> Option<()> {
         let mut chosen = None;
         for node in cluster.nodes().iter().filter(|node| !node.is_damaged.get()) {
             let read = async || {
-                let (read, deadline) = (
-                    Operation::Read(key.to_string()),
-                    now() + Duration::from_secs(5),
-                );
+                let (read, deadline) = (Operation::Read(key.to_string()), now() + PATIENCE);
                 match calls.ask(ProcessId(node.id), read, deadline.into()).await? {
                     Answer::Holds(value) => Ok(Action::Read(workload.decode(value))),
                     other => Err(CallError::NotDone {
@@ -125,7 +163,7 @@ async fn audit(cluster: &Cluster, workload: &Workload) -> Option<()> {
                     }),
                 }
             };
-            let read = eventually(Unavailable, "a final read", async || {
+            let read = workload.recovers(Unavailable, "a final read", async || {
                 record(key, None, read()).await
             });
             if let Action::Read(found) = read.await? {

@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
+use crate::events::Event;
 use crate::faults::{Fault, Kind, Target};
 use crate::mix::Mix;
 use crate::outcome::Outcome;
 use crate::protocol::Protocol;
-use crate::settings::{Settings, pick};
+use crate::settings::{Climate, Settings, pick};
 
 /// Everything that determines a run.
 #[derive(Clone, Debug)]
@@ -33,9 +34,16 @@ impl Plan {
     /// Draws a plan.
     pub fn new(seed: u64, protocol: Protocol) -> Self {
         let rng = &mut Rng::with_seed(seed).fork();
-        let mix = Mix::draw(rng, protocol);
-        let settings = Settings::draw(rng, mix.nodes);
-        let period = Duration::from_secs(pick(rng, &[8, 15, 30]));
+        let (climate, seconds) = match rng.u8(..16) {
+            0 | 1 => (Climate::SlowLinks, 8),
+            2 => (Climate::LongUptime, 70),
+            _ => (Climate::Usual, pick(rng, &[5, 8, 15])),
+        };
+        let (mix, period) = (
+            Mix::draw(rng, protocol, climate),
+            Duration::from_secs(seconds),
+        );
+        let settings = Settings::draw(rng, mix.nodes, climate, period);
         let mut faults = draw_faults(rng, protocol, &mix, period);
         // A store is created only once, so random times would seldom hit its creation.
         for _ in 0..pick(rng, &[0, 0, settings.nodes]) {
@@ -98,13 +106,21 @@ impl Plan {
 }
 
 fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -> Vec<Fault> {
-    let leader = match protocol {
-        Protocol::Raft | Protocol::MultiPaxos => Target::Leader,
-        _ => Target::Any,
+    let has_leader = matches!(protocol, Protocol::Raft | Protocol::MultiPaxos);
+    let leader = if has_leader {
+        Target::Leader
+    } else {
+        Target::Any
+    };
+    let after = |rng: &mut Rng, event: Event| match rng.u8(..5) {
+        0 if has_leader => Target::LeaderAfter(event),
+        0 | 1 => Target::Beside(event),
+        _ => Target::After(event),
     };
     let (longest, mut faults) = (pick(rng, &[1000, 3000, 8000]), Vec::<Fault>::new());
-    for _ in 0..rng.u64(1..=2 * period.as_secs()) {
-        let trigger = Target::After(pick(rng, &mix.triggers));
+    for _ in 0..rng.u64(1..=(3 * period.as_secs()).min(60)) {
+        let trigger = pick(rng, &mix.triggers);
+        let trigger = after(rng, trigger);
         let limit = pick(rng, &[30, 500, longest, longest]);
         let mut fault = Fault {
             at: period * rng.u32(..1000) / 1000,
@@ -113,12 +129,24 @@ fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -
             target: pick(rng, &[Target::Any, leader, trigger]),
             seed: rng.u64(..),
         };
-        // Some faults come in bursts, and often repeat at another node.
-        if let Some(last) = faults.last().filter(|_| rng.u8(..3) == 0) {
-            fault.at = last.at + Duration::from_millis(pick(rng, &[0, 5, 50, 300]));
-            if rng.bool() {
-                (fault.kind, fault.target) = (last.kind, Target::Any);
+        match (faults.last(), rng.u8(..8)) {
+            // Some faults come in bursts, and often repeat at another node.
+            (Some(last), 0 | 1) => {
+                fault.at = last.at + Duration::from_millis(pick(rng, &[0, 5, 50, 300]));
+                if rng.bool() {
+                    (fault.kind, fault.target) = (last.kind, Target::Any);
+                }
             }
+            // Others wait for the last one, and then overlap it or interrupt the recovery from it.
+            (Some(last), 2 | 3) => {
+                fault.at = last.at.saturating_sub(Duration::from_millis(1));
+                let event = last.kind.event().filter(|_| rng.bool());
+                fault.target = after(rng, event.unwrap_or(Event::FaultEnded));
+                if event.is_none() && rng.bool() {
+                    fault.kind = last.kind;
+                }
+            }
+            _ => {}
         }
         faults.push(fault);
     }

@@ -9,6 +9,16 @@ use quorate_node::ledger::LedgerSettings;
 use quorate_node::registers::RegisterSettings;
 use quorate_node::runtime::NodeSettings;
 
+/// The conditions that last for a whole run.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Climate {
+    Usual,
+    /// Default limits on links of 2 or 8 Mbit/s, with values that can outlast an election timeout.
+    SlowLinks,
+    /// Minutes without a restart, so that leaks add up and long timeouts expire.
+    LongUptime,
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) nodes: u16,
@@ -17,8 +27,13 @@ pub(crate) struct Settings {
     pub(crate) think_time: Duration,
     /// The time after which a client gives up an operation.
     pub(crate) patience: Duration,
-    /// The size of one value in eight, in bytes. The others are short.
+    /// The size of one value in `long_every`, in bytes. The others are short.
     pub(crate) long_value: usize,
+    pub(crate) long_every: u64,
+    /// The time that each byte takes between two nodes, for the whole run. Zero for no limit.
+    pub(crate) time_of_byte: Duration,
+    /// The share of replacements and deletions after which a copy of the disk is recovered.
+    pub(crate) percent_copied: u8,
     pub(crate) network_latency: Duration,
     pub(crate) disk_latency: Duration,
     /// With the default cache, a running node would never read its small store.
@@ -54,15 +69,21 @@ fn lower<T: Copy>((rng, percent): &mut (Rng, u8), setting: &mut T, values: &[T])
 }
 
 impl Settings {
-    pub(crate) fn draw(rng: &mut Rng, nodes: u16) -> Self {
-        let long_value = pick(rng, &[16, 16, 16, 300, 300, 300, 3000, 40_000]);
+    pub(crate) fn draw(rng: &mut Rng, nodes: u16, climate: Climate, period: Duration) -> Self {
+        let (long_value, time_of_byte, percent_lowered) = match climate {
+            Climate::SlowLinks => (pick(rng, &[40_000, 100_000]), pick(rng, &[1, 4, 4]), 0),
+            Climate::Usual | Climate::LongUptime => {
+                let long_value = pick(rng, &[16, 16, 16, 300, 300, 300, 3000, 40_000]);
+                (long_value, 0, pick(rng, &[0, 25, 25, 50]))
+            }
+        };
         let threshold =
             |rng: &mut Rng| pick(rng, &[2000, 2000, 10_000, 1 << 20]).max(3 * long_value);
         let mut node = NodeSettings {
             log_bytes_max: threshold(rng),
             ..NodeSettings::default()
         };
-        let (clients, percent_lowered) = (rng.u16(2..=6), pick(rng, &[0, 25, 25, 50]));
+        let (clients, operations) = (rng.u16(2..=6), pick(rng, &[100, 200, 200, 600]));
         let chance = &mut (rng.fork(), percent_lowered);
         lower(chance, &mut node.inbox_max, &[1, 4]);
         lower(chance, &mut node.turn_max, &[1, 3]);
@@ -97,9 +118,12 @@ impl Settings {
         Self {
             nodes,
             clients,
-            think_time: Duration::from_millis(pick(rng, &[6, 20, 20, 60])) * clients.into(),
+            think_time: period * clients.into() / operations,
             patience: Duration::from_millis(pick(rng, &[300, 2000, 8000])),
             long_value,
+            long_every: if long_value > 3000 { 32 } else { 8 },
+            time_of_byte: Duration::from_micros(time_of_byte),
+            percent_copied: if rng.u8(..32) == 0 { 100 } else { 2 },
             network_latency: Duration::from_micros(pick(rng, &[100, 1000, 5000])),
             disk_latency: Duration::from_micros(pick(rng, &[100, 2000, 8000])),
             cache_bytes: pick(rng, &[None, None, Some(0), Some(64 << 10)]),

@@ -12,40 +12,136 @@ use quorate::consistency::Moment;
 use quorate_node::environment::{sleep, timeout};
 use quorate_node::transport::CallError;
 
+use crate::bounds::Bounds;
 use crate::cluster::POLL;
 use crate::events::Event;
 use crate::history::{Action, History, Key, Value};
 use crate::outcome::{Violation, count, history, violate};
 use crate::plan::Plan;
-use crate::world::machine::{FIRST_CLIENT, Undo};
-use crate::world::scheduler;
+use crate::settings::Settings;
+use crate::world::machine::{self, FIRST_CLIENT, Machine, Undo};
+use crate::world::{clock, scheduler};
 
-/// The time within which healed nodes must serve. A delay, a slow write and a handshake that began
-/// during the faults can each take several seconds.
-pub(crate) const RECOVERY: Duration = Duration::from_secs(30);
 /// The keys from this one on are written only once.
 const FIRST_UNIQUE: Key = 1_000_000;
 
 /// The state that all clients of a run share.
-#[derive(Default)]
 pub(crate) struct Workload {
+    plan: Plan,
     numbers: Cell<Key>,
-    long_value: usize,
+    /// The size of the values that go with those numbers.
+    bytes: Cell<u64>,
     /// The acknowledged writes that nothing overwrites.
     pub(crate) permanent: RefCell<BTreeMap<Key, u64>>,
+    /// When each client last began an operation that has succeeded.
+    successes: RefCell<BTreeMap<Machine, Duration>>,
+    /// The node that a check has disabled. New keys of the ledger avoid it.
+    pub(crate) absent: Cell<Option<Machine>>,
+    /// Whether all nodes are healed. A client that fails then has no reason to restart.
+    pub(crate) is_healed: Cell<bool>,
 }
 
 impl Workload {
     pub(crate) fn new(plan: &Plan) -> Rc<Self> {
         Rc::new(Self {
-            long_value: plan.settings.long_value,
-            ..Self::default()
+            plan: plan.clone(),
+            numbers: Cell::new(0),
+            bytes: Cell::new(0),
+            permanent: RefCell::default(),
+            successes: RefCell::default(),
+            absent: Cell::new(None),
+            is_healed: Cell::new(false),
         })
+    }
+
+    pub(crate) fn bounds(&self) -> Bounds<'_> {
+        Bounds {
+            protocol: self.plan.protocol,
+            settings: &self.plan.settings,
+            backlog: (self.numbers.get().into(), self.bytes.get()),
+        }
+    }
+
+    /// Repeats an attempt until it succeeds, for as long as a recovery may take.
+    pub(crate) async fn recovers<T, E: Display>(
+        &self,
+        violation: Violation,
+        goal: &str,
+        attempt: impl AsyncFnMut() -> Result<T, E>,
+    ) -> Option<T> {
+        eventually(violation, goal, self.bounds().recovery(), attempt).await
+    }
+
+    /// Performs an operation of one of the run's clients, which must end within their patience.
+    pub(crate) async fn timed<T>(
+        &self,
+        operation: impl Future<Output = Result<T, CallError>>,
+    ) -> Result<T, CallError> {
+        let (began, client, patience) = (
+            clock::time(),
+            machine::current(),
+            self.plan.settings.patience,
+        );
+        let result = operation.await;
+        let took = clock::time() - began;
+        if took > patience {
+            let client = machine::name(client);
+            let evidence = format!("{client} has waited {took:.1?} with a timeout of {patience:?}");
+            violate(Violation::Late, evidence);
+        }
+        if result.is_ok() {
+            self.successes.borrow_mut().insert(client, began);
+        }
+        result
+    }
+
+    /// Checks that the clients that have seen the faults are served again.
+    pub(crate) async fn check_clients(&self) {
+        self.is_healed.set(true);
+        let (since, settings) = (clock::time(), &self.plan.settings);
+        let all_succeed = async || {
+            let mut clients = FIRST_CLIENT..FIRST_CLIENT + settings.clients;
+            let successes = self.successes.borrow();
+            match clients.find(|it| successes.get(it).is_none_or(|at| *at < since)) {
+                Some(client) => Err(format!("{} has none", machine::name(client))),
+                None => Ok(()),
+            }
+        };
+        // Some operations fail for their own reasons, such as an overdraft.
+        let bound = self.bounds().recovery() + 2 * settings.patience + 40 * settings.think_time;
+        eventually(
+            Violation::Late,
+            "a success of each client",
+            bound,
+            all_succeed,
+        )
+        .await;
     }
 
     /// A number that was never returned before.
     pub(crate) fn number(&self) -> u64 {
-        self.numbers.replace(self.numbers.get() + 1).into()
+        let number = self.numbers.replace(self.numbers.get() + 1).into();
+        self.bytes.update(|bytes| bytes + self.size(number) as u64);
+        number
+    }
+
+    /// Such a number whose value is short.
+    pub(crate) fn short_number(&self) -> u64 {
+        let mut numbers = std::iter::repeat_with(|| self.number());
+        (numbers.find(|number| self.size(*number) == 8)).expect("most values are short")
+    }
+
+    fn size(&self, number: u64) -> usize {
+        let Settings {
+            long_value,
+            long_every,
+            ..
+        } = self.plan.settings;
+        if number.is_multiple_of(long_every) {
+            long_value
+        } else {
+            8
+        }
     }
 
     pub(crate) fn unique_key(&self) -> Key {
@@ -59,12 +155,7 @@ impl Workload {
     }
 
     pub(crate) fn encode(&self, number: u64) -> Bytes {
-        let words = if number.is_multiple_of(8) {
-            self.long_value / 8
-        } else {
-            1
-        };
-        number.to_le_bytes().repeat(words).into()
+        number.to_le_bytes().repeat(self.size(number) / 8).into()
     }
 
     /// Bytes that no client has written become a number that no client has written.
@@ -132,10 +223,12 @@ pub(crate) fn check_kept(key: Key, acknowledged: Value, found: Value) {
     }
 }
 
-/// Repeats an attempt until it succeeds. After [`RECOVERY`], records a violation and returns `None`.
+/// Repeats an attempt until it succeeds. After `bound`, records a violation and returns `None`. The
+/// bound begins once the segments and writes that a fault has delayed have finished.
 pub(crate) async fn eventually<T, E: Display>(
     violation: Violation,
     goal: &str,
+    bound: Duration,
     mut attempt: impl AsyncFnMut() -> Result<T, E>,
 ) -> Option<T> {
     let mut why = "no response".to_owned();
@@ -148,11 +241,11 @@ pub(crate) async fn eventually<T, E: Display>(
             sleep(5 * POLL).await;
         }
     };
-    let result = timeout(RECOVERY, attempts).await.ok();
+    let result = timeout(clock::aftermath() + bound, attempts).await.ok();
     if result.is_none() {
         violate(
             violation,
-            format!("expected {goal} within {RECOVERY:?}: {why}"),
+            format!("expected {goal} within {bound:.1?}: {why}"),
         );
     }
     result

@@ -9,6 +9,7 @@
 
 mod cleaner;
 mod files;
+mod levels;
 mod network;
 mod rarely;
 mod simulator;
@@ -19,6 +20,7 @@ mod worker;
 
 pub(crate) use cleaner::drop_in_background;
 pub use files::{Access, FileSystem, create_directory, is_lost_and_found};
+pub use levels::{Level, Levels};
 pub use network::{Accept, Halves, Listener, Reader, Stream, Writer};
 pub(crate) use network::{bind_tcp, connect_tcp, look_up};
 pub(crate) use rarely::{Rarely, rarely};

@@ -3,12 +3,14 @@
 use std::cell::Cell;
 use std::io;
 use std::pin::Pin;
+use std::task::Waker;
 use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
 use quorate::roster::{Address, Rules, Standard};
 
 use super::files::{FileSystem, OsFiles};
+use super::levels::Levels;
 use super::network::{Halves, Listener};
 use super::tunable::Tunable;
 
@@ -63,6 +65,12 @@ pub trait Simulator: FileSystem {
     fn cache_bytes(&self) -> Option<usize>;
     /// Records an event.
     fn reach(&self, milestone: Milestone);
+    /// Whether the node is to [report](Self::report) its levels now. A later request wakes `task`.
+    fn requests_levels(&self, _task: &Waker) -> bool {
+        false
+    }
+    /// Records the levels of the node.
+    fn report(&self, _levels: Levels) {}
     /// The decisions about members. Tests of the simulator plant wrong ones.
     fn roster_rules(&self) -> &'static dyn Rules;
 }

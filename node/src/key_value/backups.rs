@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use super::backup::contents;
 use super::waiting::WaitingClient;
 use super::{Answer, Chunk, Refusal, Replica, Summary};
-use crate::environment::{elapsed, now};
+use crate::environment::{Levels, elapsed, now};
 
 /// The time after which a backup is dropped, if the client requests no further part.
 const DROPPED_AFTER: Duration = Duration::from_secs(60);
@@ -76,6 +76,12 @@ pub(super) struct Backups {
 impl Backups {
     pub(super) fn on_confirmed(&mut self, number: u64, client: WaitingClient) {
         self.confirmed.push((number, client));
+    }
+
+    pub(super) fn add_levels(&self, levels: &mut Levels) {
+        levels.empty("waiting backups", self.confirmed.len());
+        let idle = (self.source.as_ref()).map_or(0, |it| elapsed(it.requested).as_secs());
+        levels.at_most("idle seconds of a backup", idle, DROPPED_AFTER.as_secs());
     }
 
     /// Begins the confirmed backups, and drops an abandoned one.

@@ -8,7 +8,7 @@ use quorate::replicated_log::{Entry, Index, Request, StateMachine};
 
 use super::reclaim::{Reclaim, interval};
 use super::{Command, Map, Replica, ReplicatedLog};
-use crate::environment::{drop_in_background, now};
+use crate::environment::{Levels, drop_in_background, now};
 use crate::storage::DiskSpace;
 
 /// The committed entries that no snapshot covers. Each counts at least as its size in memory, however little it changes in the map.
@@ -27,13 +27,16 @@ impl Uncompacted {
             (self.after, self.through, self.bytes) = (after, after, 0);
         }
         if self.through < state.commit {
-            let size = |entry: &Entry<Command>| match entry {
-                Entry::Command { command, .. } => Map::size(command).max(size_of_val(entry)),
-                Entry::NoOp | Entry::OpenSession { .. } => size_of_val(entry),
-            };
-            self.bytes += log.committed_bytes(self.through, size) as u64;
+            self.bytes += log.committed_bytes(self.through, entry_bytes) as u64;
             self.through = state.commit;
         }
+    }
+}
+
+pub(super) fn entry_bytes(entry: &Entry<Command>) -> usize {
+    match entry {
+        Entry::Command { command, .. } => Map::size(command).max(size_of_val(entry)),
+        Entry::NoOp | Entry::OpenSession { .. } => size_of_val(entry),
     }
 }
 
@@ -151,6 +154,11 @@ impl Compaction {
 
     pub(super) fn on_prepared(&mut self) {
         self.phase = Phase::Ends;
+    }
+
+    pub(super) fn add_levels(&self, levels: &mut Levels) {
+        levels.empty("unfinished compactions", (self.phase != Phase::None).into());
+        levels.empty("waiting reclamations", self.reclaim.has_goal().into());
     }
 
     pub(super) fn take_shrink(&mut self, state: &Replica<'_>) -> bool {

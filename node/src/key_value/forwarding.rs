@@ -36,6 +36,11 @@ impl Forwarder {
         }
     }
 
+    /// The number of requests that wait for the leader.
+    pub(super) fn pending(&self) -> usize {
+        PENDING_MAX.get().abs_diff(self.slots.available_permits())
+    }
+
     /// Answers `caller` with the leader's response, in which only the nodes `listed` are named.
     pub(super) fn forward(
         &self,

@@ -16,7 +16,7 @@ use super::extension::{Call, MemberRequest, Overview, Progress, Response};
 use super::forwarding::Forwarder;
 use super::{Change, Command, KeyValue, Map, Operation, Protocol, Refusal, ReplicatedLog};
 use crate::environment::{Tunable, elapsed, now, roster_rules};
-use crate::runtime::Service;
+use crate::runtime::{Inspection, Service};
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::Tls;
 use crate::transport::{self, Address, Caller, Outbox, Peers, Roster, Wire};
@@ -373,6 +373,15 @@ impl Service<Protocol> for MemberService {
 
     fn leave(&mut self, state: &State<Map>) -> bool {
         self.inner().leave(state)
+    }
+
+    fn inspect(&mut self, inspection: Inspection<'_, Protocol>) {
+        if let Inspection::Levels(state, levels) = inspection {
+            levels.empty("forwarded requests", self.forwarder.pending());
+            let changes = self.coordinator.caller().iter().len();
+            levels.empty("requests to change the members", changes);
+            self.inner().inspect(Inspection::Levels(state, levels));
+        }
     }
 
     fn duration(&mut self, timer: &Timer) -> Duration {

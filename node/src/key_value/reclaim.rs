@@ -67,6 +67,10 @@ impl Reclaim {
         }
     }
 
+    pub(super) fn has_goal(&self) -> bool {
+        self.goal.is_some()
+    }
+
     pub(super) fn needs_snapshot(&self, state: &Replica<'_>) -> bool {
         self.goal.is_some_and(|goal| state.compacted() < goal)
     }

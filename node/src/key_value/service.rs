@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::access::authorise;
 use super::backups::Backups;
-use super::compaction::Compaction;
+use super::compaction::{Compaction, entry_bytes};
 use super::metrics::Metrics;
 use super::space::Space;
 use super::status::Observations;
@@ -15,7 +15,8 @@ use super::{
     Answer, Command, KEY_MAX, KeyValueSettings, Map, Operation, Query, Refusal, Replica,
     ReplicatedLog, VALUE_MAX,
 };
-use crate::runtime::{Service, draw};
+use crate::environment::Levels;
+use crate::runtime::{Inspection, Service, draw};
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{self, Caller, Outbox, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
@@ -195,6 +196,23 @@ impl KeyValue {
         self.observations.record_hash(state);
     }
 
+    fn add_levels(&self, log: &impl ReplicatedLog, levels: &mut Levels) {
+        let state = log.replica(self.me);
+        levels.empty("waiting requests", self.waiting.count());
+        levels.at_most("uncommitted entries", state.last - state.commit, 0);
+        levels.empty("unwritten snapshots", state.taken.iter().len());
+        let bytes = log.committed_bytes(state.compacted(), entry_bytes) as u64;
+        let max = self.settings.snapshot_bytes.saturating_mul(2);
+        levels.at_most("bytes behind the snapshot", bytes, max);
+        let timeout = *log.timeouts(&self.timeouts, &Timer::Election).start();
+        let [timeout, set] = [timeout, self.settings.election].map(|it| it.as_millis() as u64);
+        levels.at_most("milliseconds of the election timeout", timeout, set);
+        self.transfers.add_levels(levels);
+        self.compaction.add_levels(levels);
+        self.backups.add_levels(levels);
+        self.space.add_levels(levels);
+    }
+
     fn refuse(&mut self, request: Request<Map>, why: log::Refusal) {
         let refusal = match why {
             log::Refusal::NotLeader { leader } => Refusal::NotLeader { leader },
@@ -357,6 +375,12 @@ where
 
     fn leave(&mut self, state: &P::State) -> bool {
         self.transfers.leave(&state.replica(self.me))
+    }
+
+    fn inspect(&mut self, inspection: Inspection<'_, P>) {
+        if let Inspection::Levels(state, levels) = inspection {
+            self.add_levels(state, levels);
+        }
     }
 
     fn duration(&mut self, timer: &Timer) -> Duration {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use quorate::protocol::{ProcessId, ProcessSet};
 
 use super::{Refusal, Replica};
-use crate::environment::now;
+use crate::environment::{Levels, now};
 use crate::storage::DiskSpace;
 use crate::transport::{Neighbours, Report, Reports};
 
@@ -121,6 +121,15 @@ impl Space {
         let to = successor.0;
         tracing::warn!(to, "the disk is nearly full: transferring leadership");
         Some(successor)
+    }
+
+    pub(super) fn add_levels(&self, levels: &mut Levels) {
+        let reports = self.neighbours.reports();
+        let unable = (reports.low.either(reports.in_need)).either(self.silence.silent);
+        let unable = unable.both(reports.connected).len();
+        levels.empty("peers that count as silent or full", unable);
+        let refusals = usize::from(self.is_behind) + usize::from(self.announced.needs_all);
+        levels.empty("reasons to refuse values", refusals);
     }
 
     /// Whether the node stores whatever its leader sends.

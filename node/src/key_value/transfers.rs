@@ -5,6 +5,7 @@ use quorate::replicated_log::Request;
 
 use super::waiting::WaitingClient;
 use super::{Answer, Map, Replica};
+use crate::environment::Levels;
 use crate::transport::Reports;
 
 /// The state of a node's departure: a leader transfers leadership before its node stops.
@@ -36,6 +37,11 @@ impl Transfers {
     /// Requests a transfer for which no client waits.
     pub(super) fn hand_over(&mut self, to: ProcessId) {
         self.requested.push(Some(to));
+    }
+
+    pub(super) fn add_levels(&self, levels: &mut Levels) {
+        let transfers = self.requested.len() + self.waiting.len();
+        levels.empty("requests to transfer leadership", transfers);
     }
 
     pub(super) fn has_requests(&self) -> bool {

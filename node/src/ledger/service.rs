@@ -9,7 +9,7 @@ use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::pending::PendingRequests;
-use crate::runtime::{Service, draw};
+use crate::runtime::{Inspection, Service, draw};
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox, Wire};
@@ -361,6 +361,14 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
         let remembered = P::remembered(&state.commitment);
         self.remembered.set(remembered as f64);
         self.pending.count();
+    }
+
+    fn inspect(&mut self, inspection: Inspection<'_, Ledger<P>>) {
+        if let Inspection::Levels(state, levels) = inspection {
+            self.pending.add_levels(levels);
+            let unfinished = status::<P>(state, false).under_way;
+            levels.at_most("unfinished transactions", unfinished, 0);
+        }
     }
 
     fn duration(&mut self, timer: &Timer<P::Timer>) -> Duration {

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use quorate::registers::{Register, State};
-use quorate::timing::STRETCH_MAX;
+use quorate::timing::{PaxosTimeouts, STRETCH_MAX};
 
 use super::service::Name;
-use crate::environment::{Tunable, elapsed, now};
+use crate::environment::{Levels, Tunable, elapsed, now};
 
 /// The longest timeout, as a multiple of the shortest.
 const FACTOR_MAX: Tunable = Tunable::new("growth of the resend timeout", 1, STRETCH_MAX as usize);
@@ -58,6 +58,12 @@ impl ResendTimeout {
             (Some(Register::Chosen(_)) | None, took) => self.latest = took,
         }
         self.timed = None;
+    }
+
+    pub(super) fn add_levels(&self, levels: &mut Levels) {
+        let [latest, usual] = [self.latest, self.least.max(PaxosTimeouts::default().resend)];
+        let [latest, usual] = [latest, usual].map(|it| it.as_millis() as u64);
+        levels.at_most("milliseconds of the timed decree", latest, usual);
     }
 
     fn longest(&self) -> Duration {

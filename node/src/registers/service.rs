@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::resend::ResendTimeout;
 use crate::pending::PendingRequests;
-use crate::runtime::{self, draw};
+use crate::runtime::{self, Inspection, draw};
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox, Wire};
@@ -234,6 +234,13 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
         self.registers.set(state.len() as f64);
         self.pending.count();
         self.resend.update(state);
+    }
+
+    fn inspect(&mut self, inspection: Inspection<'_, Registers<Name, Bytes, R>>) {
+        if let Inspection::Levels(_, levels) = inspection {
+            self.pending.add_levels(levels);
+            self.resend.add_levels(levels);
+        }
     }
 
     fn duration(&mut self, timer: &Timer<Name>) -> Duration {

@@ -248,6 +248,12 @@ where
         self.pending.answer(ticket, Answer::Done(response));
     }
 
+    fn inspect(&mut self, inspection: runtime::Inspection<'_, P>) {
+        if let runtime::Inspection::Levels(_, levels) = inspection {
+            self.pending.add_levels(levels);
+        }
+    }
+
     fn disk_space(&self) -> DiskSpace {
         self.pending.disk.clone()
     }

@@ -1,6 +1,7 @@
 //! The log of a node's process, on its way to the disk. Records that sum it up are blobs, and may be written in advance. A log
 //! that grows long without such a record is replaced by a checkpoint.
 
+use crate::environment::Levels;
 use crate::storage::{self, Batch, BlobId, Blobs};
 use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
 
@@ -86,6 +87,13 @@ impl<P: Protocol> DiskLog<P> {
     fn prepared(&self, record: &RecordOf<P>) -> Option<&Prepared<RecordOf<P>>> {
         let prepared = self.prepared.as_ref();
         prepared.filter(|prepared| prepared.record == *record)
+    }
+
+    pub(super) fn add_levels(&self, levels: &mut Levels) {
+        levels.empty("unwritten batches", (!self.batch.is_empty()).into());
+        levels.empty("prepared snapshots", self.prepared.iter().len());
+        levels.empty("unfinished checkpoints", self.checkpoint.iter().len());
+        self.blobs.add_levels(levels);
     }
 
     /// Whether the blobs are durable to which the batch may refer.

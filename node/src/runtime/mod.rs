@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
+use crate::environment::Levels;
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{Outbox, Wire};
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
@@ -43,6 +44,21 @@ pub use readiness::Readiness;
 pub use timers::Timers;
 pub(crate) use timers::draw;
 pub use trace::Trace;
+
+/// A part of a node that only a simulator looks at. It may change in any release.
+#[doc(hidden)]
+#[non_exhaustive]
+#[expect(missing_debug_implementations, reason = "protocols have none")]
+pub enum Inspection<'a, P: Protocol> {
+    /// The process starts with these contents of its disk.
+    Recovered(&'a P::Durable),
+    /// This record is the next one on its way to the disk.
+    Written(&'a RecordOf<P>),
+    /// The process has learned that this many further records are durable.
+    Durable(usize),
+    /// The service adds its levels, and those of the process in this state.
+    Levels(&'a P::State, &'a mut Levels),
+}
 
 /// A service that a node offers to clients, on top of its process.
 pub trait Service<P: Protocol>: Send + 'static {
@@ -135,4 +151,8 @@ pub trait Service<P: Protocol>: Send + 'static {
     fn duration_in(&mut self, _state: &P::State, timer: &P::Timer) -> Duration {
         self.duration(timer)
     }
+
+    #[doc(hidden)]
+    #[inline]
+    fn inspect(&mut self, _inspection: Inspection<'_, P>) {}
 }

@@ -194,15 +194,23 @@ impl<P: Protocol> Process<P> {
     ///
     /// If the log does not take a record.
     pub fn give<L: Log<P>>(&mut self, log: &mut L) -> Result<Given, L::Error> {
-        let records = || self.driver.pending().skip(self.given);
-        if records().any(|record| P::Durable::sums_up(record) && !log.is_prepared(record)) {
+        if (self.unwritten()).any(|it| P::Durable::sums_up(it) && !log.is_prepared(it)) {
             log.replace(self.me, &self.protocol.durable(&self.driver.state))?;
             return Ok(self.all_given(true));
         }
-        for record in records() {
+        for record in self.unwritten() {
             log.append(self.me, record)?;
         }
         Ok(self.all_given(false))
+    }
+
+    /// The records that the log was not given.
+    pub(super) fn unwritten(&self) -> impl Iterator<Item = &RecordOf<P>> {
+        self.driver.pending().skip(self.given)
+    }
+
+    pub(super) fn timer_count(&self) -> usize {
+        self.timers.count()
     }
 
     fn all_given(&mut self, replaced: bool) -> Given {

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use quorate::protocol::{Effect, Input, ProcessId, Protocol};
 
-use super::{Host, Service, Trace};
+use super::{Host, Inspection, Service, Trace};
 use crate::environment::now;
 use crate::transport::{Transport, Urgency, Wire};
 
@@ -95,6 +95,7 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P::Message, S> {
     }
 
     fn durable(&mut self, count: usize) {
+        self.service.inspect(Inspection::Durable(count));
         if let Some(trace) = &mut self.trace {
             trace.durable(self.me, count);
         }

@@ -47,6 +47,11 @@ impl<Timer: Ord + Clone> Timers<Timer> {
         }
     }
 
+    /// The number of entries, which is larger if the two indexes disagree.
+    pub(super) fn count(&self) -> usize {
+        self.by_timer.len().max(self.by_time.len())
+    }
+
     /// When the next one fires.
     pub fn next(&self) -> Option<Instant> {
         self.by_time.first().map(|(at, _)| *at)

@@ -10,8 +10,8 @@ use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::surroundings::{Network, Surroundings};
 use super::wakeups::{Finished, Wakeups, Written};
-use super::{Error, Node, NodeSettings, Process, Readiness, Service};
-use crate::environment::{Listener, Milestone, Tunable, elapsed, now, reach};
+use super::{Error, Inspection, Node, NodeSettings, Process, Readiness, Service};
+use crate::environment::{Levels, Listener, Milestone, Tunable, elapsed, now, reach};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Stall, Writer};
 use crate::transport::{Checks, Decoder, Inboxes, Peers, ReplyTo, Transport};
 use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
@@ -40,6 +40,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         durable.apply(&record);
         blobs.extend(blob.map(|blob| (blob, record)));
     }
+    node.service.inspect(Inspection::Recovered(&durable));
     // What earlier runs have written counts: otherwise a node that restarts often would never replace its log.
     let fewest = storage::size(&durable, |record| {
         blobs.iter().any(|(_, blob)| blob == record)
@@ -166,7 +167,10 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                         .poll_recv_many(context, &mut asked, turn_max)
                         .is_ready()
             };
-            wakeups.wait(self.next_alarm(), &mut poll_inboxes).await;
+            // A report causes no iteration, which would hide a lost wake-up.
+            while let Some(simulator) = wakeups.wait(self.next_alarm(), &mut poll_inboxes).await {
+                simulator.report(self.levels());
+            }
             let room = turn_max.saturating_sub(received.len());
             received.extend(std::iter::from_fn(|| messages.try_recv().ok()).take(room));
             let room = turn_max.saturating_sub(asked.len());
@@ -295,6 +299,26 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         Ok(())
     }
 
+    #[cold]
+    fn levels(&mut self) -> Levels {
+        let mut levels = Levels::default();
+        levels.empty("pending records", self.process.pending());
+        levels.empty("bytes in the writer's queue", self.writer_bytes);
+        levels.empty("timed writes", self.stall.is_waiting().into());
+        levels.empty("obsolete blobs", self.obsolete.len());
+        levels.empty("replacements of the log", self.replaced_by.iter().len());
+        levels.empty("waiting shrinks", self.shrinks.into());
+        // A server of a replicated log has two, and other processes have none.
+        levels.at_most("timers", self.process.timer_count() as u64, 2);
+        let (bytes, max) = (self.log_bytes as u64, self.log_bytes_max as u64);
+        levels.at_most("bytes in the log", bytes, max.saturating_mul(2));
+        self.log.add_levels(&mut levels);
+        self.space.add_levels(&mut levels);
+        self.surroundings.network.transport.add_levels(&mut levels);
+        (self.surroundings.service).inspect(Inspection::Levels(self.process.state(), &mut levels));
+        levels
+    }
+
     /// When the next timer expires, or lazy records or messages have waited for long enough.
     fn next_alarm(&self) -> Option<Instant> {
         let write = self.lazy_since.map(|since| since + self.settings.lazy_max);
@@ -355,6 +379,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     /// Puts into the batch what the disk was not given, and begins a checkpoint if the log is long.
     fn give(&mut self) -> Result<(), Error> {
         let before = self.log.batch.bytes();
+        for record in self.process.unwritten() {
+            (self.surroundings.service).inspect(Inspection::Written(record));
+        }
         let given = self.process.give(&mut self.log)?;
         self.batch_records += given.records;
         self.log_bytes += self.log.batch.bytes().saturating_sub(before);

@@ -12,7 +12,9 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
-use crate::environment::{Rarely, Timer, elapsed, rarely, sleep, sleep_until};
+use crate::environment::{
+    Rarely, Simulator, Timer, elapsed, rarely, simulator, sleep, sleep_until,
+};
 use crate::storage::{self, BlobId, DiskSpace};
 
 /// The delay of a timer from which on the node reads its sockets before the timer fires.
@@ -85,18 +87,31 @@ impl Wakeups {
     }
 
     /// Waits for the next event, or until `deadline`. The tasks that read and write sockets run
-    /// meanwhile, even if there is an event already.
-    pub(super) async fn wait(&mut self, deadline: Option<Instant>, inboxes: &mut PollInboxes<'_>) {
+    /// meanwhile, even if there is an event already. Returns a simulator that requests the node's
+    /// levels instead.
+    pub(super) async fn wait(
+        &mut self,
+        deadline: Option<Instant>,
+        inboxes: &mut PollInboxes<'_>,
+    ) -> Option<&'static dyn Simulator> {
         self.set_alarm(deadline);
         let mut has_waited = false;
-        poll_fn(|context| {
-            if self.poll(context) || inboxes(context) || self.poll_alarm(context) {
-                return Poll::Ready(());
+        let inspector = poll_fn(|context| {
+            let inspector = simulator().filter(|it| it.requests_levels(context.waker()));
+            if inspector.is_some()
+                || self.poll(context)
+                || inboxes(context)
+                || self.poll_alarm(context)
+            {
+                return Poll::Ready(inspector);
             }
             has_waited = true;
             Poll::Pending
         })
         .await;
+        if inspector.is_some() {
+            return inspector;
+        }
         if !has_waited {
             yield_now().await;
         }
@@ -106,6 +121,7 @@ impl Wakeups {
             sleep(OVERDUE / 10).await;
         }
         (self.done).extend(std::iter::from_fn(|| self.written.try_recv().ok()));
+        None
     }
 
     /// An earlier alarm stays. It causes a turn that has nothing to do, and is then set again.

@@ -12,7 +12,7 @@ use std::time::Duration;
 use metrics::gauge;
 
 use super::{FILE_NAME, LOG_FILE_NAME, Store};
-use crate::environment::{file_system, sleep, spawn};
+use crate::environment::{Levels, file_system, sleep, spawn};
 
 /// The time between two looks at the disk.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -98,6 +98,12 @@ impl DiskSpace {
 
     pub(crate) fn has_postponed_write(&self) -> bool {
         self.reading.awaited.load(Ordering::Relaxed) > 0
+    }
+
+    pub(crate) fn add_levels(&self, levels: &mut Levels) {
+        levels.empty("postponed writes", self.has_postponed_write().into());
+        let alarms = usize::from(self.is_low()) + usize::from(self.is_exhausted());
+        levels.empty("alarms about disk space", alarms);
     }
 
     /// Whether there is a postponed write, and the space for it.

@@ -24,6 +24,10 @@ impl Stall {
         *lock(&self.0) = since;
     }
 
+    pub(crate) fn is_waiting(&self) -> bool {
+        lock(&self.0).is_some()
+    }
+
     /// For how long the disk has been hung, if it is.
     pub(crate) fn hung_for(&self) -> Option<Duration> {
         lock(&self.0).map(elapsed).filter(|it| *it >= HUNG)

@@ -20,7 +20,7 @@
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -31,7 +31,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
-use crate::environment::spawn_until;
+use crate::environment::{Levels, spawn_until};
 use crate::locks::lock;
 use crate::storage::Stall;
 use crate::tls::Tls;
@@ -207,6 +207,7 @@ fn count(counter: &AtomicU64) {
 pub struct Transport {
     outboxes: BTreeMap<ProcessId, Arc<Outbox>>,
     counters: Arc<Counters>,
+    reception: Weak<listener::Reception>,
     _running: DropGuard,
 }
 
@@ -278,7 +279,7 @@ impl Transport {
             }
         }
         let of_peer = || Mutex::new(Slots::new(listener::OF_PEER_MAX.get()));
-        let reception = listener::Reception {
+        let reception = Arc::new(listener::Reception {
             hello: hello.clone(),
             peers: peers.iter().map(|peer| (*peer, of_peer())).collect(),
             outboxes: outboxes.clone(),
@@ -296,12 +297,13 @@ impl Transport {
             refusals: Limit::default(),
             breaks: Limit::default(),
             stop: stop.clone(),
-        };
-        let receive = Arc::new(reception).receive_all(listener);
+        });
+        let receive = Arc::clone(&reception).receive_all(listener);
         spawn_until(stop.clone(), Box::pin(receive));
         Self {
             outboxes,
             counters,
+            reception: Arc::downgrade(&reception),
             _running: stop.drop_guard(),
         }
     }
@@ -344,6 +346,24 @@ impl Transport {
     /// Sends the messages that wait for the next one to this peer.
     pub(crate) fn flush(&self, to: ProcessId) {
         self.outboxes.get(&to).inspect(|outbox| outbox.flush());
+    }
+
+    pub(crate) fn add_levels(&self, levels: &mut Levels) {
+        let unsent = self.outboxes.values().map(|it| it.unsent());
+        levels.empty("unsent bytes for peers", unsent.sum());
+        let Some(reception) = self.reception.upgrade() else {
+            return;
+        };
+        let (settings, clients) = (&reception.settings, reception.room.add_levels(levels));
+        // A peer that has forwarded a request stays connected as a client.
+        let peers = self.outboxes.values().filter(|it| it.is_open()).count();
+        levels.at_most("connections of clients", clients, peers as u64);
+        let slots = settings.connections_max.min(Semaphore::MAX_PERMITS);
+        let taken = slots.abs_diff(reception.clients.available_permits());
+        levels.at_most("slots of clients", taken as u64, clients);
+        let free = reception.inbox_bytes.available_permits();
+        let taken = free.abs_diff(settings.inbox_bytes_max() as usize);
+        levels.empty("bytes in the inbox", taken);
     }
 
     /// The counters so far.

@@ -134,6 +134,11 @@ impl Outbox {
         self.lock().is_open
     }
 
+    /// The bytes that wait.
+    pub(super) fn unsent(&self) -> usize {
+        self.lock().frames.len()
+    }
+
     pub(super) fn has_additions(&self) -> bool {
         self.lock().has_additions
     }

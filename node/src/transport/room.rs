@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Instant;
 
 use super::{Outbox, lock};
-use crate::environment::{Tunable, now};
+use crate::environment::{Levels, Tunable, now};
 
 /// Bytes that each buffer may have without room.
 pub(super) const FREE: Tunable = Tunable::new("bytes in a free buffer", 1 << 8, 1 << 14);
@@ -45,6 +45,17 @@ impl Room {
             next: 0,
             connections: BTreeMap::new(),
         })))
+    }
+
+    /// Returns the number of connections.
+    pub(super) fn add_levels(&self, levels: &mut Levels) -> u64 {
+        let holders = lock(&self.0);
+        let connections = holders.connections.len() as u64;
+        levels.empty("bytes in the buffers of clients", holders.bytes);
+        // Each outbox has a share, and a request that was never answered keeps its outbox.
+        let outboxes = Arc::strong_count(&self.0) as u64 - 1;
+        levels.at_most("outboxes of clients", outboxes, connections);
+        connections
     }
 
     /// The share of a new connection: nothing yet.

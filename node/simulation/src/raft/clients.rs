@@ -1,34 +1,35 @@
 //! The clients of the key-value store.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
-use bytes::Bytes;
 use fastrand::Rng;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin, StateMachine};
 use quorate_node::environment::now;
 use quorate_node::key_value::{
-    Answer, Backup, Command, Map, Operation, Query, Refusal, Reply, Session,
+    Answer, Backup, Client, Command, Map, Operation, Query, Refusal, Reply, Session,
 };
 use quorate_node::transport::{CallError, Calls};
 
+use super::healing::usable;
 use super::run::Run;
 use crate::cluster::{CLUSTER, until};
 use crate::events::Event;
-use crate::history::{Action, History, Key, Value};
+use crate::history::{Action, History, Key, Value, name};
 use crate::outcome::{count, history};
-use crate::overload;
-use crate::workload::{check_kept, record, think};
-use crate::world::machine::Undo;
-
-fn name(key: Key) -> Bytes {
-    key.to_string().into()
-}
+use crate::service::Service;
+use crate::workload::{Workload, check_kept, record, think};
+use crate::world::machine::Machine;
 
 fn shared_key(run: &Run, rng: &mut Rng) -> Key {
-    run.workload.shared_key(rng, 2, 12)
+    let key = run.workload.shared_key(rng, 2, 12);
+    run.monitor().watch(key);
+    key
 }
 
 pub(super) async fn work(run: Run, number: u16, mut rng: Rng) {
@@ -37,28 +38,57 @@ pub(super) async fn work(run: Run, number: u16, mut rng: Rng) {
         think(&run.cluster.plan, &mut rng).await;
         // A client without a roster cannot recognise a wiped sole founder.
         let Err(error) = match number == 2 && run.cluster.addresses.len() > 1 {
-            true => work_without_roster(&run, &mut rng).await,
-            false => work_in_session(&run, &mut rng).await,
+            true if !run.workload.is_healed.get() => work_without_roster(&run, &mut rng).await,
+            _ => work_in_session(&run, &mut rng).await,
         };
         tracing::debug!(%error, "the client restarts");
     }
 }
 
-/// Each client of a burst opens a session and writes once.
-pub(super) fn start_crowd(run: &Run) -> Undo {
-    let (of_clients, run) = (run.clone(), run.clone());
-    let connect = move || {
-        let client = of_clients.client_by_file(of_clients.cluster.plan.settings.patience);
-        Arc::new(client.with_roster(&of_clients.roster()))
-    };
-    overload::start_crowd(connect, move |client| {
-        let run = run.clone();
-        async move {
-            if let Ok(mut session) = client.session().await {
-                drop(write_permanently(&run, &mut session).await);
-            }
-        }
-    })
+/// A client, and its sessions that no write is using.
+pub(crate) struct Writer(Arc<Client>, RefCell<Vec<Session>>);
+
+impl Service for Run {
+    type Client = Writer;
+
+    fn workload(&self) -> &Rc<Workload> {
+        &self.workload
+    }
+
+    fn connect(&self, patience: Duration) -> Writer {
+        let client = self.client_by_file(patience).with_roster(&self.roster());
+        Writer(Arc::new(client), RefCell::default())
+    }
+
+    async fn write(&self, Writer(client, idle): &Writer) -> Result<(), CallError> {
+        let known = idle.borrow_mut().pop();
+        let mut session = match known {
+            Some(session) => session,
+            None => client.session().await?,
+        };
+        write_permanently(self, &mut session, self.workload.short_number()).await?;
+        idle.borrow_mut().push(session);
+        Ok(())
+    }
+
+    fn members(&self) -> Vec<Machine> {
+        let is_intact = |id: &Machine| {
+            self.cluster
+                .node(*id)
+                .is_some_and(|it| !it.is_damaged.get())
+        };
+        usable(self)
+            .iter()
+            .map(|it| it.0)
+            .filter(is_intact)
+            .collect()
+    }
+
+    fn spare(&self) -> Vec<Machine> {
+        let voters = self.roster().membership.voters;
+        let is_whole = voters.len() >= 3 && usable(self) == voters;
+        voters.iter().filter(|_| is_whole).map(|it| it.0).collect()
+    }
 }
 
 async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallError> {
@@ -68,7 +98,7 @@ async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallErr
         client = client.with_roster(&run.roster());
     }
     let client = Arc::new(client);
-    let mut session = client.session().await?;
+    let mut session = workload.timed(client.session()).await?;
     let mut seen = BTreeMap::<Key, Value>::new();
     // A client that only reads is not driven away from a deposed leader by its own writes.
     let choices = if rng.u8(..4) == 0 { 4 } else { 10 };
@@ -76,27 +106,32 @@ async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallErr
         think(plan, rng).await;
         let (key, new) = (shared_key(run, rng), || Some(workload.number()));
         let read = async { Ok(Action::Read(workload.decode(client.get(name(key)).await?))) };
-        let result = match rng.u8(..choices) {
-            0..4 => record(key, None, read).await,
-            4..6 => write(run, &mut session, key, new()).await,
-            6 => write(run, &mut session, key, None).await,
-            7 => write_permanently(run, &mut session).await,
-            _ => {
-                swap(
-                    run,
-                    &mut session,
-                    key,
-                    seen.get(&key).copied().flatten(),
-                    new(),
-                )
-                .await
+        let operation = async {
+            match rng.u8(..choices) {
+                0..4 => record(key, None, read).await,
+                4..6 => write(run, &mut session, key, new()).await,
+                6 => write(run, &mut session, key, None).await,
+                7 => write_permanently(run, &mut session, workload.number()).await,
+                _ => {
+                    swap(
+                        run,
+                        &mut session,
+                        key,
+                        seen.get(&key).copied().flatten(),
+                        new(),
+                    )
+                    .await
+                }
             }
         };
+        let result = workload.timed(operation).await;
+        // Only a client that has lost all members needs a new roster.
+        let may_restart = !workload.is_healed.get() || run.roster().version > 0;
         match result {
             Ok(Action::Read(value) | Action::Write(value) | Action::Swap(_, value)) => {
                 seen.insert(key, value);
             }
-            Err(error) if rng.u8(..3) == 0 => return Err(error),
+            Err(error) if may_restart && rng.u8(..3) == 0 => return Err(error),
             _ => {}
         }
     }
@@ -141,11 +176,12 @@ async fn swap(
 }
 
 /// Writes a key that nothing overwrites.
-pub(super) async fn write_permanently(
+async fn write_permanently(
     run: &Run,
     session: &mut Session,
+    number: u64,
 ) -> Result<Action, CallError> {
-    let (key, number) = (run.workload.unique_key(), run.workload.number());
+    let key = run.workload.unique_key();
     let action = swap(run, session, key, None, Some(number)).await?;
     run.workload.permanent.borrow_mut().insert(key, number);
     Ok(action)
@@ -202,7 +238,7 @@ async fn work_without_roster(run: &Run, rng: &mut Rng) -> Result<Infallible, Cal
                 (other, _) => panic!("{other:?} does not answer {intent:?}"),
             }
         };
-        record(key, intent, call).await?;
+        workload.timed(record(key, intent, call)).await?;
     }
 }
 

@@ -10,20 +10,18 @@ use quorate::roster::{Address, Change};
 use quorate_node::environment::sleep;
 use quorate_node::transport::CallError;
 
-use super::clients::{check_backup, write_permanently};
+use super::clients::check_backup;
 use super::run::Run;
 use crate::cluster::POLL;
 use crate::events::Event;
 use crate::injection::{disable, power_cycle};
 use crate::outcome::Violation::{LaggingFollower, Unavailable};
 use crate::outcome::count;
-use crate::workload::eventually;
+use crate::service::{PATIENCE, Service};
 use crate::world::{pipe, scheduler};
 
 pub(super) async fn write(run: &Run) -> Result<(), CallError> {
-    write_permanently(run, &mut run.client().session().await?)
-        .await
-        .map(drop)
+    run.write(&run.connect(PATIENCE)).await
 }
 
 /// The members that were started, and have their data and an address that exists.
@@ -146,7 +144,7 @@ pub(super) async fn heal_majority(run: &Run) -> Option<()> {
     tokio::select! {
         biased;
         never = keep_bare_majority(run) => never,
-        served = eventually(Unavailable, "a write by a majority", async || write(run).await) => served,
+        served = run.workload.recovers(Unavailable, "a write by a majority", async || write(run).await) => served,
     }
 }
 
@@ -187,13 +185,16 @@ pub(super) async fn heal_all(run: &Run) -> Option<()> {
         }
     };
     let heal = async {
-        eventually(
-            Unavailable,
-            "a write and the correction of all addresses",
-            correct,
-        )
-        .await?;
-        eventually(LaggingFollower, "all members to catch up", is_complete).await
+        run.workload
+            .recovers(
+                Unavailable,
+                "a write and the correction of all addresses",
+                correct,
+            )
+            .await?;
+        run.workload
+            .recovers(LaggingFollower, "all members to catch up", is_complete)
+            .await
     };
     tokio::select! {
         biased;
@@ -203,23 +204,26 @@ pub(super) async fn heal_all(run: &Run) -> Option<()> {
 }
 
 pub(super) fn has_caught_up(run: &Run, index: Index) -> Result<(), String> {
-    usable(run).iter().try_for_each(|node| {
-        match run.monitor().views.get(&node).map_or(0, |view| view.commit) {
-            commit if commit < index => Err(format!(
-                "node {} has applied {commit} of {index} entries",
-                node.0
-            )),
-            _ => Ok(()),
-        }
-    })
+    (usable(run).iter()).try_for_each(|node| has_applied(run, node, index))
+}
+
+pub(super) fn has_applied(run: &Run, node: ProcessId, index: Index) -> Result<(), String> {
+    match run.monitor().views.get(&node).map_or(0, |view| view.commit) {
+        commit if commit < index => Err(format!(
+            "node {} has applied {commit} of {index} entries",
+            node.0
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Cuts the power of all nodes, and reads all keys.
 pub(super) async fn restart_and_audit(run: &Run) -> Option<()> {
     power_cycle(&run.cluster);
     heal_all(run).await?;
-    eventually(Unavailable, "a backup after a restart", async || {
-        check_backup(run).await
-    })
-    .await
+    run.workload
+        .recovers(Unavailable, "a backup after a restart", async || {
+            check_backup(run).await
+        })
+        .await
 }

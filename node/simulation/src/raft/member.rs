@@ -12,8 +12,8 @@ use quorate_node::transport::Peers;
 
 use super::monitor::{Monitor, Probe};
 use super::run::Shared;
-use crate::cluster::{Boot, CLUSTER, DIRECTORY, Exit, Running};
-use crate::observer::Observed;
+use crate::cluster::{Boot, CLUSTER, Exit, Running};
+use crate::world::disk::DIRECTORY;
 use crate::world::pipe::lock;
 use crate::world::scheduler;
 
@@ -117,10 +117,9 @@ impl MemberBoot {
             monitor: self.monitor(),
             peers: peers.clone(),
             installing: None,
+            compared: None,
         };
-        self.boot
-            .run(node.map(|protocol, service| (protocol, Observed(service, probe))))
-            .await?;
+        self.boot.run_observed(node, probe).await?;
         match peers.roster().is_removed(me) {
             true => Err(Exit::Removed),
             false => Ok(()),

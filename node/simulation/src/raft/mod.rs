@@ -5,7 +5,9 @@ use std::rc::Rc;
 use crate::cluster::{Cluster, Running};
 use crate::injection::inject_all;
 use crate::plan::Plan;
+use crate::service::limit_bandwidth;
 use crate::workload::{Workload, start_clients};
+use crate::{drills, overload};
 
 mod clients;
 mod healing;
@@ -14,6 +16,7 @@ mod monitor;
 mod multi_paxos;
 mod operator;
 mod run;
+mod slow_links;
 mod steadiness;
 
 pub use member::MemberBoot;
@@ -23,6 +26,7 @@ pub(crate) use multi_paxos::serve as serve_multi_paxos;
 /// Runs a plan on nodes with this program. Returns `None` if a check has timed out.
 pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> Option<()> {
     let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
+    let _slow = limit_bandwidth(&plan);
     let shared = Rc::<run::Shared>::default();
     let of_nodes = Rc::clone(&shared);
     let cluster = Cluster::start(plan, size, move |boot| {
@@ -39,11 +43,13 @@ pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'sta
     let clients = start_clients(&run.cluster.plan, |number, rng| {
         clients::work(run.clone(), number, rng)
     });
-    let crowd = clients::start_crowd(&run);
+    let crowd = overload::start_crowd(&run);
     inject_all(&run).await;
     healing::heal_majority(&run).await?;
-    drop((clients, crowd));
+    drop(crowd);
     healing::heal_all(&run).await?;
-    healing::restart_and_audit(&run).await?;
-    steadiness::check(&run).await
+    run.workload.check_clients().await;
+    drop(clients);
+    drills::run(&run, steadiness::check(&run)).await;
+    healing::restart_and_audit(&run).await
 }

@@ -1,21 +1,30 @@
 //! Checks the invariants of Raft across all nodes, after each iteration of an event loop.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
+use std::hash::BuildHasher;
 use std::sync::{Arc, Mutex};
 
+use foldhash::fast::FixedState;
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{
-    Applied, Index, Members, Membership, Message, Output, Position, Role, Stage, State, Term,
+    Applied, Chunk, Entry, Index, Members, Membership, Message, Output, Position, Role, Snapshot,
+    Stage, State, StateMachine, Term,
 };
 use quorate::roster::Roster;
-use quorate_node::key_value::Map;
+use quorate_node::key_value::{Map, Query, ReplicatedLog, Reply};
 use quorate_node::transport::Peers;
 
 use crate::events::Event;
+use crate::history::{Action, Key, Value, name};
 use crate::observer::Observer;
-use crate::outcome::{Violation, count, violate};
+use crate::outcome::{Violation, count, history, violate};
 use crate::world::pipe::lock;
 use crate::world::triggers::{announce, count_on_crash};
+
+/// The number of shared keys whose committed values enter the history.
+const WATCHED: usize = 4;
+/// The distance between the indices at which replicas are compared pair by pair.
+const FULL_COMPARISON: Index = 64;
 
 /// The latest observation of a node.
 #[derive(Clone, Copy, Debug, Default)]
@@ -39,8 +48,14 @@ pub(super) struct Monitor {
     pub(super) committed: Position,
     /// The term of the node that first committed that position.
     pub(super) committed_in: Term,
-    /// The term, the hash of the map and the number of sessions at each applied index.
-    applied: BTreeMap<Index, (Term, u64, usize)>,
+    /// The term and the hashes of the map and the sessions at each applied index.
+    applied: BTreeMap<Index, (Term, u64, u64)>,
+    /// The hash of the whole replicated state at some indices. It does not trust the map's own hash.
+    complete: BTreeMap<Index, u64>,
+    /// The latest shared keys, with their last committed values.
+    watched: VecDeque<(Key, Value)>,
+    /// The size of the snapshot and the later entries of the node that was inspected last.
+    pub(super) stored_bytes: u64,
     votes: BTreeMap<(Term, ProcessId), ProcessId>,
     /// The latest term in which each node has voted or acknowledged entries, and the last of them.
     acknowledged: BTreeMap<ProcessId, (Term, Index)>,
@@ -58,23 +73,74 @@ impl Monitor {
         applied: &Applied<Map>,
     ) {
         let Position { term, index } = last;
-        let own = (
-            term,
-            applied.machine.pairs_hash(),
-            applied.sessions.iter().count(),
-        );
+        let (map, hasher) = (&applied.machine, FixedState::default());
+        let of_map = hasher.hash_one((map.pairs_hash(), map.written(), map.len()));
+        let own = (term, of_map, hasher.hash_one(&applied.sessions));
         let first = *self.applied.entry(index).or_insert(own);
         if own != first {
             violate(
                 Violation::Divergence,
                 format!(
-                    "(term, hash, sessions) at index {index} is {first:?}, but {own:?} at node {node}"
+                    "(term, map, sessions) at index {index} is {first:?}, but {own:?} at node {node}"
                 ),
             );
         }
+        if index.is_multiple_of(FULL_COMPARISON) {
+            self.compare_all(node, index, applied);
+        }
         if index > self.committed.index {
             (self.committed, self.committed_in) = (last, by);
+            self.record_values(map);
         }
+    }
+
+    pub(super) fn compare_all(&mut self, node: u16, index: Index, applied: &Applied<Map>) {
+        let own = FixedState::default().hash_one(applied);
+        if *self.complete.entry(index).or_insert(own) != own {
+            let evidence =
+                format!("node {node} has other pairs, members or sessions at index {index}");
+            violate(Violation::Divergence, evidence);
+        }
+    }
+
+    pub(super) fn watch(&mut self, key: Key) {
+        if self.watched.iter().all(|(other, _)| *other != key) {
+            self.watched.truncate(WATCHED - 1);
+            self.watched.push_front((key, None));
+        }
+    }
+
+    /// Records each new committed value as a read that takes no time. A client's read that begins
+    /// later must then be as fresh, even if the write is never acknowledged.
+    fn record_values(&mut self, map: &Map) {
+        for (key, known) in &mut self.watched {
+            let Reply::Value(bytes) = map.query(&Query::Get { key: name(*key) }) else {
+                unreachable!("a get returns a value")
+            };
+            let value = bytes.and_then(|it| it.first_chunk().copied().map(u64::from_le_bytes));
+            if std::mem::replace(known, value) != value {
+                history(|it| {
+                    let invoked = it.tick();
+                    it.complete(invoked, *key, Action::Read(value));
+                });
+            }
+        }
+    }
+
+    pub(super) fn measure(&mut self, log: &impl ReplicatedLog, snapshot: Option<&Snapshot<Map>>) {
+        let chunks = snapshot
+            .iter()
+            .flat_map(|it| &it.chunks)
+            .map(|chunk| match chunk {
+                Chunk::Machine(chunk) => Map::chunk_size(chunk),
+                Chunk::Sessions(sessions) => 32 * sessions.iter().count(),
+            });
+        let size = |entry: &Entry<_>| match entry {
+            Entry::Command { command, .. } => size_of_val(entry) + Map::size(command),
+            _ => size_of_val(entry),
+        };
+        let entries = log.committed_bytes(snapshot.map_or(0, |it| it.last.index), size);
+        self.stored_bytes = (chunks.sum::<usize>() + entries) as u64;
     }
 
     /// Leader Completeness (Raft, Figure 3).
@@ -159,6 +225,8 @@ pub(super) struct Probe {
     pub(super) peers: Peers,
     /// The snapshot of which the node has some chunks.
     pub(super) installing: Option<Position>,
+    /// The index at which the replica was last compared with the others.
+    pub(super) compared: Option<Index>,
 }
 
 /// Counts the events of a node's snapshots. `before` is the one of which it had some chunks.
@@ -238,15 +306,19 @@ where
             state.commit,
             state.log.term(state.commit).unwrap_or_default(),
         );
-        monitor.check_applied(
-            self.me.0,
-            state.term,
-            Position { term, index },
-            &state.applied,
-        );
+        if self.compared.replace(index) != Some(index) {
+            let last = Position { term, index };
+            monitor.check_applied(self.me.0, state.term, last, &state.applied);
+        }
         if let Role::Leader(_) = state.role {
             monitor.check_leader(self.me.0, state);
         }
+    }
+
+    fn on_inspection(&mut self, state: &State<Map>) {
+        let mut monitor = lock(&self.monitor);
+        monitor.compare_all(self.me.0, state.commit, &state.applied);
+        monitor.measure(state, state.snapshot.as_deref());
     }
 
     fn on_message(&mut self, from: ProcessId, message: &Message<Map>) {

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use quorate::multi_paxos::{Message, Output, Role, State};
+use quorate::multi_paxos::{Message, Output, Role, Slot, State};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::replicated_log::{self, Position};
 use quorate::roster::Roster;
@@ -13,7 +13,7 @@ use super::member::MemberBoot;
 use super::monitor::{Monitor, count_chunk, count_snapshots};
 use crate::cluster::{Exit, Running};
 use crate::events::Event;
-use crate::observer::{Observed, Observer};
+use crate::observer::Observer;
 use crate::outcome::{Violation, count, violate};
 use crate::world::pipe::lock;
 
@@ -50,9 +50,9 @@ impl MemberBoot {
             me: self.boot.me(),
             monitor,
             installing: None,
+            compared: None,
         };
-        let node = node.map(|protocol, service| (protocol, Observed(service, probe)));
-        self.boot.run(node).await
+        self.boot.run_observed(node, probe).await
     }
 }
 
@@ -62,6 +62,8 @@ struct Probe {
     monitor: Arc<Mutex<Monitor>>,
     /// The snapshot of which the node has some chunks.
     installing: Option<Position>,
+    /// The slot at which the replica was last compared with the others.
+    compared: Option<Slot>,
 }
 
 impl<P> Observer<P> for Probe
@@ -81,8 +83,10 @@ where
         let view = monitor.views.entry(me).or_default();
         (view.commit, view.last) = (index, last);
         monitor.check_acknowledged(me, (ballot, last));
-        // Nodes may have accepted the same value in different ballots.
-        monitor.check_applied(me.0, ballot, Position { term: 0, index }, &state.applied);
+        if self.compared.replace(index) != Some(index) {
+            // Nodes may have accepted the same value in different ballots.
+            monitor.check_applied(me.0, ballot, Position { term: 0, index }, &state.applied);
+        }
         if let Role::Leader(_) = state.role {
             monitor.leader = monitor.leader.max((ballot, me.0));
             let chosen = monitor.committed.index;
@@ -96,6 +100,12 @@ where
                 );
             }
         }
+    }
+
+    fn on_inspection(&mut self, state: &State<Map>) {
+        let mut monitor = lock(&self.monitor);
+        monitor.compare_all(self.me.0, state.commit, &state.applied);
+        monitor.measure(state, state.snapshot.as_deref());
     }
 
     fn on_message(&mut self, from: ProcessId, message: &Message<Map>) {

@@ -12,12 +12,10 @@ use quorate_node::key_value::{Client, MULTI_PAXOS, PROTOCOL};
 use super::monitor::Monitor;
 use crate::cluster::{CLUSTER, Cluster};
 use crate::protocol::Protocol;
+use crate::service::PATIENCE;
 use crate::workload::Workload;
 use crate::world::machine::{Machine, Undo};
 use crate::world::pipe::{self, lock};
-
-/// The time after which the operator or a check gives up a request.
-pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(super) struct Shared {

@@ -2,46 +2,43 @@
 
 use std::time::Duration;
 
-use quorate::protocol::ProcessId;
 use quorate_node::environment::{sleep, timeout};
 use quorate_node::transport::CallError;
 
-use super::healing::{has_caught_up, usable, write};
+use super::healing::{has_caught_up, write};
 use super::run::Run;
+use super::slow_links;
 use crate::cluster::until;
 use crate::events::Event;
 use crate::injection::peer_links;
 use crate::outcome::Violation::{DeafLeaderStays, DeposedLeader, LaggingFollower, Unavailable};
 use crate::outcome::{count, violate};
+use crate::service::Service;
 use crate::workload::eventually;
 use crate::world::machine::Machine;
 use crate::world::network::Condition::{Delayed, Partitioned};
 use crate::world::{network, scheduler};
 
-/// Runs one of the checks, if the cluster can spare a node.
+/// Runs one of the checks. Returns `None` if the cluster cannot spare a node.
 pub(super) async fn check(run: &Run) -> Option<()> {
-    let settings = &run.cluster.plan.settings;
-    // All connections are then established.
-    sleep(2 * settings.node.transport.redial_max).await;
-    let (voters, leader) = (run.roster().membership.voters, run.monitor().leader.1);
-    let is_intact = run
-        .cluster
-        .nodes()
-        .iter()
-        .all(|node| !node.is_damaged.get());
-    if voters.len() < 3 || usable(run) != voters || !is_intact {
-        return Some(());
-    }
-    let followers = voters.iter().filter(|node| node.0 != leader);
-    let ProcessId(follower) = fastrand::choice(Vec::from_iter(followers))?;
+    let (settings, leader) = (&run.cluster.plan.settings, run.monitor().leader.1);
+    let mut followers = run.spare();
+    followers.retain(|node| *node != leader);
+    let follower = *fastrand::choice(&followers)?;
     let has_bandwidth = settings.percent_lowered == 0;
-    match fastrand::u8(..3) {
-        0 => deaf_leader_is_replaced(run, leader).await,
-        1 if has_bandwidth && settings.raft.snapshot_bytes <= 2000 => {
+    match fastrand::u8(..8) {
+        0..4 if has_bandwidth && followers.len() >= 4 => {
+            slow_links::lagging_candidate_delays_nobody(run, leader, follower).await
+        }
+        0 | 4 if has_bandwidth => slow_links::restart_sends_no_values(run).await,
+        1 | 5 if has_bandwidth => slow_links::data_crosses_once(run, leader, follower).await,
+        2 | 3 if has_bandwidth && settings.raft.snapshot_bytes <= 10_000 => {
             slow_follower_catches_up(run, follower).await
         }
+        0..3 | 6 => deaf_leader_is_replaced(run, leader).await,
         _ => absent_follower_deposes_nobody(run, follower).await,
-    }
+    };
+    Some(())
 }
 
 async fn deaf_leader_is_replaced(run: &Run, leader: Machine) -> Option<()> {
@@ -79,12 +76,13 @@ async fn absent_follower_deposes_nobody(run: &Run, follower: Machine) -> Option<
     sleep(3 * election).await;
     drop(absence);
     sleep(election).await;
-    eventually(
-        Unavailable,
-        "a write after a follower's return",
-        async || write(run).await,
-    )
-    .await?;
+    run.workload
+        .recovers(
+            Unavailable,
+            "a write after a follower's return",
+            async || write(run).await,
+        )
+        .await?;
     let after = run.monitor().leader.0;
     if after != before {
         violate(
@@ -129,6 +127,8 @@ async fn slow_follower_catches_up(run: &Run, follower: Machine) -> Option<()> {
         eventually(
             LaggingFollower,
             "a slow follower to catch up under load",
+            // The transfer takes a few round trips of 400 ms.
+            Duration::from_secs(20),
             is_in_log,
         )
         .await

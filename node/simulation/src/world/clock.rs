@@ -1,7 +1,8 @@
 //! The true time, the timers, and the drifting clock of each machine.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::cell::{Cell, RefCell};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
 use std::future::poll_fn;
 use std::sync::LazyLock;
 use std::task::{Poll, Waker};
@@ -16,11 +17,45 @@ use super::machine::{Machine, Undo};
 static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 #[derive(Default)]
-struct Clocks {
-    time: Duration,
-    timers: BTreeMap<(Duration, u64), Waker>,
-    timers_set: u64,
-    drifts: BTreeMap<Machine, Drift>,
+struct Timers {
+    /// Earliest first. A cancelled timer stays until it is due.
+    queue: BinaryHeap<Reverse<Timer>>,
+    /// The number and the task of each timer that is set.
+    slots: Vec<Option<(u64, Waker)>>,
+    free: Vec<usize>,
+    set: u64,
+}
+
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+struct Timer {
+    at: Duration,
+    number: u64,
+    slot: usize,
+}
+
+impl Timers {
+    fn add(&mut self, at: Duration, waker: Waker) -> Timer {
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            self.slots.len() - 1
+        });
+        self.set += 1;
+        let number = self.set;
+        self.slots[slot] = Some((number, waker));
+        self.queue.push(Reverse(Timer { at, number, slot }));
+        Timer { at, number, slot }
+    }
+
+    fn waker(&mut self, timer: Timer) -> Option<&mut Waker> {
+        let (number, waker) = self.slots.get_mut(timer.slot)?.as_mut()?;
+        (*number == timer.number).then_some(waker)
+    }
+
+    fn remove(&mut self, timer: Timer) -> Option<Waker> {
+        self.waker(timer)?;
+        self.free.push(timer.slot);
+        self.slots[timer.slot].take().map(|(_, waker)| waker)
+    }
 }
 
 /// A clock that showed `shown` at the true time `since`.
@@ -31,26 +66,42 @@ struct Drift {
 }
 
 thread_local! {
-    static CLOCKS: RefCell<Clocks> = RefCell::default();
+    static TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    static AFTERMATH: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    static TIMERS: RefCell<Timers> = RefCell::default();
+    static DRIFTS: RefCell<BTreeMap<Machine, Drift>> = const { RefCell::new(BTreeMap::new()) };
 }
 
 pub(super) fn reset() {
-    CLOCKS.take();
+    TIME.take();
+    AFTERMATH.take();
+    TIMERS.take();
+    DRIFTS.take();
 }
 
 /// The true time since the run began.
 pub(crate) fn time() -> Duration {
-    CLOCKS.with_borrow(|clocks| clocks.time)
+    TIME.get()
+}
+
+/// Records that a segment or a write is under way until this time, even if its fault ends earlier.
+pub(super) fn delay_until(at: Duration) {
+    AFTERMATH.set(AFTERMATH.get().max(at));
+}
+
+/// The time until all segments and writes that are under way have finished.
+pub(crate) fn aftermath() -> Duration {
+    AFTERMATH.get().saturating_sub(time())
 }
 
 /// The time that a machine's clock shows, and its speed in percent.
 fn read(machine: Machine) -> (Duration, u32) {
-    CLOCKS.with_borrow(|clocks| match clocks.drifts.get(&machine) {
+    DRIFTS.with_borrow(|drifts| match drifts.get(&machine) {
         Some(it) => (
-            it.shown + (clocks.time - it.since) * it.percent / 100,
+            it.shown + (time() - it.since) * it.percent / 100,
             it.percent,
         ),
-        None => (clocks.time, 100),
+        None => (time(), 100),
     })
 }
 
@@ -58,7 +109,7 @@ pub(super) fn now(machine: Machine) -> Instant {
     *ORIGIN + read(machine).0
 }
 
-/// Sets the speed of a clock. A timer that is already set may fire late, but never early.
+/// Sets the speed of a clock.
 pub(crate) fn drift(machine: Machine, percent: u32) -> Undo {
     let set = move |percent: u32| {
         let drift = Drift {
@@ -66,7 +117,9 @@ pub(crate) fn drift(machine: Machine, percent: u32) -> Undo {
             shown: read(machine).0,
             percent,
         };
-        CLOCKS.with_borrow_mut(|clocks| clocks.drifts.insert(machine, drift));
+        DRIFTS.with_borrow_mut(|drifts| drifts.insert(machine, drift));
+        // The tasks set their timers again, at the new speed.
+        TIMERS.with_borrow(|it| it.slots.iter().flatten().for_each(|it| it.1.wake_by_ref()));
     };
     set(percent);
     Undo::new(move || set(100))
@@ -74,37 +127,44 @@ pub(crate) fn drift(machine: Machine, percent: u32) -> Undo {
 
 /// Advances to the next timer, and fires all that are due. Returns false if there is none.
 pub(super) fn advance() -> bool {
-    CLOCKS.with_borrow_mut(|clocks| {
-        let Some((&(at, _), _)) = clocks.timers.first_key_value() else {
-            return false;
-        };
-        clocks.time = clocks.time.max(at);
-        while let Some(timer) = clocks.timers.first_entry().filter(|it| it.key().0 == at) {
-            timer.remove().wake();
+    TIMERS.with_borrow_mut(|timers| {
+        let mut has_fired = false;
+        while let Some(&Reverse(timer)) = timers.queue.peek()
+            && (!has_fired || timer.at <= time())
+        {
+            timers.queue.pop();
+            if let Some(waker) = timers.remove(timer) {
+                TIME.set(time().max(timer.at));
+                has_fired = true;
+                waker.wake();
+            }
         }
-        true
+        has_fired
     })
 }
 
 /// Wakes a task at a true time, unless it is dropped or set again before.
 #[derive(Debug, Default)]
-pub(super) struct Alarm(Option<(Duration, u64)>);
+pub(super) struct Alarm(Option<Timer>);
 
 impl Alarm {
     pub(super) fn set(&mut self, at: Duration, waker: &Waker) {
-        let key = CLOCKS.with_borrow_mut(|clocks| {
-            clocks.timers_set += 1;
-            clocks.timers.insert((at, clocks.timers_set), waker.clone());
-            (at, clocks.timers_set)
+        TIMERS.with_borrow_mut(|timers| {
+            if let Some(earlier) = self.0 {
+                match timers.waker(earlier) {
+                    Some(task) if earlier.at == at => return task.clone_from(waker),
+                    _ => drop(timers.remove(earlier)),
+                }
+            }
+            self.0 = Some(timers.add(at, waker.clone()));
         });
-        *self = Self(Some(key));
     }
 }
 
 impl Drop for Alarm {
     fn drop(&mut self) {
-        if let Some(key) = self.0 {
-            CLOCKS.with_borrow_mut(|clocks| clocks.timers.remove(&key));
+        if let Some(timer) = self.0 {
+            TIMERS.with_borrow_mut(|timers| timers.remove(timer));
         }
     }
 }
@@ -116,7 +176,10 @@ pub(super) fn sleep_until(machine: Machine, at: Instant) -> impl Future<Output =
         if at <= shown {
             return Poll::Ready(());
         }
-        let left = ((at - shown) * 100 / percent).max(Duration::from_nanos(1));
+        let left = match percent {
+            100 => at - shown,
+            _ => ((at - shown) * 100 / percent).max(Duration::from_nanos(1)),
+        };
         alarm.set(time() + left, context.waker());
         Poll::Pending
     })

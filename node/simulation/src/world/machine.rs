@@ -10,6 +10,8 @@ pub(crate) const HARNESS: Machine = 64;
 /// Runs the faults and the operator's commands.
 pub(crate) const OPERATOR: Machine = 65;
 pub(crate) const FIRST_CLIENT: Machine = 66;
+/// Recovers the copies of disks. It has no tasks.
+pub(crate) const SCRATCH: Machine = MACHINES - 2;
 /// Runs the many clients of an overload.
 pub(crate) const CROWD: Machine = MACHINES - 1;
 pub(crate) const MACHINES: Machine = 80;
@@ -23,7 +25,7 @@ pub(crate) fn current() -> Machine {
     CURRENT.get()
 }
 
-pub(super) fn name(machine: Machine) -> String {
+pub(crate) fn name(machine: Machine) -> String {
     match machine {
         ..HARNESS => format!("node {machine}"),
         HARNESS => "harness".to_owned(),

@@ -2,18 +2,22 @@
 
 use std::cell::Cell;
 use std::io;
+use std::task::Waker;
 use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
 use quorate::roster::{Address, Rules, Standard};
-use quorate_node::environment::{self, Halves, Listener, Milestone, Pending, Simulator, Tunable};
+use quorate_node::environment::{
+    self, Halves, Levels, Listener, Milestone, Pending, Simulator, Tunable,
+};
 
 use crate::events::Event;
 use crate::history::Objection;
-use crate::outcome::{OUTCOME, Outcome, Violation, history, violate};
+use crate::outcome::{self, Outcome, Violation, history, violate};
 
 pub(crate) mod clock;
 pub(crate) mod disk;
+pub(crate) mod inspection;
 pub(crate) mod machine;
 pub(crate) mod network;
 pub(crate) mod pipe;
@@ -55,6 +59,7 @@ pub fn simulate(seed: u64, defects: Defects, scenario: impl Future + 'static) ->
     DEFECTS.set(defects);
     clock::reset();
     disk::reset();
+    inspection::reset();
     network::reset();
     pipe::reset();
     triggers::reset();
@@ -75,10 +80,7 @@ pub fn simulate(seed: u64, defects: Defects, scenario: impl Future + 'static) ->
             ),
         }
     }
-    Outcome {
-        duration: clock::time(),
-        ..OUTCOME.take()
-    }
+    outcome::take(clock::time())
 }
 
 impl Simulator for System {
@@ -139,7 +141,18 @@ impl Simulator for System {
         if matches!(event, Event::CheckpointBegun | Event::LogReplaced) {
             triggers::count_on_crash(Event::CrashInCheckpoint, event == Event::CheckpointBegun);
         }
+        if event == Event::LogReplaced {
+            disk::copies::check_sometimes();
+        }
         triggers::announce(machine::current(), event);
+    }
+
+    fn requests_levels(&self, task: &Waker) -> bool {
+        inspection::is_requested(task)
+    }
+
+    fn report(&self, levels: Levels) {
+        inspection::report(levels);
     }
 
     fn roster_rules(&self) -> &'static dyn Rules {

@@ -1,6 +1,7 @@
 //! The conditions of the directed links between machines.
 
 use std::cell::RefCell;
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::task::Waker;
 use std::time::Duration;
@@ -23,13 +24,40 @@ pub(crate) enum Condition {
     Resets,
 }
 
+/// The use of a link.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Traffic {
+    /// The bytes that were ever sent.
+    pub(crate) bytes: u64,
+    /// The sender's attempts to connect.
+    pub(crate) dials: u64,
+    /// The connections that the sender has dialled, and not closed.
+    pub(crate) dialled: usize,
+    /// The connections that the sender has not closed.
+    pub(crate) writers: usize,
+    /// The connections that the receiver has not closed.
+    pub(crate) readers: usize,
+}
+
+#[derive(Clone, Default)]
+struct LinkState {
+    /// Each with the time at which it began, oldest first.
+    conditions: Vec<(Condition, Duration)>,
+    traffic: Traffic,
+}
+
 #[derive(Default)]
 struct Network {
     latency: Duration,
-    /// Each with the time at which it began, oldest first.
-    conditions: BTreeMap<Link, Vec<(Condition, Duration)>>,
+    links: Vec<LinkState>,
     watchers: BTreeMap<u64, Waker>,
     watches: u64,
+}
+
+impl Network {
+    fn link(&mut self, (from, to): Link) -> &mut LinkState {
+        &mut self.links[usize::from(from * MACHINES + to)]
+    }
 }
 
 thread_local! {
@@ -37,11 +65,22 @@ thread_local! {
 }
 
 pub(super) fn reset() {
-    NETWORK.take();
+    NETWORK.set(Network {
+        links: vec![LinkState::default(); usize::from(MACHINES * MACHINES)],
+        ..Network::default()
+    });
 }
 
 pub(crate) fn set_latency(latency: Duration) {
     NETWORK.with_borrow_mut(|network| network.latency = latency);
+}
+
+pub(crate) fn traffic(link: Link) -> Traffic {
+    NETWORK.with_borrow_mut(|network| network.link(link).traffic)
+}
+
+pub(super) fn account(link: Link, edit: impl FnOnce(&mut Traffic)) {
+    NETWORK.with_borrow_mut(|network| edit(&mut network.link(link).traffic));
 }
 
 pub(crate) fn impose(condition: Condition, links: impl IntoIterator<Item = Link>) -> Undo {
@@ -62,66 +101,70 @@ pub(crate) fn links_of(machine: Machine) -> impl Iterator<Item = Link> {
 fn change(links: &[Link], edit: impl Fn(&mut Vec<(Condition, Duration)>)) {
     NETWORK.with_borrow_mut(|network| {
         for link in links {
-            edit(network.conditions.entry(*link).or_default());
+            edit(&mut network.link(*link).conditions);
         }
-        network
-            .conditions
-            .retain(|_, conditions| !conditions.is_empty());
         network.watchers.values().for_each(Waker::wake_by_ref);
     });
 }
 
-pub(super) fn partitioned_since(link: Link) -> Option<Duration> {
-    NETWORK.with_borrow(|network| {
-        let mut conditions = network.conditions.get(&link)?.iter();
-        conditions.find_map(|(it, since)| (*it == Condition::Partitioned).then_some(*since))
+/// The largest value that `select` has for a condition of the link and its beginning.
+fn worst<T: Ord>(link: Link, select: impl Fn(Condition, Duration) -> Option<T>) -> Option<T> {
+    NETWORK.with_borrow_mut(|network| {
+        let conditions = network.link(link).conditions.iter();
+        conditions
+            .filter_map(|(it, since)| select(*it, *since))
+            .max()
     })
+}
+
+pub(super) fn partitioned_since(link: Link) -> Option<Duration> {
+    let select = |it, since| (it == Condition::Partitioned).then_some(Reverse(since));
+    worst(link, select).map(|Reverse(since)| since)
 }
 
 pub(super) fn draw_latency(link: Link) -> Duration {
-    NETWORK.with_borrow(|network| {
-        let conditions = network.conditions.get(&link).into_iter().flatten();
-        let delays = conditions.filter_map(|(condition, _)| match condition {
-            Condition::Delayed(delay) => Some(*delay),
-            _ => None,
-        });
-        network.latency * fastrand::u32(20..180) / 100 + delays.max().unwrap_or_default()
-    })
-}
-
-fn find<T>(link: Link, select: impl Fn(Condition) -> Option<T>) -> Option<T> {
-    NETWORK.with_borrow(|it| (it.conditions.get(&link)?.iter()).find_map(|(it, _)| select(*it)))
+    let delay = worst(link, |condition, _| match condition {
+        Condition::Delayed(delay) => Some(delay),
+        _ => None,
+    });
+    let mean = NETWORK.with_borrow(|network| network.latency);
+    let latency = mean * fastrand::u32(20..180) / 100 + delay.unwrap_or_default();
+    clock::delay_until(clock::time() + latency);
+    latency
 }
 
 pub(super) fn time_of_byte(link: Link) -> Option<Duration> {
-    find(link, |condition| match condition {
+    worst(link, |condition, _| match condition {
         Condition::Throttled(time) => Some(time),
         _ => None,
     })
 }
 
 pub(super) fn draw_reset(link: Link) -> bool {
-    find(link, |it| (it == Condition::Resets).then_some(())).is_some() && fastrand::u8(..3) == 0
+    let resets = worst(link, |it, _| (it == Condition::Resets).then_some(()));
+    resets.is_some() && fastrand::u8(..3) == 0
 }
 
 /// Wakes a task whenever the condition of any link changes.
 #[derive(Debug, Default)]
-pub(super) struct Watch(Option<u64>);
+pub(super) struct Watch(Option<(u64, Waker)>);
 
 impl Watch {
     pub(super) fn set(&mut self, waker: &Waker) {
-        NETWORK.with_borrow_mut(|network| {
-            network.watches += 1;
-            network
-                .watchers
-                .insert(*self.0.get_or_insert(network.watches), waker.clone());
-        });
+        if self.0.as_ref().is_none_or(|(_, set)| !set.will_wake(waker)) {
+            let id = NETWORK.with_borrow_mut(|network| {
+                network.watches += 1;
+                network.watchers.insert(network.watches, waker.clone());
+                network.watches
+            });
+            *self = Self(Some((id, waker.clone())));
+        }
     }
 }
 
 impl Drop for Watch {
     fn drop(&mut self) {
-        if let Some(id) = self.0 {
+        if let Some((id, _)) = self.0 {
             NETWORK.with_borrow_mut(|network| network.watchers.remove(&id));
         }
     }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, TryLockError};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
@@ -18,15 +18,19 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::clock::{self, Alarm};
 use super::machine::{self, Machine, Undo};
-use super::network::{Link, Watch, draw_latency, draw_reset, partitioned_since, time_of_byte};
+use super::network::{
+    Link, Watch, account, draw_latency, draw_reset, partitioned_since, time_of_byte,
+};
 use super::scheduler::is_killed;
 use crate::events::Event;
 use crate::outcome::{count, trace};
 
 /// The unread bytes at which a sender has to wait.
 const WINDOW: usize = 256 << 10;
+/// The most bytes that arrive together on a throttled link.
+const SEGMENT_MAX: usize = 4 << 10;
 /// The time after which a lost request to connect is repeated.
-const RETRANSMISSION: Duration = Duration::from_secs(1);
+pub(crate) const RETRANSMISSION: Duration = Duration::from_secs(1);
 
 type Accepted = (Stream, SocketAddr);
 
@@ -41,8 +45,12 @@ pub(super) fn reset() {
     WITHDRAWN.take();
 }
 
+/// A run has one thread, so waiting for a lock would never end.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.try_lock().unwrap_or_else(|error| match error {
+        TryLockError::Poisoned(error) => error.into_inner(),
+        TryLockError::WouldBlock => panic!("the harness holds this lock already"),
+    })
 }
 
 /// Keeps all machines from binding an address.
@@ -98,6 +106,7 @@ pub(super) async fn connect(address: Address, stall_timeout: Duration) -> io::Re
                 .or(partitioned_since((to, from)))
                 .is_none()
         {
+            account((from, to), |it| it.dials += 1);
             sleep(draw_latency((from, to)) + draw_latency((to, from))).await;
             break listener.ok_or(ErrorKind::ConnectionRefused)?;
         }
@@ -136,6 +145,11 @@ fn pipe(link: Link, stall_timeout: Duration, is_from_listener: bool) -> Halves {
         is_from_listener,
         ..Pipe::default()
     }));
+    account(link, |it| {
+        it.dialled += usize::from(!is_from_listener);
+        it.writers += 1;
+        it.readers += 1;
+    });
     let reader = Reader {
         pipe: Arc::clone(&pipe),
         stall_timeout,
@@ -152,6 +166,8 @@ impl Pipe {
             None => clock::time(),
         };
         let at = self.busy_until + draw_latency(self.link);
+        clock::delay_until(at);
+        account(self.link, |it| it.bytes += bytes.len() as u64);
         self.segments.push_back((at, Bytes::copy_from_slice(bytes)));
         self.unread += bytes.len();
         if let Some(reader) = self.reader.take() {
@@ -214,6 +230,7 @@ impl AsyncRead for Reader {
 impl Drop for Reader {
     fn drop(&mut self) {
         let mut pipe = lock(&self.pipe);
+        account(pipe.link, |it| it.readers -= 1);
         pipe.is_abandoned = true;
         pipe.wake_writer();
     }
@@ -245,6 +262,9 @@ impl AsyncWrite for Writer {
             return Poll::Pending;
         }
         let mut length = bytes.len().min(WINDOW - pipe.unread);
+        if length > SEGMENT_MAX && time_of_byte(pipe.link).is_some() {
+            length = SEGMENT_MAX;
+        }
         if length > 0 {
             // Segments sometimes end within a frame.
             if fastrand::u8(..16) == 0 {
@@ -270,6 +290,10 @@ impl Drop for Writer {
     /// A crash or a partition may lose the last segments.
     fn drop(&mut self) {
         let mut pipe = lock(&self.0);
+        account(pipe.link, |it| {
+            it.dialled -= usize::from(!pipe.is_from_listener);
+            it.writers -= 1;
+        });
         if is_killed(pipe.link.0) || partitioned_since(pipe.link).is_some() {
             let kept = fastrand::usize(..=pipe.segments.len());
             pipe.segments.truncate(kept);

@@ -4,8 +4,8 @@
 //! tasks, which may depend on addresses or hashes, therefore cannot affect a run.
 
 use std::any::Any;
-use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::task::{Context, Wake, Waker};
@@ -14,47 +14,81 @@ use futures_util::future::LocalBoxFuture;
 
 use super::machine::{self, CURRENT, HARNESS, Machine, Undo};
 use super::{clock, disk};
-use crate::outcome::{Violation, trace, violate};
+use crate::outcome::{Violation, trace_step, violate};
 
 /// The number of steps at one instant that counts as a livelock.
 const STEPS_MAX: u32 = 1_000_000;
 
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
-struct TaskId(Machine, u64);
+struct TaskId {
+    number: u64,
+    machine: Machine,
+    slot: usize,
+}
+
+struct Task {
+    id: TaskId,
+    future: LocalBoxFuture<'static, ()>,
+    waker: Waker,
+}
 
 #[derive(Default)]
 struct Scheduler {
-    tasks: BTreeMap<TaskId, (LocalBoxFuture<'static, ()>, Waker)>,
+    /// The slot of the running task is empty, but not free.
+    slots: Vec<Option<Task>>,
+    free: Vec<usize>,
     spawned: u64,
-    ready: BTreeSet<TaskId>,
+    /// Sorted.
+    ready: Vec<TaskId>,
     /// The number of pauses of each machine.
     pauses: BTreeMap<Machine, usize>,
     /// The ready tasks of paused machines.
-    held: BTreeSet<TaskId>,
-    /// The machines whose tasks are dropped after this step.
-    killed: BTreeSet<Machine>,
+    held: Vec<TaskId>,
 }
 
 thread_local! {
     static SCHEDULER: RefCell<Scheduler> = RefCell::default();
+    /// A bit for each machine whose tasks are dropped after this step.
+    static KILLED: Cell<u128> = const { Cell::new(0) };
 }
 
 impl Wake for TaskId {
     fn wake(self: Arc<Self>) {
-        SCHEDULER.with_borrow_mut(|scheduler| scheduler.ready.insert(*self));
+        self.wake_by_ref();
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
+        SCHEDULER.with_borrow_mut(|scheduler| scheduler.make_ready(**self));
     }
 }
 
 impl Scheduler {
-    fn draw(&mut self) -> Option<TaskId> {
-        loop {
-            let id = *fastrand::choice(&self.ready)?;
-            self.ready.remove(&id);
-            if self.pauses.get(&id.0).is_none_or(|pauses| *pauses == 0) {
-                return Some(id);
-            }
-            self.held.insert(id);
+    fn make_ready(&mut self, id: TaskId) {
+        if let Err(place) = self.ready.binary_search(&id) {
+            self.ready.insert(place, id);
         }
+    }
+
+    fn draw(&mut self) -> Option<Task> {
+        while !self.ready.is_empty() {
+            let id = self.ready.remove(fastrand::usize(..self.ready.len()));
+            if self.pauses.get(&id.machine).is_some_and(|it| *it > 0) {
+                self.held.push(id);
+            } else if let Some(task) = self.slots[id.slot].take_if(|task| task.id == id) {
+                return Some(task);
+            }
+        }
+        None
+    }
+
+    /// Removes the tasks of a machine, oldest first.
+    fn remove_all(&mut self, machine: Machine) -> Vec<Task> {
+        let slots = self.slots.iter_mut();
+        let own = slots.filter_map(|slot| slot.take_if(|task| task.id.machine == machine));
+        let mut tasks = Vec::from_iter(own);
+        tasks.sort_by_key(|task| task.id);
+        self.free.extend(tasks.iter().map(|task| task.id.slot));
+        tasks
     }
 }
 
@@ -64,22 +98,37 @@ pub fn position() -> String {
     format!("{seconds:10.6} {:8}", machine::name(machine))
 }
 
-pub(crate) fn spawn(machine: Machine, task: LocalBoxFuture<'static, ()>) {
+pub(crate) fn spawn(machine: Machine, future: LocalBoxFuture<'static, ()>) {
     SCHEDULER.with_borrow_mut(|scheduler| {
-        let id = TaskId(machine, scheduler.spawned);
+        let slot = scheduler.free.pop().unwrap_or_else(|| {
+            scheduler.slots.push(None);
+            scheduler.slots.len() - 1
+        });
+        let number = scheduler.spawned;
+        let id = TaskId {
+            number,
+            machine,
+            slot,
+        };
+        let waker = Arc::new(id).into();
         scheduler.spawned += 1;
-        scheduler.tasks.insert(id, (task, Arc::new(id).into()));
-        scheduler.ready.insert(id);
+        scheduler.slots[slot] = Some(Task { id, future, waker });
+        scheduler.make_ready(id);
     });
+}
+
+pub(crate) fn count_tasks(machine: Machine) -> usize {
+    let is_own = |task: &&Task| task.id.machine == machine;
+    SCHEDULER.with_borrow(|it| it.slots.iter().flatten().filter(is_own).count())
 }
 
 /// Ends a machine's process. It sends and writes nothing more, even while its tasks are dropped.
 pub fn kill(machine: Machine) {
-    SCHEDULER.with_borrow_mut(|scheduler| scheduler.killed.insert(machine));
+    KILLED.set(KILLED.get() | 1 << machine);
 }
 
 pub(crate) fn is_killed(machine: Machine) -> bool {
-    SCHEDULER.with_borrow(|scheduler| scheduler.killed.contains(&machine))
+    KILLED.get() >> machine & 1 == 1
 }
 
 pub(crate) fn pause(machine: Machine) -> Undo {
@@ -87,7 +136,9 @@ pub(crate) fn pause(machine: Machine) -> Undo {
     Undo::new(move || {
         SCHEDULER.with_borrow_mut(|scheduler| {
             *scheduler.pauses.entry(machine).or_default() -= 1;
-            scheduler.ready.append(&mut scheduler.held);
+            for id in std::mem::take(&mut scheduler.held) {
+                scheduler.make_ready(id);
+            }
         });
     })
 }
@@ -100,57 +151,67 @@ pub(super) fn run(scenario: LocalBoxFuture<'static, ()>) {
     if let Err(panic) = catch_unwind(run_scenario) {
         on_panic(&*panic);
     }
-    while let Some(id) = SCHEDULER.with_borrow(|it| it.tasks.keys().next().copied()) {
-        kill(id.0);
+    let first = |it: &Scheduler| it.slots.iter().flatten().map(|task| task.id.machine).min();
+    while let Some(machine) = SCHEDULER.with_borrow(first) {
+        kill(machine);
         reap();
     }
+    KILLED.take();
     CURRENT.set(HARNESS);
 }
 
 fn run_scenario() {
-    let (mut steps, mut time) = (0, clock::time());
-    while SCHEDULER.with_borrow(|it| it.tasks.contains_key(&TaskId(HARNESS, 0))) {
-        match SCHEDULER.with_borrow_mut(Scheduler::draw) {
-            Some(id) => step(id),
-            None => assert!(clock::advance(), "the scenario waits forever"),
-        }
+    let mut steps = 0;
+    loop {
+        let Some(task) = SCHEDULER.with_borrow_mut(Scheduler::draw) else {
+            let before = clock::time();
+            assert!(clock::advance(), "the scenario waits forever");
+            steps = if before == clock::time() { steps } else { 0 };
+            continue;
+        };
+        let is_scenario = task.id.number == 0;
+        let has_ended = step(task);
         reap();
-        steps = if time == clock::time() { steps + 1 } else { 0 };
-        time = clock::time();
-        if steps == STEPS_MAX {
+        steps += 1;
+        if is_scenario && has_ended {
+            return;
+        } else if steps == STEPS_MAX {
             return violate(Violation::Livelock, format!("at {}", position().trim()));
         }
     }
 }
 
-fn step(id: TaskId) {
-    let Some((mut task, waker)) = SCHEDULER.with_borrow_mut(|it| it.tasks.remove(&id)) else {
-        return;
-    };
-    CURRENT.set(id.0);
-    trace(&(clock::time().as_nanos() << 64 | u128::from(id.1)).to_le_bytes());
-    if task
-        .as_mut()
-        .poll(&mut Context::from_waker(&waker))
-        .is_pending()
-    {
-        SCHEDULER.with_borrow_mut(|scheduler| scheduler.tasks.insert(id, (task, waker)));
+/// Returns whether the task has ended.
+fn step(mut task: Task) -> bool {
+    let TaskId {
+        number,
+        machine,
+        slot,
+    } = task.id;
+    CURRENT.set(machine);
+    trace_step(clock::time(), number);
+    let context = &mut Context::from_waker(&task.waker);
+    let has_ended = task.future.as_mut().poll(context).is_ready();
+    if has_ended {
+        drop(task);
+        SCHEDULER.with_borrow_mut(|scheduler| scheduler.free.push(slot));
+    } else {
+        SCHEDULER.with_borrow_mut(|scheduler| scheduler.slots[slot] = Some(task));
     }
     disk::space::end_step();
+    has_ended
 }
 
 fn reap() {
-    while let Some(machine) = SCHEDULER.with_borrow(|it| it.killed.first().copied()) {
+    while KILLED.get() != 0 {
+        let machine = KILLED.get().trailing_zeros() as Machine;
         CURRENT.set(machine);
-        let ids = TaskId(machine, 0)..TaskId(machine + 1, 0);
-        let tasks: Vec<_> =
-            SCHEDULER.with_borrow_mut(|it| it.tasks.extract_if(ids, |_, _| true).collect());
-        for task in tasks {
+        for task in SCHEDULER.with_borrow_mut(|it| it.remove_all(machine)) {
             if let Err(panic) = catch_unwind(AssertUnwindSafe(|| drop(task))) {
                 on_panic(&*panic);
             }
         }
-        SCHEDULER.with_borrow_mut(|scheduler| scheduler.killed.remove(&machine));
+        KILLED.set(KILLED.get() & !(1 << machine));
     }
 }
 

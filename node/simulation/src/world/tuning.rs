@@ -1,9 +1,9 @@
 //! Draws the sizes and limits that are constant in a real node.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 
 use fastrand::Rng;
+use foldhash::HashMap;
 use quorate_node::environment::Tunable;
 use twox_hash::XxHash3_64;
 
@@ -13,7 +13,8 @@ use super::defects;
 struct Tuning {
     seed: u64,
     percent_lowered: u8,
-    values: BTreeMap<&'static str, usize>,
+    /// By the address of the name, which is cheaper to hash than its text.
+    values: HashMap<*const u8, usize>,
 }
 
 thread_local! {
@@ -25,7 +26,7 @@ pub(crate) fn reset(seed: u64, percent_lowered: u8) {
     TUNING.set(Tuning {
         seed,
         percent_lowered,
-        values: BTreeMap::new(),
+        values: HashMap::default(),
     });
 }
 
@@ -45,7 +46,10 @@ pub(super) fn value(tunable: Tunable) -> usize {
         }
     }
     TUNING.with_borrow_mut(|tuning| {
-        *tuning.values.entry(name).or_insert_with(|| {
+        if tuning.percent_lowered == 0 {
+            return default;
+        }
+        *tuning.values.entry(name.as_ptr()).or_insert_with(|| {
             let mut rng =
                 Rng::with_seed(XxHash3_64::oneshot_with_seed(tuning.seed, name.as_bytes()));
             if rng.u8(..100) >= tuning.percent_lowered {

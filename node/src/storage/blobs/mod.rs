@@ -4,14 +4,15 @@
 //! parts, each within about a millisecond, and the log's records are written in between. A blob without a reference has no effect: after a crash it is
 //! deleted.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, RwLock, Weak};
 
 use derive_where::derive_where;
 use quorate::protocol::{Data, DiskState, ProcessId};
 
+use super::engine::{Engine, shared};
 use super::{DiskSpace, Error, Store};
-use crate::environment::drop_in_background;
+use crate::environment::{Levels, drop_in_background};
 use jobs::{Job, Jobs, Queue, Source, fold};
 use table::Pace;
 pub(super) use table::{all, create_tables, delete_replaced_now, read};
@@ -86,6 +87,7 @@ pub struct Blobs<R> {
     next: u64,
     pace: Pace,
     writer: Queue,
+    engine: Weak<RwLock<Engine>>,
 }
 
 impl<R: Data> Blobs<R> {
@@ -131,6 +133,7 @@ impl<R: Data> Blobs<R> {
             next: store.next_blob,
             pace,
             writer,
+            engine: Arc::downgrade(&store.engine),
         }
     }
 
@@ -208,6 +211,18 @@ impl<R: Data> Blobs<R> {
         let ids = blobs.iter().map(|blob| blob.order.id);
         self.writer.send(Job::Delete(ids.collect()));
         drop_in_background(blobs);
+    }
+
+    /// A log refers to at most one blob. A store that cannot be read reports that elsewhere.
+    pub(crate) fn add_levels(&self, levels: &mut Levels) {
+        levels.at_most("blobs in memory", self.blobs.len() as u64, 1);
+        if let Some(engine) = self.engine.upgrade()
+            && let Ok((blobs, replaced)) = table::count(&shared(&engine))
+        {
+            levels.at_most("blobs on disk", blobs as u64, self.blobs.len() as u64);
+            // Frames with only a roster count too, if they precede all records.
+            levels.at_most("bytes of replaced records", replaced, 1 << 11);
+        }
     }
 
     /// Returns the store's unused space to the file system, after the deletions that are queued.

@@ -16,6 +16,7 @@ use super::headroom::{Allowance, records_fit};
 use super::{BlobId, Order};
 use crate::environment::{Tunable, block_for, elapsed, now};
 use crate::storage::engine::Engine;
+use crate::storage::log::Log;
 use crate::storage::tables::{self, BEGINS, PIECE, RECORDS};
 use crate::storage::{DiskSpace, Error, record};
 
@@ -279,4 +280,17 @@ pub(in crate::storage) fn all(database: &Database) -> Result<Vec<BlobId>, Error>
         next = id + 1;
     }
     Ok(blobs)
+}
+
+/// The number of blobs, and the bytes of replaced records that still take space.
+pub(super) fn count(engine: &Engine) -> Result<(usize, u64), Error> {
+    let transaction = engine.database.begin_read()?;
+    let records = transaction.open_table(RECORDS)?;
+    let mut replaced = engine.log.as_ref().map_or(Ok(0), Log::recyclable)?;
+    for (process, begin) in tables::begins(&transaction)? {
+        for entry in records.range((process, 0, 0)..(process, begin, 0))? {
+            replaced += entry?.1.value().len() as u64;
+        }
+    }
+    Ok((all(&engine.database)?.len(), replaced))
 }

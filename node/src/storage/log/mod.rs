@@ -283,6 +283,15 @@ impl Log {
         })
     }
 
+    /// The bytes that [`Log::recycle`] would free.
+    pub(super) fn recyclable(&self) -> Result<u64, Error> {
+        let view = self.view();
+        let Some(replaced) = view.state.summary.replaced else {
+            return Ok(0);
+        };
+        Ok(view.live_entries(Some(replaced))?.0 - view.state.layout.segments.start())
+    }
+
     /// Moves all live records to the tables, and returns the file's space to the file system.
     pub(super) fn empty(&mut self, database: &Database) -> Result<(), Error> {
         let (end, entries) = self.view().live_entries(None)?;

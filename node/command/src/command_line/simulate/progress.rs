@@ -32,6 +32,7 @@ struct Totals {
     failures: u64,
     simulated: Duration,
     events: BTreeMap<Event, u64>,
+    pairs: BTreeMap<(Event, Event), u64>,
     /// The start of each unfinished run, by its description.
     running: BTreeMap<String, Instant>,
 }
@@ -77,6 +78,9 @@ impl Progress {
         for (event, count) in &outcome.events {
             *totals.events.entry(*event).or_default() += count;
         }
+        for (pair, count) in &outcome.pairs {
+            *totals.pairs.entry(*pair).or_default() += count;
+        }
         // The output may block, and an interruption needs the lock.
         drop(totals);
         match self.format {
@@ -97,6 +101,8 @@ impl Progress {
             if unreached > 0 && shows_zeros {
                 text += &format!("Counters at zero: {unreached}.\n");
             }
+            let (met, all) = (totals.pairs.len(), Event::RARE.len().pow(2));
+            text += &format!("Pairs of rare events that have met: {met} of {all}.\n");
         }
         match totals.failures > 0 || requires_coverage && unreached > 0 {
             true => self.conclude(&totals, Verdict::Failed, &text),
@@ -111,6 +117,8 @@ impl Progress {
             Verdict::Interrupted if totals.failures > 0 => ("Interrupted", Exit::NotMet),
             Verdict::Interrupted => ("Interrupted", Exit::Failed),
         };
+        let pairs = totals.pairs.iter();
+        let pairs = pairs.map(|((first, second), count)| (format!("{first} then {second}"), count));
         let json = json!({
             "type": "summary",
             "passed": verdict == Verdict::Passed,
@@ -119,6 +127,7 @@ impl Progress {
             "failures": totals.failures,
             "simulated-seconds": totals.simulated.as_secs_f64(),
             "counters": by_name(&totals.events),
+            "pairs": by_name(&pairs.collect()),
         });
         let text = format!("{counters}{word}: {}.", self.summary(totals));
         self.format.print(text, json)?;

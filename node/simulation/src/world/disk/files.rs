@@ -6,9 +6,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use quorate_node::environment::{Access, FileSystem};
-use quorate_node::storage::{Disk, MARK_FILE_NAME};
+use quorate_node::storage::{Disk, FILE_NAME, MARK_FILE_NAME};
 
-use super::{Condition, Contents, Drive, drive, space};
+use super::{Condition, Contents, Drive, copies, drive, space};
 use crate::events::Event;
 use crate::outcome::{count, trace};
 use crate::world::{clock, defects, machine, scheduler};
@@ -136,10 +136,11 @@ impl FileSystem for System {
             contents.names.insert(name(to), inode);
             Ok(())
         })
+        .inspect(|()| copies::check_sometimes())
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
-        change(|contents| contents.unlink(path).map(drop))
+        change(|contents| contents.unlink(path).map(drop)).inspect(|()| copies::check_sometimes())
     }
 
     fn file_id(&self, path: &Path) -> io::Result<(u64, u64)> {
@@ -179,6 +180,7 @@ impl Disk for File {
             contents.allocated[self.0].truncate(length);
             contents.files[self.0].set_len(length)
         })
+        .inspect(|()| copies::check_sometimes())
     }
 
     fn sync_data(&self) -> io::Result<()> {
@@ -197,7 +199,12 @@ impl Disk for File {
             file.lose_sectors(|| fastrand::u8(..100) < percent_lost);
             contents.has_lost_sectors = true;
             Err(kind.into())
-        })
+        })?;
+        // Blobs, the layout of the log and all deletions are committed in the tables.
+        if inspect(|contents| contents.inode(FILE_NAME.as_ref())).is_ok_and(|it| it == self.0) {
+            copies::check_sometimes();
+        }
+        Ok(())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {

@@ -4,20 +4,23 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::ErrorKind;
+use std::rc::Rc;
 use std::time::Duration;
 
 use fastrand::Rng;
 use quorate_node::storage::{Disk, ForgetfulDisk, MARK_FILE_NAME, Survives};
 
 use super::machine::{Machine, Undo};
-use super::{defects, scheduler};
+use super::{clock, defects, scheduler};
 use crate::settings::Settings;
 
+pub(crate) mod copies;
 mod files;
 pub(crate) mod space;
 
 pub(super) use files::System;
 
+pub(crate) const DIRECTORY: &str = "/data";
 /// The name of the node's thread that writes the log.
 pub(crate) const WRITER: &str = "writer";
 /// The name of the node's thread that writes snapshots and checkpoints, and deletes old data.
@@ -38,6 +41,7 @@ struct Contents {
     has_flipped_data: bool,
     /// Whether a sync has failed since the last power cut.
     has_lost_sectors: bool,
+    expected: Option<Rc<dyn copies::Expected>>,
 }
 
 /// [`cut_power`] or [`scheduler::kill`].
@@ -67,6 +71,8 @@ struct Drive {
     conditions: Vec<Condition>,
     /// The free bytes below which the node considers its disk nearly full.
     reserve: u64,
+    /// The share of replacements and deletions after which a copy of the disk is recovered.
+    percent_copied: u8,
     fuse: Option<Fuse>,
     has_failed: bool,
 }
@@ -93,7 +99,7 @@ fn drive<T>(machine: Machine, access: impl FnOnce(&mut Drive) -> T) -> T {
 pub(crate) fn configure(machine: Machine, settings: &Settings) {
     drive(machine, |drive| {
         (drive.latency, drive.cache_bytes) = (settings.disk_latency, settings.cache_bytes);
-        drive.reserve = settings.reserve;
+        (drive.reserve, drive.percent_copied) = (settings.reserve, settings.percent_copied);
     });
 }
 
@@ -112,7 +118,9 @@ pub(super) fn draw_latency(machine: Machine, thread: &str) -> Duration {
                 _ => mean,
             })
     });
-    mean * fastrand::u32(20..180) / 100
+    let latency = mean * fastrand::u32(20..180) / 100;
+    clock::delay_until(clock::time() + latency);
+    latency
 }
 
 pub(crate) fn impose(machine: Machine, condition: Condition) -> Undo {
@@ -134,6 +142,11 @@ pub(crate) fn take_failure(machine: Machine) -> bool {
 
 pub(crate) fn is_mark_current(machine: Machine) -> bool {
     drive(machine, |drive| drive.contents.is_mark_current)
+}
+
+/// The number of writes that the disk has ever received.
+pub(crate) fn count_writes(machine: Machine) -> usize {
+    drive(machine, |drive| drive.contents.writes.len())
 }
 
 pub(crate) fn has_file(machine: Machine, name: &str) -> bool {
@@ -170,22 +183,27 @@ pub(crate) fn evict_lost_pages(machine: Machine) {
     });
 }
 
-/// Kills the process. Each write that was not synced is then kept, torn or lost. A torn write
-/// keeps a prefix of its bytes, or any of its sectors.
-pub fn cut_power(machine: Machine) {
-    scheduler::kill(machine);
+/// Draws the share of unsynced writes that one power cut keeps.
+fn draw_survival() -> impl Fn(usize) -> Survives + Copy {
     let percent_kept = match defects().ignores_syncs {
         // With parts of many commits, the store would be refused before a client could miss a write.
         true => [0, 0, 100][fastrand::usize(..3)],
         false => [0, 50, 90][fastrand::usize(..3)],
     };
-    let survives = |_| match fastrand::u8(..100) < percent_kept {
+    move |_| match fastrand::u8(..100) < percent_kept {
         true if percent_kept < 100 && fastrand::u8(..4) == 0 => {
             Survives::Prefix(fastrand::usize(..1 << fastrand::u8(4..14)))
         }
         true => Survives::Whole,
         false => Survives::Not,
-    };
+    }
+}
+
+/// Kills the process. Each write that was not synced is then kept, torn or lost. A torn write
+/// keeps a prefix of its bytes, or any of its sectors.
+pub fn cut_power(machine: Machine) {
+    scheduler::kill(machine);
+    let survives = draw_survival();
     drive(machine, |Drive { contents, .. }| {
         contents.is_mark_current = false;
         let has_lost_sectors = std::mem::take(&mut contents.has_lost_sectors);

@@ -1,0 +1,156 @@
+//! Checks that slow links carry each value about once, and delay only the nodes behind them.
+
+use std::time::Duration;
+
+use quorate::protocol::ProcessId;
+use quorate_node::environment::sleep;
+
+use super::healing::{has_applied, has_caught_up, write};
+use super::run::Run;
+use crate::events::Event;
+use crate::injection::{CONGESTED, all_peer_links, peer_links};
+use crate::outages::bytes_among;
+use crate::outcome::Violation::{DeposedLeader, ExcessTraffic, LaggingFollower, Late, Unavailable};
+use crate::outcome::{count, violate};
+use crate::service::Service;
+use crate::workload::eventually;
+use crate::world::machine::Machine;
+use crate::world::network::Condition::{Delayed, Partitioned, Throttled};
+use crate::world::{clock, inspection, network};
+
+/// The time for each byte on the slowest supported link, which has 2 Mbit/s.
+const SLOWEST: Duration = Duration::from_micros(4);
+/// On that link, a value of this size outlasts the longest election timeout.
+const VALUE_BYTES: u64 = 200_000;
+const BALLAST_BYTES: u64 = 3 * VALUE_BYTES;
+/// The bytes of handshakes, heartbeats and probes that a link may carry in each second.
+const OVERHEAD: f64 = 4000.0;
+
+async fn write_ballast(run: &Run) -> Option<()> {
+    for number in 0..BALLAST_BYTES / VALUE_BYTES {
+        let put = async || {
+            let (key, value) = (format!("ballast {number}"), vec![0; VALUE_BYTES as usize]);
+            run.client()
+                .session()
+                .await?
+                .put(key.into(), value.into())
+                .await
+        };
+        run.workload
+            .recovers(Unavailable, "a long write", put)
+            .await?;
+    }
+    Some(())
+}
+
+fn check_traffic(receiver: &str, bytes: u64, lacked: u64, link_time: Duration) {
+    let bound = lacked * 3 / 2 + (OVERHEAD * (1.0 + link_time.as_secs_f64())) as u64;
+    if bytes > bound {
+        let evidence = format!(
+            "{receiver} lacked {lacked} bytes but received {bytes}, and the bound is {bound}"
+        );
+        violate(ExcessTraffic, evidence);
+    }
+}
+
+pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Machine) -> Option<()> {
+    count(Event::SlowCatchUp);
+    tracing::warn!("node {follower} misses long values, and catches up on slow links");
+    let down = run.cluster.node(follower)?.kill();
+    write_ballast(run).await?;
+    let _slow = [Throttled(SLOWEST), Delayed(Duration::from_millis(20))]
+        .map(|condition| network::impose(condition, peer_links(follower)));
+    inspection::levels(leader).await;
+    // The follower may get the leader's snapshot, and all entries behind it.
+    let (lacked, term, index) = {
+        let monitor = run.monitor();
+        (
+            monitor.stored_bytes,
+            monitor.leader.0,
+            monitor.committed.index,
+        )
+    };
+    let received = || bytes_among(&run.members(), Some(follower));
+    let (before, began) = (received(), clock::time());
+    drop(down);
+    let bound = run.workload.bounds().reconnection() + SLOWEST * 2 * lacked as u32;
+    let goal = format!("node {follower} to get {lacked} bytes at 2 Mbit/s");
+    eventually(LaggingFollower, &goal, bound, async || {
+        has_caught_up(run, index)
+    })
+    .await;
+    // Copies may still be on their way.
+    sleep(clock::aftermath()).await;
+    let node = format!("node {follower}");
+    check_traffic(&node, received() - before, lacked, clock::time() - began);
+    let after = run.monitor().leader.0;
+    if after != term {
+        violate(
+            DeposedLeader,
+            format!("the download of {node} led from term {term} to {after}"),
+        );
+    }
+    Some(())
+}
+
+pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
+    count(Event::SlowRestart);
+    tracing::warn!("all nodes get long values, and restart on slow links");
+    write_ballast(run).await?;
+    let (members, index) = (run.members(), run.monitor().committed.index);
+    let have_all = async || has_caught_up(run, index);
+    run.workload
+        .recovers(LaggingFollower, "all members to catch up", have_all)
+        .await?;
+    sleep(run.workload.bounds().request()).await;
+    let _slow = network::impose(Throttled(SLOWEST), all_peer_links());
+    let (before, began) = (bytes_among(&members, None), clock::time());
+    run.cluster
+        .nodes()
+        .iter()
+        .for_each(|node| drop(node.kill()));
+    let bounds = run.workload.bounds();
+    // A founder that is still on probation waits as long as a reconnection may take.
+    let bound = 2 * bounds.reconnection() + bounds.failover(false);
+    eventually(Late, "a write after a restart", bound, async || {
+        write(run).await
+    })
+    .await;
+    let links = (members.len() * (members.len() - 1)) as u32;
+    let time = (clock::time() - began + Duration::from_secs(1)) * links;
+    check_traffic(
+        "the restarted nodes",
+        bytes_among(&members, None) - before,
+        0,
+        time,
+    );
+    Some(())
+}
+
+/// The lagging node campaigns first after the leader's crash. A majority does not need it.
+pub(super) async fn lagging_candidate_delays_nobody(
+    run: &Run,
+    leader: Machine,
+    follower: Machine,
+) -> Option<()> {
+    count(Event::LaggingCandidate);
+    tracing::warn!(
+        "node {follower} misses long values, and has slow links when the leader crashes"
+    );
+    let _apart = network::impose(Partitioned, [(leader, follower), (follower, leader)]);
+    write_ballast(run).await?;
+    let index = run.monitor().committed.index;
+    let others_have_all = async || {
+        let mut others = run.members().into_iter().filter(|node| *node != follower);
+        others.try_for_each(|node| has_applied(run, ProcessId(node), index))
+    };
+    run.workload
+        .recovers(LaggingFollower, "the others to catch up", others_have_all)
+        .await?;
+    let _slow = network::impose(Throttled(CONGESTED), peer_links(follower));
+    let _hasty = clock::drift(follower, 400);
+    let _down = run.cluster.node(leader)?.kill();
+    let goal = format!("a write after the crash of node {leader}, while node {follower} lags");
+    let bound = run.workload.bounds().failover(false);
+    eventually(Late, &goal, bound, async || write(run).await).await
+}

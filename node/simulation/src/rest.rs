@@ -1,0 +1,149 @@
+//! Checks that a healed cluster responds promptly, and that nothing is left once its clients stop.
+//!
+//! No node is restarted for this, because a restart would reset its leaks and stuck jobs.
+
+use std::time::Duration;
+
+use quorate_node::environment::{sleep, timeout};
+
+use crate::cluster::POLL;
+use crate::events::Event;
+use crate::outcome::Violation::{Late, Leak};
+use crate::outcome::count;
+use crate::protocol::Protocol;
+use crate::service::{PATIENCE, Service};
+use crate::workload::eventually;
+use crate::world::machine::{self, HARNESS, MACHINES, Machine};
+use crate::world::network::{Link, traffic};
+use crate::world::{clock, disk, inspection, scheduler};
+
+/// The time for which a node at rest is watched. It is longer than any resend timeout.
+const QUIET: Duration = Duration::from_millis(250);
+/// The number of writes in a row that must be prompt.
+const PROMPT_WRITES: usize = 6;
+/// The most bytes of a heartbeat or its response.
+const HEARTBEAT_BYTES: u64 = 64;
+/// The most tasks of a node, apart from those of its peers and connections.
+const TASKS_MAX: usize = 8;
+
+/// The run's clients must have stopped.
+pub(crate) async fn check(service: &impl Service) {
+    count(Event::AtRest);
+    let (client, bounds) = (service.connect(PATIENCE), service.workload().bounds());
+    let writes = async || write_promptly(service, &client).await;
+    eventually(Late, "prompt writes", bounds.recovery(), writes).await;
+    drop(client);
+    service.visit_all().await;
+    tracing::warn!("all clients have stopped");
+    eventually(Leak, "rest", bounds.rest(), async || {
+        is_at_rest(service).await
+    })
+    .await;
+}
+
+/// The client may still have to find the leader for its first write.
+pub(crate) async fn write_promptly<S: Service>(
+    service: &S,
+    client: &S::Client,
+) -> Result<(), String> {
+    let bound = service.workload().bounds().request();
+    for number in 0..=PROMPT_WRITES {
+        let began = clock::time();
+        service.write(client).await.map_err(|it| it.to_string())?;
+        let took = clock::time() - began;
+        if number > 0 && took > bound {
+            return Err(format!(
+                "a write has taken {took:.1?}, and the bound is {bound:.1?}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// The directed links between these nodes.
+pub(crate) fn links_among(nodes: &[Machine]) -> Vec<Link> {
+    let all = (nodes.iter()).flat_map(|from| nodes.iter().map(move |to| (*from, *to)));
+    all.filter(|(from, to)| from != to).collect()
+}
+
+pub(crate) fn are_connected(nodes: &[Machine]) -> Result<(), String> {
+    match (links_among(nodes).into_iter()).find(|link| traffic(*link).dialled == 0) {
+        Some((from, to)) => Err(format!("node {from} has no connection to node {to}")),
+        None => Ok(()),
+    }
+}
+
+async fn is_at_rest(service: &impl Service) -> Result<(), String> {
+    let (members, plan) = (service.members(), &service.cluster().plan);
+    let links = links_among(&members);
+    let writes = Vec::from_iter(members.iter().map(|node| disk::count_writes(*node)));
+    let sent = Vec::from_iter(links.iter().map(|link| traffic(*link)));
+    sleep(QUIET).await;
+    for (&node, before) in members.iter().zip(writes) {
+        let levels = timeout(POLL, inspection::levels(node)).await.ok().flatten();
+        let levels = levels.ok_or(format!("node {node} does not run"))?;
+        (levels.excess()).try_for_each(|it| limit(node, it.name, it.amount, it.at_rest))?;
+        limit(
+            node,
+            "new disk writes",
+            disk::count_writes(node) - before,
+            0,
+        )?;
+        check_connections(node, plan.protocol, service.cluster().addresses.len())?;
+    }
+    are_connected(&members)?;
+    let heartbeats = match plan.protocol {
+        Protocol::Raft | Protocol::MultiPaxos => {
+            QUIET.div_duration_f64(plan.settings.raft.heartbeat) as u64 + 2
+        }
+        Protocol::Paxos | Protocol::TwoPhaseCommit => 0,
+    };
+    links
+        .iter()
+        .zip(sent)
+        .try_for_each(|(&(from, to), before)| {
+            let bytes = traffic((from, to)).bytes - before.bytes;
+            let name = format!("new bytes for node {to}");
+            limit(from, &name, bytes, heartbeats * HEARTBEAT_BYTES)
+        })
+}
+
+/// Finds leaks of sockets and tasks from outside the node.
+fn check_connections(node: Machine, protocol: Protocol, first_nodes: usize) -> Result<(), String> {
+    let mut connections = 0;
+    for other in 0..MACHINES {
+        let (inbound, outbound) = (traffic((other, node)), traffic((node, other)));
+        let open = inbound.readers.max(outbound.writers);
+        if open > 0 {
+            // One for messages and one for forwarded requests, in each direction.
+            let name = format!("connections with {}", machine::name(other));
+            limit(node, &name, open, inbound.writers.min(4))?;
+        }
+        connections += open;
+    }
+    // Raft has a task for each possible member.
+    let peers = match protocol {
+        Protocol::Raft => HARNESS.into(),
+        _ => first_nodes,
+    };
+    limit(
+        node,
+        "tasks",
+        scheduler::count_tasks(node),
+        TASKS_MAX + peers + connections,
+    )
+}
+
+fn limit<T: Ord + std::fmt::Display>(
+    node: Machine,
+    name: &str,
+    amount: T,
+    max: T,
+) -> Result<(), String> {
+    match amount <= max {
+        true => Ok(()),
+        false => Err(format!(
+            "node {node} has {amount} {name}, and the bound is {max}"
+        )),
+    }
+}

@@ -1,0 +1,47 @@
+//! The interface between a protocol's scenario and the checks that apply to all protocols.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use quorate_node::transport::CallError;
+
+use crate::injection::{Subject, all_peer_links};
+use crate::plan::Plan;
+use crate::workload::Workload;
+use crate::world::machine::{Machine, Undo};
+use crate::world::network::{self, Condition::Throttled};
+
+/// The time after which the operator or a check gives up a request.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
+
+pub(crate) trait Service: Subject {
+    type Client: 'static;
+
+    fn workload(&self) -> &Rc<Workload>;
+
+    fn connect(&self, patience: Duration) -> Self::Client;
+
+    /// Writes a short value to a new key, and records that in the history.
+    async fn write(&self, client: &Self::Client) -> Result<(), CallError>;
+
+    /// Gives work to the nodes that a client's writes may miss, so that they measure its latency.
+    async fn visit_all(&self) {}
+
+    /// The nodes that must run and be connected once the faults have ended.
+    fn members(&self) -> Vec<Machine> {
+        let nodes = self.cluster().nodes().into_iter();
+        nodes
+            .filter(|it| !it.is_damaged.get())
+            .map(|it| it.id)
+            .collect()
+    }
+
+    /// The nodes of which any one may fail without stopping all writes.
+    fn spare(&self) -> Vec<Machine>;
+}
+
+/// Imposes the limit on bandwidth that lasts for the whole run.
+pub(crate) fn limit_bandwidth(plan: &Plan) -> Option<Undo> {
+    let time = Some(plan.settings.time_of_byte).filter(|it| !it.is_zero())?;
+    Some(network::impose(Throttled(time), all_peer_links()))
+}

@@ -1,0 +1,38 @@
+//! The amounts that a node holds. A simulator reads them to find leaks and unfinished jobs.
+
+/// The amount of one resource.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Level {
+    /// The resource and its unit, as a plural noun.
+    pub name: &'static str,
+    /// The current amount.
+    pub amount: u64,
+    /// The largest amount once all faults have ended and all requests have been answered.
+    pub at_rest: u64,
+}
+
+/// The levels of a node.
+#[derive(Debug, Default)]
+pub struct Levels(Vec<Level>);
+
+impl Levels {
+    /// Adds a resource of which nothing remains at rest.
+    pub fn empty(&mut self, name: &'static str, amount: usize) {
+        self.at_most(name, amount as u64, 0);
+    }
+
+    /// Adds a resource of which a limited amount remains at rest.
+    pub fn at_most(&mut self, name: &'static str, amount: u64, at_rest: u64) {
+        self.0.push(Level {
+            name,
+            amount,
+            at_rest,
+        });
+    }
+
+    /// The levels that are too high for a node at rest.
+    pub fn excess(&self) -> impl Iterator<Item = &Level> {
+        self.0.iter().filter(|it| it.amount > it.at_rest)
+    }
+}
