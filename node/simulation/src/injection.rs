@@ -162,10 +162,14 @@ async fn inject(
         Kind::Pause => scheduler::pause(id),
         Kind::Drift => clock::drift(id, pick(rng, &[25, 80, 125, 400])),
         Kind::SlowDisk => disk::impose(id, Slow(fault.duration / pick(rng, &[2, 8, 32]))),
-        Kind::NearlyFullDisk => disk::impose(id, NearlyFull),
-        Kind::FullDisk => {
-            Undo::all([NearlyFull, Fails(ErrorKind::StorageFull)].map(|it| disk::impose(id, it)))
-        }
+        Kind::NearlyFullDisk => disk::impose(id, NearlyFull(pick(rng, &[99, 30]))),
+        Kind::FullDisk => Undo::all(
+            [
+                NearlyFull(pick(rng, &[99, 0])),
+                Fails(ErrorKind::StorageFull),
+            ]
+            .map(|it| disk::impose(id, it)),
+        ),
         Kind::FailingDisk => disk::impose(id, Fails(ErrorKind::Other)),
         Kind::KillBeforeSync => restart_and_cut_power(&node, disk::kill_before_sync(id), rng).await,
         Kind::FailedSync => restart_and_cut_power(&node, disk::impose(id, FailsSyncs), rng).await,

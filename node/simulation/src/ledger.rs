@@ -9,11 +9,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use fastrand::Rng;
+use futures_util::future::join_all;
 use quorate::consistency::Moment;
 use quorate::ledger::{Amount, Change, Ledger, Output, Role, State, shard_of};
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
-use quorate_node::environment::sleep;
+use quorate_node::environment::{sleep, timeout};
 use quorate_node::ledger::{Accounts, Client, Timed};
 use quorate_node::transport::CallError;
 
@@ -21,15 +22,17 @@ use crate::cluster::{Boot, CLUSTER, Cluster, Exit};
 use crate::drills;
 use crate::events::Event;
 use crate::history::{Action, History, Key};
-use crate::injection::{Subject, disable, inject_faults, power_cycle};
+use crate::injection::{Subject, all_peer_links, disable, inject_faults, power_cycle};
 use crate::observer::Observer;
-use crate::outcome::Violation::{Growth, LostWrite, Unavailable, WrongBalance};
+use crate::outcome::Violation::{Growth, Late, LostWrite, Unavailable, WrongBalance};
 use crate::outcome::{count, history, violate};
 use crate::overload::start_crowd;
 use crate::plan::Plan;
 use crate::service::{PATIENCE, Service, limit_bandwidth};
 use crate::workload::{Workload, record, settle, start_clients, think};
+use crate::world::disk::{self, Condition::NearlyFull};
 use crate::world::machine::{self, Machine, Undo};
+use crate::world::network::{self, Condition::Delayed};
 use crate::world::triggers;
 
 const HANDSHAKE: &str = <TwoPhaseCommit>::NAME;
@@ -111,9 +114,35 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
 
     workload.absent.set(None);
     drop(client);
-    drills::run(&bank, async { None }).await;
+    drills::run(&bank, check_exhausted_shard(&bank)).await;
     power_cycle(&cluster);
     bank.audit(&bank.connect(PATIENCE)).await
+}
+
+/// Checks that a shard whose disk is exhausted under load still finishes its prepared transactions.
+async fn check_exhausted_shard(bank: &Rc<Bank>) -> Option<()> {
+    let shard = fastrand::choice(bank.spare()).filter(|_| fastrand::bool())?;
+    count(Event::ExhaustedShard);
+    tracing::warn!("the disk of node {shard} is exhausted under load");
+    let client = bank.connect(PATIENCE);
+    // Each transfer is prepared for long enough to meet the node's next look at its disk.
+    let slow = network::impose(Delayed(Duration::from_millis(40)), all_peer_links());
+    let _full = disk::impose(shard, NearlyFull(0));
+    let load = (0..4).map(async |number| {
+        sleep(Duration::from_millis(40) * number).await;
+        while bank.write(&client).await.is_ok() {}
+    });
+    // The load ends with the first refusals, or with this timeout.
+    let _ = timeout(Duration::from_secs(1), join_all(load)).await;
+    drop(slow);
+    let has_decided = async || match client.status(ProcessId(shard)).await {
+        Ok(status) if status.in_doubt.is_empty() => Ok(()),
+        Ok(status) => Err(format!("{} are in doubt", status.in_doubt.len())),
+        Err(error) => Err(error.to_string()),
+    };
+    let goal = format!("node {shard} to finish its transactions on an exhausted disk");
+    bank.workload.recovers(Late, &goal, has_decided).await;
+    Some(())
 }
 
 /// Checks that a healthy shard forgets finished transfers, whatever the absent one has missed.

@@ -69,8 +69,12 @@ const WITHOUT_RESTART: [Kind; 15] = [
 
 const RAFT_SIZES: &[u16] = &[1, 2, 3, 3, 3, 3, 4, 5];
 
+/// A follower gets the leader's snapshot while it still writes its own.
+const OVERTAKEN: &[Kind] = &[LaggingThread, SlowDisk, Isolate, Deafen, Burst];
+
 /// Faults of Raft that are dangerous together, with their trigger and the sizes of the cluster.
-const THEMES: [(&[Kind], Event, &[u16]); 8] = [
+const THEMES: [(&[Kind], Event, &[u16]); 9] = [
+    (OVERTAKEN, SnapshotTaken, &[3, 3, 5]),
     (
         &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
         Vote,
@@ -126,7 +130,8 @@ const THEMES: [(&[Kind], Event, &[u16]); 8] = [
 ];
 
 /// The same for Multi-Paxos, whose promises count as votes.
-const MULTI_PAXOS_THEMES: [(&[Kind], Event); 5] = [
+const MULTI_PAXOS_THEMES: [(&[Kind], Event); 6] = [
+    (OVERTAKEN, SnapshotTaken),
     (
         &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
         Vote,

@@ -63,10 +63,23 @@ pub(crate) async fn fail_over(service: &impl Service) -> Option<()> {
         write_promptly(service, &client).await
     });
     eventually(Late, &goal, bounds.failover(true), writes).await;
+    let outage = read_stale(service, id, outage).await;
     // The longest outlasts the connections, and lets back-offs reach their limits.
     sleep(Duration::from_secs([0, 0, 1, 8][fastrand::usize(..4)])).await;
     workload.absent.set(None);
     end(service, outage).await
+}
+
+/// Lets a node return, but not to its peers, and reads a key there that it has missed.
+async fn read_stale(service: &impl Service, node: Machine, outage: Undo) -> Undo {
+    let latest = service.workload().permanent.borrow().keys().last().copied();
+    let Some(key) = latest.filter(|_| fastrand::bool()) else {
+        return outage;
+    };
+    let isolation = network::impose(Partitioned, peer_links(node));
+    drop(outage);
+    service.read_at(node, key, Duration::from_millis(300)).await;
+    isolation
 }
 
 /// All nodes but one are down for hours. That one must neither hurry nor give up.

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use quorate_node::environment::sleep;
+use quorate_node::environment::{sleep, timeout};
 
-use crate::cluster::POLL;
+use crate::cluster::{POLL, until};
 use crate::events::Event;
 use crate::injection::{CONGESTED, all_peer_links, disable};
 use crate::outcome::{Violation, count, counted, violate};
@@ -22,6 +22,8 @@ const CLIENTS_AT_PEAK: usize = 32;
 const CLIENTS_IN_OVERLOAD: usize = 640;
 /// A burst that even the smallest window of accepted requests holds.
 const DISTANT_BURST: usize = 250;
+/// With the smallest window of started requests, so many would wait for longer than a node allows.
+const STEADY_CLIENTS: usize = 130;
 
 /// Starts many clients at each [`Event::Burst`] and [`Event::Crowd`]. They share a connection, or
 /// each has its own.
@@ -54,27 +56,36 @@ pub(crate) fn start_crowd(service: &impl Service) -> Undo {
     Undo::new(|| scheduler::kill(CROWD))
 }
 
+/// Starts a client of the crowd that counts its writes.
+fn keep_writing<S: Service>(service: &S, client: &Rc<S::Client>, done: &Rc<Cell<u32>>) {
+    let (service, client, done) = (service.clone(), Rc::clone(client), Rc::clone(done));
+    let work = async move {
+        loop {
+            match service.write(&client).await {
+                Ok(()) => done.update(|done| done + 1),
+                Err(_) => sleep(POLL).await,
+            }
+        }
+    };
+    scheduler::spawn(CROWD, Box::pin(work));
+}
+
 /// Checks that overload leaves at least half of the throughput, and then adds a fault to it. Steps
 /// take no time, so slow links between the nodes stand in for a busy processor.
 pub(crate) async fn check_throughput(service: &impl Service) -> Option<()> {
     count(Event::ThroughputChecked);
     tracing::warn!("the links between the nodes are slow, and clients overload them");
-    let _slow = network::impose(Throttled(CONGESTED), all_peer_links());
-    let _crowd = Undo::new(|| scheduler::kill(CROWD));
     let connections = [(); 8].map(|()| Rc::new(service.connect(6 * PATIENCE)));
-    let done = Rc::new(Cell::new(0));
+    for client in &connections {
+        service
+            .prepare(client, CLIENTS_IN_OVERLOAD / connections.len())
+            .await;
+    }
+    let _slow = network::impose(Throttled(CONGESTED), all_peer_links());
+    let (_crowd, done) = (Undo::new(|| scheduler::kill(CROWD)), Rc::new(Cell::new(0)));
     let throughput_with = async |more_clients: usize, seconds: u32| {
         for client in connections.iter().cycle().take(more_clients) {
-            let (service, client, done) = (service.clone(), Rc::clone(client), Rc::clone(&done));
-            let work = async move {
-                loop {
-                    match service.write(&client).await {
-                        Ok(()) => done.update(|done| done + 1),
-                        Err(_) => sleep(POLL).await,
-                    }
-                }
-            };
-            scheduler::spawn(CROWD, Box::pin(work));
+            keep_writing(service, client, &done);
         }
         sleep(Duration::from_millis(500) * seconds.min(2)).await;
         done.set(0);
@@ -106,13 +117,33 @@ pub(crate) async fn check_distant_burst(service: &impl Service) -> Option<()> {
     let _distant = network::impose(Delayed(Duration::from_millis(50)), all_peer_links());
     let client = service.connect(PATIENCE);
     service.write(&client).await.ok()?;
+    let burst = join_all((0..DISTANT_BURST).map(|_| service.write(&client)));
+    refuses_nothing("a burst on links of 50 ms", burst).await
+}
+
+/// The same if the latency rises under a steady load, in which no request is ever alone.
+pub(crate) async fn check_rising_latency(service: &impl Service) -> Option<()> {
+    count(Event::RisingLatency);
+    tracing::warn!("the nodes move 100 ms apart under a steady load");
+    let (client, done) = (
+        Rc::new(service.connect(6 * PATIENCE)),
+        Rc::new(Cell::new(0)),
+    );
+    let _crowd = Undo::new(|| scheduler::kill(CROWD));
+    (0..STEADY_CLIENTS).for_each(|_| keep_writing(service, &client, &done));
+    timeout(PATIENCE, until(|| done.get() > 20)).await.ok()?;
+    let _distant = network::impose(Delayed(Duration::from_millis(100)), all_peer_links());
+    sleep(Duration::from_secs(5)).await;
+    let load = sleep(Duration::from_millis(1200));
+    refuses_nothing("a steady load on links of 100 ms", load).await
+}
+
+async fn refuses_nothing(what: &str, load: impl Future) -> Option<()> {
     let before = counted(Event::Overloaded);
-    join_all((0..DISTANT_BURST).map(|_| service.write(&client))).await;
+    load.await;
     let refused = counted(Event::Overloaded) - before;
     if refused > 0 {
-        let evidence = format!(
-            "idle nodes 50 ms apart have refused {refused} requests in a burst of {DISTANT_BURST}"
-        );
+        let evidence = format!("the nodes have refused {refused} requests of {what}");
         violate(Violation::NeedlessRefusal, evidence);
     }
     Some(())

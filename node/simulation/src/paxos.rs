@@ -4,10 +4,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use fastrand::Rng;
+use futures_util::future::join_all;
 use quorate::protocol::ProcessId;
 use quorate::registers::Registers;
-use quorate::timing::STRETCH_MAX;
-use quorate_node::environment::{now, sleep};
+use quorate::timing::{PaxosTimeouts, STRETCH_MAX};
+use quorate_node::environment::{now, sleep, timeout};
 use quorate_node::registers::{Answer, Client, Operation, PROTOCOL, Service};
 use quorate_node::transport::{CallError, Calls};
 
@@ -15,7 +16,7 @@ use crate::cluster::{Boot, CLUSTER, Cluster, Exit};
 use crate::drills;
 use crate::events::Event;
 use crate::history::{Action, Key};
-use crate::injection::{Subject, disable, inject_faults, power_cycle};
+use crate::injection::{Subject, all_peer_links, disable, inject_faults, power_cycle};
 use crate::outcome::Violation::{self, Unavailable};
 use crate::outcome::{count, history, violate};
 use crate::overload::start_crowd;
@@ -23,6 +24,7 @@ use crate::plan::Plan;
 use crate::service::{self, PATIENCE, Service as _, limit_bandwidth};
 use crate::workload::{Workload, check_kept, record, start_clients, think};
 use crate::world::machine::{Machine, Undo};
+use crate::world::network::{self, Condition::Delayed};
 
 #[derive(Clone)]
 struct Run(Rc<Cluster>, Rc<Workload>);
@@ -47,6 +49,11 @@ impl service::Service for Run {
     async fn write(&self, client: &Client) -> Result<(), CallError> {
         let (key, number) = (self.1.unique_key(), self.1.short_number());
         write(client, &self.1, key, number).await.map(drop)
+    }
+
+    async fn read_at(&self, node: Machine, key: Key, patience: Duration) {
+        let calls = Calls::new(CLUSTER, PROTOCOL, self.0.addresses.clone());
+        drop(read_at(&calls, &self.1, node, key, patience).await);
     }
 
     async fn visit_all(&self) {
@@ -90,9 +97,39 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     drop((disabled, client));
     workload.check_clients().await;
     drop((clients, crowd));
-    drills::run(&run, async { None }).await;
+    drills::run(&run, check_duel(&run)).await;
     power_cycle(&cluster);
     audit(&cluster, &workload).await
+}
+
+/// All nodes propose for one register, and a ballot takes far longer than the first back-off.
+async fn check_duel(run: &Run) -> Option<()> {
+    const DELAY: Duration = Duration::from_millis(100);
+    count(Event::Duel);
+    tracing::warn!("the nodes are 100 ms apart, and all propose for one register");
+    let _distant = network::impose(Delayed(DELAY), all_peer_links());
+    let (key, settings) = (run.1.unique_key(), &run.0.plan.settings);
+    // The sum of all back-offs up to the longest. A ballot has two round trips.
+    let ballots = 4 * (DELAY + run.1.bounds().round()) * PaxosTimeouts::DOUBLINGS_MAX;
+    let bound = settings.registers.campaign * (4 << PaxosTimeouts::DOUBLINGS_MAX) + ballots;
+    let calls = &Calls::<Answer>::new(CLUSTER, PROTOCOL, run.0.addresses.clone());
+    let writes = run.members().into_iter().map(async |node| {
+        let (name, value) = (format!("duel {key}"), run.1.encode(run.1.short_number()));
+        let write = Operation::Write { name, value };
+        if let Err(why) = calls
+            .ask(ProcessId(node), write, (now() + 2 * bound).into())
+            .await
+        {
+            tracing::info!(%why, "a rival has no response");
+        }
+    });
+    if timeout(bound, join_all(writes)).await.is_err() {
+        violate(
+            Violation::Late,
+            format!("the nodes still duel for a register after {bound:.1?}"),
+        );
+    }
+    Some(())
 }
 
 async fn serve(boot: Boot) -> Result<(), Exit> {
@@ -148,24 +185,33 @@ async fn write(
     record(key, Some(swap), call).await
 }
 
+async fn read_at(
+    calls: &Calls<Answer>,
+    workload: &Workload,
+    node: Machine,
+    key: Key,
+    patience: Duration,
+) -> Result<Action, CallError> {
+    let (read, deadline) = (Operation::Read(key.to_string()), now() + patience);
+    let call = async {
+        match calls.ask(ProcessId(node), read, deadline.into()).await? {
+            Answer::Holds(value) => Ok(Action::Read(workload.decode(value))),
+            other => Err(CallError::NotDone {
+                why: format!("{other:?}"),
+            }),
+        }
+    };
+    record(key, None, call).await
+}
+
 /// Reads every register at every intact node.
 async fn audit(cluster: &Cluster, workload: &Workload) -> Option<()> {
     let calls = Calls::<Answer>::new(CLUSTER, PROTOCOL, cluster.addresses.clone());
     for key in history(|it| it.keys()) {
         let mut chosen = None;
         for node in cluster.nodes().iter().filter(|node| !node.is_damaged.get()) {
-            let read = async || {
-                let (read, deadline) = (Operation::Read(key.to_string()), now() + PATIENCE);
-                match calls.ask(ProcessId(node.id), read, deadline.into()).await? {
-                    Answer::Holds(value) => Ok(Action::Read(workload.decode(value))),
-                    other => Err(CallError::NotDone {
-                        why: format!("{other:?}"),
-                    }),
-                }
-            };
-            let read = workload.recovers(Unavailable, "a final read", async || {
-                record(key, None, read()).await
-            });
+            let read = async || read_at(&calls, workload, node.id, key, PATIENCE).await;
+            let read = workload.recovers(Unavailable, "a final read", read);
             if let Action::Read(found) = read.await? {
                 check_kept(key, workload.permanent.borrow().get(&key).copied(), found);
                 if chosen.is_some() && found != chosen {

@@ -146,6 +146,10 @@ fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -
                     fault.kind = last.kind;
                 }
             }
+            // Twins strike the same node at the same moment.
+            (Some(last), 4) => {
+                (fault.at, fault.target, fault.seed) = (last.at, last.target, last.seed)
+            }
             _ => {}
         }
         faults.push(fault);

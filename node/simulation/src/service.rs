@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use quorate_node::transport::CallError;
 
+use crate::history::Key;
 use crate::injection::{Subject, all_peer_links};
 use crate::plan::Plan;
 use crate::workload::Workload;
@@ -23,6 +24,12 @@ pub(crate) trait Service: Subject {
 
     /// Writes a short value to a new key, and records that in the history.
     async fn write(&self, client: &Self::Client) -> Result<(), CallError>;
+
+    /// Reads a key at one node, and records the result in the history. The read may fail.
+    async fn read_at(&self, _node: Machine, _key: Key, _patience: Duration) {}
+
+    /// Lets this many writes begin at once, without further requests for their sessions.
+    async fn prepare(&self, _client: &Self::Client, _writes: usize) {}
 
     /// Gives work to the nodes that a client's writes may miss, so that they measure its latency.
     async fn visit_all(&self) {}

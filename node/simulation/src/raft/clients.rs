@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fastrand::Rng;
+use futures_util::future::join_all;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin, StateMachine};
 use quorate_node::environment::now;
@@ -69,6 +70,31 @@ impl Service for Run {
         write_permanently(self, &mut session, self.workload.short_number()).await?;
         idle.borrow_mut().push(session);
         Ok(())
+    }
+
+    async fn read_at(&self, node: Machine, key: Key, patience: Duration) {
+        let (node, roster) = (ProcessId(node), self.roster());
+        let addresses = roster
+            .address(node)
+            .map(|it| vec![it.clone(); node.index() + 1]);
+        let calls = Calls::new(CLUSTER, self.handshake(), addresses.unwrap_or_default());
+        let read = Operation::Read(Query::Get { key: name(key) });
+        let call = async {
+            match calls.ask(node, read, (now() + patience).into()).await {
+                Ok(Ok::<_, Refusal>(Answer::Replied(Reply::Value(it)))) => {
+                    Ok(Action::Read(self.workload.decode(it)))
+                }
+                other => Err(CallError::NotDone {
+                    why: format!("{other:?}"),
+                }),
+            }
+        };
+        drop(record(key, None, call).await);
+    }
+
+    async fn prepare(&self, Writer(client, idle): &Writer, writes: usize) {
+        let sessions = join_all((0..writes).map(|_| client.session())).await;
+        idle.borrow_mut().extend(sessions.into_iter().flatten());
     }
 
     fn members(&self) -> Vec<Machine> {

@@ -246,7 +246,11 @@ impl AsyncWrite for Writer {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let mut pipe = lock(&self.0);
-        if is_killed(pipe.link.0) || pipe.is_abandoned && pipe.unread == WINDOW {
+        // The writer may learn of the end before the reader of the other direction does.
+        let is_refused = pipe.is_abandoned
+            && (pipe.unread == WINDOW
+                || partitioned_since(pipe.link).is_none() && fastrand::bool());
+        if is_killed(pipe.link.0) || is_refused {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
         }
         let is_response = std::mem::replace(&mut pipe.has_written, true) && pipe.is_from_listener;

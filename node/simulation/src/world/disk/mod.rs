@@ -51,8 +51,8 @@ pub(crate) type Crash = fn(Machine);
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Condition {
     Slow(Duration),
-    /// The disk has less than the reserve, but writes still succeed.
-    NearlyFull,
+    /// The disk reports this percentage of the reserve as free, but writes still succeed.
+    NearlyFull(u8),
     /// The files can occupy only this many bytes.
     Capacity(u64),
     /// One in four writes and syncs fails, and some reads. A write fails after any of its bytes.

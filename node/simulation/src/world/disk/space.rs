@@ -46,10 +46,13 @@ fn free(drive: &Drive) -> u64 {
 
 /// The free bytes that the running task is told.
 pub(super) fn reported(drive: &Drive) -> u64 {
-    match drive.conditions.contains(&Condition::NearlyFull) {
-        _ if defects().hides_full_disks && JOB.get().is_some() => PLENTY,
-        true => free(drive).min(drive.reserve - 1),
-        false => free(drive),
+    let limits = drive.conditions.iter().filter_map(|it| match it {
+        Condition::NearlyFull(percent) => Some(drive.reserve * u64::from(*percent) / 100),
+        _ => None,
+    });
+    match defects().hides_full_disks && JOB.get().is_some() {
+        true => PLENTY,
+        false => limits.fold(free(drive), u64::min),
     }
 }
 
