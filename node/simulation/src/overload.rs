@@ -113,12 +113,14 @@ pub(crate) async fn check_throughput(service: &impl Service) -> Option<()> {
 /// Checks that nodes do not mistake the latency of their links for load.
 pub(crate) async fn check_distant_burst(service: &impl Service) -> Option<()> {
     count(Event::DistantBurst);
-    tracing::warn!("the nodes are 50 ms apart, and get a burst of writes");
-    let _distant = network::impose(Delayed(Duration::from_millis(50)), all_peer_links());
+    // The election timeouts of most runs do not allow a round trip of 200 ms.
+    let delay = Duration::from_millis(service.leader().map_or(100, |_| 50));
+    tracing::warn!("the nodes are {delay:?} apart, and get a burst of writes");
+    let _distant = network::impose(Delayed(delay), all_peer_links());
     let client = service.connect(PATIENCE);
     service.write(&client).await.ok()?;
     let burst = join_all((0..DISTANT_BURST).map(|_| service.write(&client)));
-    refuses_nothing("a burst on links of 50 ms", burst).await
+    refuses_nothing(&format!("a burst on links of {delay:?}"), burst).await
 }
 
 /// The same if the latency rises under a steady load, in which no request is ever alone.

@@ -78,7 +78,7 @@ impl Settings {
             }
         };
         let threshold =
-            |rng: &mut Rng| pick(rng, &[2000, 2000, 10_000, 1 << 20]).max(3 * long_value);
+            |rng: &mut Rng| pick(rng, &[1000, 2000, 10_000, 1 << 20]).max(3 * long_value);
         let mut node = NodeSettings {
             log_bytes_max: threshold(rng),
             ..NodeSettings::default()
@@ -104,7 +104,12 @@ impl Settings {
         lower(chance, &mut limits.message_bytes_max, &[1, 300]);
         lower(chance, &mut limits.in_flight_messages_max, &[1, 3]);
         lower(chance, &mut limits.in_flight_bytes_max, &[1, 2000]);
-        lower(chance, &mut limits.tail_bytes_max, &[0, 2000]);
+        // With a long tail, few followers would need a snapshot.
+        lower(
+            &mut (rng.fork(), 3 * percent_lowered),
+            &mut limits.tail_bytes_max,
+            &[0, 0, 2000],
+        );
         lower(chance, &mut limits.unmarked_max, &[1, 20]);
         lower(chance, &mut limits.uncommitted_max, &[3, 10]);
         lower(chance, &mut limits.uncommitted_bytes_max, &[200, 5000]);

@@ -202,6 +202,12 @@ impl Monitor {
         }
     }
 
+    pub(super) fn candidates_after(&self, term: Term) -> impl Iterator<Item = ProcessId> {
+        self.votes
+            .range((term + 1, ProcessId(0))..)
+            .map(|(_, candidate)| *candidate)
+    }
+
     pub(super) fn check_vote(&mut self, term: Term, voter: ProcessId, candidate: ProcessId) {
         announce(voter.0, Event::Vote);
         self.on_acknowledgement(voter, term, 0);

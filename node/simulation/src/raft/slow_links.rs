@@ -22,12 +22,12 @@ use crate::world::{clock, inspection, network};
 const SLOWEST: Duration = Duration::from_micros(4);
 /// On that link, a value of this size outlasts the longest election timeout.
 const VALUE_BYTES: u64 = 200_000;
-const BALLAST_BYTES: u64 = 3 * VALUE_BYTES;
 /// The bytes of handshakes, heartbeats and probes that a link may carry in each second.
 const OVERHEAD: f64 = 4000.0;
 
-async fn write_ballast(run: &Run) -> Option<()> {
-    for number in 0..BALLAST_BYTES / VALUE_BYTES {
+/// The values overwrite two keys. If they are many, a snapshot is smaller than the log and replaces it.
+async fn write_ballast(run: &Run, values: u64) -> Option<()> {
+    for number in (0..values).map(|it| it % 2) {
         let put = async || {
             let (key, value) = (format!("ballast {number}"), vec![0; VALUE_BYTES as usize]);
             run.client()
@@ -57,15 +57,16 @@ pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Mach
     count(Event::SlowCatchUp);
     tracing::warn!("node {follower} misses long values, and catches up on slow links");
     let down = run.cluster.node(follower)?.kill();
-    write_ballast(run).await?;
+    let values = [2, 5, 12][fastrand::usize(..3)];
+    write_ballast(run, values).await?;
     let _slow = [Throttled(SLOWEST), Delayed(Duration::from_millis(20))]
         .map(|condition| network::impose(condition, peer_links(follower)));
     inspection::levels(leader).await;
-    // The follower may get the leader's snapshot, and all entries behind it.
+    // The follower gets either those values, or the leader's snapshot and all entries behind it.
     let (lacked, term, index) = {
         let monitor = run.monitor();
         (
-            monitor.stored_bytes,
+            monitor.stored_bytes.max(values * VALUE_BYTES),
             monitor.leader.0,
             monitor.committed.index,
         )
@@ -96,7 +97,7 @@ pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Mach
 pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
     count(Event::SlowRestart);
     tracing::warn!("all nodes get long values, and restart on slow links");
-    write_ballast(run).await?;
+    write_ballast(run, 2).await?;
     let (members, index) = (run.members(), run.monitor().committed.index);
     let have_all = async || has_caught_up(run, index);
     run.workload
@@ -138,7 +139,7 @@ pub(super) async fn lagging_candidate_delays_nobody(
         "node {follower} misses long values, and has slow links when the leader crashes"
     );
     let _apart = network::impose(Partitioned, [(leader, follower), (follower, leader)]);
-    write_ballast(run).await?;
+    write_ballast(run, 2).await?;
     let index = run.monitor().committed.index;
     let others_have_all = async || {
         let mut others = run.members().into_iter().filter(|node| *node != follower);
@@ -148,9 +149,20 @@ pub(super) async fn lagging_candidate_delays_nobody(
         .recovers(LaggingFollower, "the others to catch up", others_have_all)
         .await?;
     let _slow = network::impose(Throttled(CONGESTED), peer_links(follower));
-    let _hasty = clock::drift(follower, 400);
+    let _hasty = clock::drift(follower, 1600);
     let _down = run.cluster.node(leader)?.kill();
-    let goal = format!("a write after the crash of node {leader}, while node {follower} lags");
-    let bound = run.workload.bounds().failover(false);
-    eventually(Late, &goal, bound, async || write(run).await).await
+    let (term, began) = (run.monitor().leader.0, clock::time());
+    let serves = async || write(run).await;
+    run.workload
+        .recovers(Unavailable, "a write after a crash", serves)
+        .await?;
+    // The others support any candidate once their own campaigns have failed.
+    let (monitor, waited) = (run.monitor(), clock::time() - began);
+    if monitor.leader.1 == follower && monitor.candidates_after(term).all(|it| it.0 == follower) {
+        let evidence = format!(
+            "clients have waited {waited:.1?} for the download of node {follower}, which no majority needs"
+        );
+        violate(Late, evidence);
+    }
+    Some(())
 }
