@@ -1,6 +1,16 @@
 //! The part of a run between its faults and its final power cut.
 
+use bytes::Bytes;
+use quorate::timing::transmission;
+use quorate_node::key_value::VALUE_MAX;
+
+use crate::events::Event;
+use crate::outcome::{Violation, count};
+use crate::protocol::Protocol;
 use crate::service::Service;
+use crate::workload::eventually;
+use crate::world::machine::HARNESS;
+use crate::world::network::{self, Condition::Throttled, links_of};
 use crate::{outages, overload, rest};
 
 /// Checks the state at rest, runs one drill, and checks it again. `own` runs a drill of the protocol,
@@ -33,8 +43,32 @@ pub(crate) async fn run(service: &impl Service, own: impl Future<Output = Option
         18..24 if has_capacity && service.leader().is_none() => {
             overload::check_distant_burst(service).await
         }
-        drill if (drill >= 16 || is_slow) && own.await.is_some() => Some(()),
+        24..27 if has_capacity && cluster.plan.protocol != Protocol::TwoPhaseCommit => {
+            check_largest_value(service).await
+        }
+        drill if (drill >= 12 || is_slow) && own.await.is_some() => Some(()),
         _ => outages::fail_over(service).await,
     };
     rest::check(service).await;
+}
+
+/// A client on the slowest supported link writes the largest value, and receives it again.
+async fn check_largest_value(service: &impl Service) -> Option<()> {
+    count(Event::LargestValue);
+    tracing::warn!("a client on a slow link writes the largest value");
+    let _slow = network::impose(Throttled(transmission(1)), links_of(HARNESS));
+    let bound = 3 * transmission(VALUE_MAX) + service.workload().bounds().failover(false);
+    let (client, value) = (service.connect(2 * bound), Bytes::from(vec![1; VALUE_MAX]));
+    let round_trip = async || match service.write_and_read(&client, value.clone()).await {
+        Ok(found) if found.as_ref() == Some(&value) => Ok(()),
+        Ok(_) => Err("the client has read another value".to_owned()),
+        Err(error) => Err(error.to_string()),
+    };
+    eventually(
+        Violation::Late,
+        "the largest value to cross a slow link twice",
+        bound,
+        round_trip,
+    )
+    .await
 }

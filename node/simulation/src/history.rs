@@ -44,6 +44,8 @@ struct Operation {
 pub struct History {
     /// By the moment of the invocation, which the parts of a transfer or a backup share.
     operations: BTreeMap<(Moment, Key), Operation>,
+    /// The keys of operations without an effect. The audit reads them too.
+    refused: BTreeSet<Key>,
     moment: Moment,
 }
 
@@ -75,11 +77,14 @@ impl History {
 
     /// Removes an operation that has no effect.
     pub(crate) fn forget(&mut self, invoked: Moment, key: Key) {
-        self.operations.remove(&(invoked, key));
+        if self.operations.remove(&(invoked, key)).is_some() {
+            self.refused.insert(key);
+        }
     }
 
     pub(crate) fn keys(&self) -> BTreeSet<Key> {
-        self.operations.keys().map(|(_, key)| *key).collect()
+        let used = self.operations.keys().map(|(_, key)| key);
+        used.chain(&self.refused).copied().collect()
     }
 
     pub(crate) fn objections(&self) -> Vec<Objection> {

@@ -15,7 +15,7 @@ use crate::outcome::count;
 use crate::settings::{Settings, pick};
 use crate::world::disk::Condition::{Fails, FailsSyncs, Lags, NearlyFull, Slow};
 use crate::world::machine::{FIRST_CLIENT, HARNESS, MACHINES, Machine, OPERATOR, Undo};
-use crate::world::network::Condition::{Delayed, Partitioned, Resets, Throttled};
+use crate::world::network::Condition::{Broken, Delayed, Partitioned, Resets, Throttled};
 use crate::world::network::{Link, links_of};
 use crate::world::{clock, disk, network, scheduler, triggers};
 
@@ -146,7 +146,7 @@ async fn inject(
             interrupt_start(id, rng).await;
             return Some(());
         }
-        Kind::Isolate => network::impose(Partitioned, peer_links(id)),
+        Kind::Isolate => network::impose(pick(rng, &[Partitioned, Broken]), peer_links(id)),
         Kind::Split => network::impose(Partitioned, split(cluster, rng)),
         Kind::Deafen => network::impose(Partitioned, peer_links(id).filter(|(_, to)| *to == id)),
         Kind::Mute => network::impose(Partitioned, links_of(id).filter(|(from, _)| *from == id)),

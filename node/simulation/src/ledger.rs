@@ -31,9 +31,9 @@ use crate::plan::Plan;
 use crate::service::{PATIENCE, Service, limit_bandwidth};
 use crate::workload::{Workload, record, settle, start_clients, think};
 use crate::world::disk::{self, Condition::NearlyFull};
-use crate::world::machine::{self, Machine, Undo};
+use crate::world::machine::{self, CROWD, Machine, Undo};
 use crate::world::network::{self, Condition::Delayed};
-use crate::world::triggers;
+use crate::world::{scheduler, triggers};
 
 const HANDSHAKE: &str = <TwoPhaseCommit>::NAME;
 
@@ -71,6 +71,19 @@ impl Service for Rc<Bank> {
     async fn write(&self, client: &Client) -> Result<(), CallError> {
         let [receipt, account] = [(); 2].map(|()| self.new_account().0);
         self.transfer(client, receipt, vec![(account, 1)]).await
+    }
+
+    fn load_absent(&self) -> Option<Undo> {
+        let client = Rc::new(self.connect(PATIENCE));
+        // With lowered limits, the healthy lanes would take too long to drain.
+        for _ in (0..100).filter(|_| self.cluster.plan.settings.percent_lowered == 0) {
+            let (bank, client) = (Rc::clone(self), Rc::clone(&client));
+            scheduler::spawn(
+                CROWD,
+                Box::pin(async move { drop(bank.write(&client).await) }),
+            );
+        }
+        Some(Undo::new(|| scheduler::kill(CROWD)))
     }
 
     /// A transfer needs the coordinator and its own shards, but no others.
@@ -224,8 +237,11 @@ impl Bank {
                     }
                 }
             };
-            // The history has the result.
-            let _ = self.workload.timed(operation).await;
+            let result = self.workload.timed(operation).await;
+            // The shard may not know the decision yet.
+            if result.is_ok() && self.transfers.borrow().contains_key(&receipt) && rng.bool() {
+                drop(self.workload.timed(balance(&client, receipt)).await);
+            }
         }
     }
 

@@ -70,7 +70,7 @@ const WITHOUT_RESTART: [Kind; 15] = [
 const RAFT_SIZES: &[u16] = &[1, 2, 3, 3, 3, 3, 4, 5];
 
 /// A follower gets the leader's snapshot while it still writes its own.
-const OVERTAKEN: &[Kind] = &[LaggingThread, SlowDisk, Isolate, Deafen, Burst];
+const OVERTAKEN: &[Kind] = &[LaggingThread, SlowDisk, Isolate, Deafen, Burst, Stop];
 
 /// Faults of Raft that are dangerous together, with their trigger and the sizes of the cluster.
 const THEMES: [(&[Kind], Event, &[u16]); 9] = [
@@ -115,7 +115,7 @@ const THEMES: [(&[Kind], Event, &[u16]); 9] = [
         SnapshotTaken,
         RAFT_SIZES,
     ),
-    (&[TightDisk, Burst, Kill], SnapshotChunk, &[1, 3]),
+    (&[TightDisk, Burst, Kill, Stop], SnapshotChunk, &[1, 3]),
     (
         &[
             Reset,
@@ -136,7 +136,10 @@ const MULTI_PAXOS_THEMES: [(&[Kind], Event); 6] = [
         &[Blackout, Kill, Isolate, CutLink, Clog, Operator(Transfer)],
         Vote,
     ),
-    (&[PowerCut, SlowDisk, FailingDisk, Isolate], SnapshotChunk),
+    (
+        &[Stop, PowerCut, SlowDisk, FailingDisk, Isolate],
+        SnapshotChunk,
+    ),
     (&[Wipe, Isolate, Pause], Vote),
     (
         &[LaggingThread, Kill, PowerCut, FailedSync, TightDisk, Burst],

@@ -29,7 +29,6 @@ pub(crate) async fn fail_over(service: &impl Service) -> Option<()> {
     let write = async || service.write(&client).await;
     workload.recovers(Unavailable, "a write", write).await?;
     count(Event::Failover);
-    workload.absent.set(Some(id));
     let (how, bound, outage) = match fastrand::u8(..5) {
         0 => {
             node.request_stop();
@@ -53,6 +52,9 @@ pub(crate) async fn fail_over(service: &impl Service) -> Option<()> {
         ),
     };
     tracing::warn!("the {how} of node {id} begins");
+    let _crowd = service.load_absent();
+    sleep(Duration::from_nanos(1)).await;
+    workload.absent.set(Some(id));
     let goal = format!("a write after the {how} of node {id}");
     eventually(Late, &goal, bound, write).await;
     if how == "stop" {

@@ -14,7 +14,7 @@ use crate::outcome::{Violation, count, counted, violate};
 use crate::service::{PATIENCE, Service};
 use crate::world::machine::{CROWD, Undo};
 use crate::world::network::Condition::{Delayed, Throttled};
-use crate::world::{network, scheduler, triggers};
+use crate::world::{clock, network, scheduler, triggers};
 
 /// The clients that nearly saturate congested links.
 const CLIENTS_AT_PEAK: usize = 32;
@@ -22,8 +22,8 @@ const CLIENTS_AT_PEAK: usize = 32;
 const CLIENTS_IN_OVERLOAD: usize = 640;
 /// A burst that even the smallest window of accepted requests holds.
 const DISTANT_BURST: usize = 250;
-/// With the smallest window of started requests, so many would wait for longer than a node allows.
-const STEADY_CLIENTS: usize = 130;
+/// Four times the smallest window of started requests.
+const STEADY_CLIENTS: u32 = 128;
 
 /// Starts many clients at each [`Event::Burst`] and [`Event::Crowd`]. They share a connection, or
 /// each has its own.
@@ -119,8 +119,16 @@ pub(crate) async fn check_distant_burst(service: &impl Service) -> Option<()> {
     let _distant = network::impose(Delayed(delay), all_peer_links());
     let client = service.connect(PATIENCE);
     service.write(&client).await.ok()?;
-    let burst = join_all((0..DISTANT_BURST).map(|_| service.write(&client)));
-    refuses_nothing(&format!("a burst on links of {delay:?}"), burst).await
+    let before = counted(Event::Overloaded);
+    join_all((0..DISTANT_BURST).map(|_| service.write(&client))).await;
+    let refused = counted(Event::Overloaded) - before;
+    if refused > 0 {
+        let evidence = format!(
+            "idle nodes {delay:?} apart have refused {refused} requests of a burst of {DISTANT_BURST}"
+        );
+        violate(Violation::NeedlessRefusal, evidence);
+    }
+    Some(())
 }
 
 /// The same if the latency rises under a steady load, in which no request is ever alone.
@@ -131,22 +139,25 @@ pub(crate) async fn check_rising_latency(service: &impl Service) -> Option<()> {
         Rc::new(service.connect(6 * PATIENCE)),
         Rc::new(Cell::new(0)),
     );
-    let _crowd = Undo::new(|| scheduler::kill(CROWD));
+    let crowd = Undo::new(|| scheduler::kill(CROWD));
     (0..STEADY_CLIENTS).for_each(|_| keep_writing(service, &client, &done));
     timeout(PATIENCE, until(|| done.get() > 20)).await.ok()?;
     let _distant = network::impose(Delayed(Duration::from_millis(100)), all_peer_links());
     sleep(Duration::from_secs(5)).await;
-    let load = sleep(Duration::from_millis(1200));
-    refuses_nothing("a steady load on links of 100 ms", load).await
-}
-
-async fn refuses_nothing(what: &str, load: impl Future) -> Option<()> {
-    let before = counted(Event::Overloaded);
-    load.await;
-    let refused = counted(Event::Overloaded) - before;
-    if refused > 0 {
-        let evidence = format!("the nodes have refused {refused} requests of {what}");
-        violate(Violation::NeedlessRefusal, evidence);
+    done.set(0);
+    sleep(Duration::from_secs(1)).await;
+    let loaded = done.get();
+    drop(crowd);
+    // The first write waits for the queue to empty.
+    service.write(&client).await.ok()?;
+    let alone = clock::time();
+    service.write(&client).await.ok()?;
+    let possible = f64::from(STEADY_CLIENTS) / (clock::time() - alone).as_secs_f64();
+    if f64::from(2 * loaded) < possible {
+        let evidence = format!(
+            "{STEADY_CLIENTS} clients on links of 100 ms write only {loaded} times a second, of {possible:.0} that the latency allows"
+        );
+        violate(Violation::Collapse, evidence);
     }
     Some(())
 }

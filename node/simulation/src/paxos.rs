@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use fastrand::Rng;
 use futures_util::future::join_all;
 use quorate::protocol::ProcessId;
@@ -56,6 +57,15 @@ impl service::Service for Run {
         drop(read_at(&calls, &self.1, node, key, patience).await);
     }
 
+    async fn write_and_read(
+        &self,
+        client: &Client,
+        value: Bytes,
+    ) -> Result<Option<Bytes>, CallError> {
+        // The response has the value.
+        client.write("largest".into(), value).await.map(Some)
+    }
+
     async fn visit_all(&self) {
         let calls = Calls::<Answer>::new(CLUSTER, PROTOCOL, self.0.addresses.clone());
         // A node times one decree at once, and may still be timing one that nobody proposes.
@@ -104,9 +114,9 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
 
 /// All nodes propose for one register, and a ballot takes far longer than the first back-off.
 async fn check_duel(run: &Run) -> Option<()> {
-    const DELAY: Duration = Duration::from_millis(100);
+    const DELAY: Duration = Duration::from_millis(300);
     count(Event::Duel);
-    tracing::warn!("the nodes are 100 ms apart, and all propose for one register");
+    tracing::warn!("the nodes are {DELAY:?} apart, and all propose for one register");
     let _distant = network::impose(Delayed(DELAY), all_peer_links());
     let (key, settings) = (run.1.unique_key(), &run.0.plan.settings);
     // The sum of all back-offs up to the longest. A ballot has two round trips.

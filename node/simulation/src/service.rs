@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use quorate_node::transport::CallError;
 
 use crate::history::Key;
@@ -28,8 +29,22 @@ pub(crate) trait Service: Subject {
     /// Reads a key at one node, and records the result in the history. The read may fail.
     async fn read_at(&self, _node: Machine, _key: Key, _patience: Duration) {}
 
+    /// Stores a value outside the history, and receives it again. The ledger has no values.
+    async fn write_and_read(
+        &self,
+        _client: &Self::Client,
+        value: Bytes,
+    ) -> Result<Option<Bytes>, CallError> {
+        Ok(Some(value))
+    }
+
     /// Lets this many writes begin at once, without further requests for their sessions.
     async fn prepare(&self, _client: &Self::Client, _writes: usize) {}
+
+    /// Starts requests that need a node that has just failed, if others need not wait for them.
+    fn load_absent(&self) -> Option<Undo> {
+        None
+    }
 
     /// Gives work to the nodes that a client's writes may miss, so that they measure its latency.
     async fn visit_all(&self) {}

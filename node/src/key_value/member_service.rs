@@ -378,6 +378,8 @@ impl Service<Protocol> for MemberService {
     fn inspect(&mut self, inspection: Inspection<'_, Protocol>) {
         if let Inspection::Levels(state, levels) = inspection {
             levels.empty("forwarded requests", self.forwarder.pending());
+            let (known, voters) = (self.store.space.voters, self.roster.membership.voting());
+            levels.empty("outdated sets of voters", (known != voters).into());
             let changes = self.coordinator.caller().iter().len();
             levels.empty("requests to change the members", changes);
             self.inner().inspect(Inspection::Levels(state, levels));

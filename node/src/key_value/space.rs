@@ -128,6 +128,8 @@ impl Space {
         let unable = (reports.low.either(reports.in_need)).either(self.silence.silent);
         let unable = unable.both(reports.connected).len();
         levels.empty("peers that count as silent or full", unable);
+        let unknown = (reports.connected).without(reports.low.either(reports.with_space));
+        levels.empty("peers without a report on their disks", unknown.len());
         let refusals = usize::from(self.is_behind) + usize::from(self.announced.needs_all);
         levels.empty("reasons to refuse values", refusals);
     }

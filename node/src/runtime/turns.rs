@@ -312,6 +312,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         levels.at_most("timers", self.process.timer_count() as u64, 2);
         let (bytes, max) = (self.log_bytes as u64, self.log_bytes_max as u64);
         levels.at_most("bytes in the log", bytes, max.saturating_mul(2));
+        // A log begins with its checkpoint, which is at most half of the limit.
+        let stored = self.log.blobs.stored_bytes(self.process.me()) as u64;
+        levels.at_most("bytes in the stored log", stored, bytes.saturating_add(max));
         self.log.add_levels(&mut levels);
         self.space.add_levels(&mut levels);
         self.surroundings.network.transport.add_levels(&mut levels);

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use fastrand::Rng;
 use futures_util::future::join_all;
 use quorate::protocol::ProcessId;
@@ -90,6 +91,15 @@ impl Service for Run {
             }
         };
         drop(record(key, None, call).await);
+    }
+
+    async fn write_and_read(
+        &self,
+        Writer(client, _): &Writer,
+        value: Bytes,
+    ) -> Result<Option<Bytes>, CallError> {
+        client.session().await?.put("largest".into(), value).await?;
+        client.get("largest".into()).await
     }
 
     async fn prepare(&self, Writer(client, idle): &Writer, writes: usize) {

@@ -10,6 +10,7 @@ use crate::workload::{Workload, start_clients};
 use crate::{drills, overload};
 
 mod clients;
+mod disks;
 mod healing;
 mod member;
 mod monitor;

@@ -3,20 +3,20 @@
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_node::environment::sleep;
+use quorate_node::environment::{sleep, timeout};
 
 use super::healing::{has_applied, has_caught_up, write};
 use super::run::Run;
 use crate::events::Event;
-use crate::injection::{CONGESTED, all_peer_links, peer_links};
+use crate::injection::{all_peer_links, peer_links};
 use crate::outages::bytes_among;
 use crate::outcome::Violation::{DeposedLeader, ExcessTraffic, LaggingFollower, Late, Unavailable};
 use crate::outcome::{count, violate};
-use crate::service::Service;
+use crate::service::{PATIENCE, Service};
 use crate::workload::eventually;
 use crate::world::machine::Machine;
 use crate::world::network::Condition::{Delayed, Partitioned, Throttled};
-use crate::world::{clock, inspection, network};
+use crate::world::{clock, inspection, network, triggers};
 
 /// The time for each byte on the slowest supported link, which has 2 Mbit/s.
 const SLOWEST: Duration = Duration::from_micros(4);
@@ -26,10 +26,10 @@ const VALUE_BYTES: u64 = 200_000;
 const OVERHEAD: f64 = 4000.0;
 
 /// The values overwrite two keys. If they are many, a snapshot is smaller than the log and replaces it.
-async fn write_ballast(run: &Run, values: u64) -> Option<()> {
+pub(super) async fn write_ballast(run: &Run, values: u64, bytes: u64) -> Option<()> {
     for number in (0..values).map(|it| it % 2) {
         let put = async || {
-            let (key, value) = (format!("ballast {number}"), vec![0; VALUE_BYTES as usize]);
+            let (key, value) = (format!("ballast {number}"), vec![0; bytes as usize]);
             run.client()
                 .session()
                 .await?
@@ -58,7 +58,7 @@ pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Mach
     tracing::warn!("node {follower} misses long values, and catches up on slow links");
     let down = run.cluster.node(follower)?.kill();
     let values = [2, 5, 12][fastrand::usize(..3)];
-    write_ballast(run, values).await?;
+    write_ballast(run, values, VALUE_BYTES).await?;
     let _slow = [Throttled(SLOWEST), Delayed(Duration::from_millis(20))]
         .map(|condition| network::impose(condition, peer_links(follower)));
     inspection::levels(leader).await;
@@ -97,7 +97,7 @@ pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Mach
 pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
     count(Event::SlowRestart);
     tracing::warn!("all nodes get long values, and restart on slow links");
-    write_ballast(run, 2).await?;
+    write_ballast(run, 2, VALUE_BYTES).await?;
     let (members, index) = (run.members(), run.monitor().committed.index);
     let have_all = async || has_caught_up(run, index);
     run.workload
@@ -139,7 +139,7 @@ pub(super) async fn lagging_candidate_delays_nobody(
         "node {follower} misses long values, and has slow links when the leader crashes"
     );
     let _apart = network::impose(Partitioned, [(leader, follower), (follower, leader)]);
-    write_ballast(run, 2).await?;
+    write_ballast(run, 2, VALUE_BYTES).await?;
     let index = run.monitor().committed.index;
     let others_have_all = async || {
         let mut others = run.members().into_iter().filter(|node| *node != follower);
@@ -148,10 +148,13 @@ pub(super) async fn lagging_candidate_delays_nobody(
     run.workload
         .recovers(LaggingFollower, "the others to catch up", others_have_all)
         .await?;
-    let _slow = network::impose(Throttled(CONGESTED), peer_links(follower));
-    let _hasty = clock::drift(follower, 1600);
+    let _slow = network::impose(Throttled(SLOWEST), peer_links(follower));
+    let hasty = clock::drift(follower, 1600);
     let _down = run.cluster.node(leader)?.kill();
     let (term, began) = (run.monitor().leader.0, clock::time());
+    // With a fast clock, the candidate would also give up at once.
+    let _ = timeout(PATIENCE, triggers::next(Event::Vote)).await;
+    drop(hasty);
     let serves = async || write(run).await;
     run.workload
         .recovers(Unavailable, "a write after a crash", serves)

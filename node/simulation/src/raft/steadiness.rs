@@ -7,7 +7,7 @@ use quorate_node::transport::CallError;
 
 use super::healing::{has_caught_up, write};
 use super::run::Run;
-use super::slow_links;
+use super::{disks, slow_links};
 use crate::cluster::until;
 use crate::events::Event;
 use crate::injection::peer_links;
@@ -24,18 +24,22 @@ pub(super) async fn check(run: &Run) -> Option<()> {
     let (settings, leader) = (&run.cluster.plan.settings, run.monitor().leader.1);
     let mut followers = run.spare();
     followers.retain(|node| *node != leader);
-    let follower = *fastrand::choice(&followers)?;
+    fastrand::shuffle(&mut followers);
+    let follower = *followers.first()?;
     let has_bandwidth = settings.percent_lowered == 0;
-    match fastrand::u8(..8) {
-        0..4 if has_bandwidth && followers.len() >= 4 => {
+    let has_low_threshold = settings.raft.snapshot_bytes <= 10_000;
+    match fastrand::u8(..12) {
+        0..3 if has_bandwidth && followers.len() >= 4 => {
             slow_links::lagging_candidate_delays_nobody(run, leader, follower).await
         }
-        0 | 4 if has_bandwidth => slow_links::restart_sends_no_values(run).await,
-        1 | 5 if has_bandwidth => slow_links::data_crosses_once(run, leader, follower).await,
-        2 | 3 if has_bandwidth && settings.raft.snapshot_bytes <= 10_000 => {
+        0 | 3 if has_bandwidth => slow_links::restart_sends_no_values(run).await,
+        1 | 4 | 5 if has_bandwidth => slow_links::data_crosses_once(run, leader, follower).await,
+        2 | 6 if has_bandwidth && has_low_threshold => {
             slow_follower_catches_up(run, follower).await
         }
-        0..3 | 6 => deaf_leader_is_replaced(run, leader).await,
+        0..3 | 7 if has_low_threshold => disks::slow_installation_ends(run, follower).await,
+        0..6 | 8 => disks::full_disks_leave_service(run, leader, &followers).await,
+        6 | 9 => deaf_leader_is_replaced(run, leader).await,
         _ => absent_follower_deposes_nobody(run, follower).await,
     };
     Some(())

@@ -17,6 +17,8 @@ pub(crate) type Link = (Machine, Machine);
 pub(crate) enum Condition {
     /// Nothing arrives. TCP delivers the bytes afterwards, unless the connection has timed out.
     Partitioned,
+    /// A partition that ends all connections at once, as a firewall may.
+    Broken,
     Delayed(Duration),
     /// Each byte of a connection takes this long to send.
     Throttled(Duration),
@@ -118,8 +120,14 @@ fn worst<T: Ord>(link: Link, select: impl Fn(Condition, Duration) -> Option<T>) 
 }
 
 pub(super) fn partitioned_since(link: Link) -> Option<Duration> {
-    let select = |it, since| (it == Condition::Partitioned).then_some(Reverse(since));
+    let select = |it, since| {
+        matches!(it, Condition::Partitioned | Condition::Broken).then_some(Reverse(since))
+    };
     worst(link, select).map(|Reverse(since)| since)
+}
+
+pub(super) fn is_broken(link: Link) -> bool {
+    worst(link, |it, _| (it == Condition::Broken).then_some(())).is_some()
 }
 
 pub(super) fn draw_latency(link: Link) -> Duration {

@@ -19,7 +19,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use super::clock::{self, Alarm};
 use super::machine::{self, Machine, Undo};
 use super::network::{
-    Link, Watch, account, draw_latency, draw_reset, partitioned_since, time_of_byte,
+    Link, Watch, account, draw_latency, draw_reset, is_broken, partitioned_since, time_of_byte,
 };
 use super::scheduler::is_killed;
 use crate::events::Event;
@@ -199,7 +199,7 @@ impl AsyncRead for Reader {
         let (from, to) = pipe.link;
         let (inbound, outbound) = (partitioned_since((from, to)), partitioned_since((to, from)));
         if let Some(since) = inbound.into_iter().chain(outbound).min() {
-            if since + reader.stall_timeout <= clock::time() {
+            if since + reader.stall_timeout <= clock::time() || is_broken(pipe.link) {
                 count(Event::ConnectionTimeout);
                 return Poll::Ready(Err(ErrorKind::TimedOut.into()));
             }

@@ -11,7 +11,7 @@ use derive_where::derive_where;
 use quorate::protocol::{Data, DiskState, ProcessId};
 
 use super::engine::{Engine, shared};
-use super::{DiskSpace, Error, Store};
+use super::{DiskSpace, Error, Reader, Store};
 use crate::environment::{Levels, drop_in_background};
 use jobs::{Job, Jobs, Queue, Source, fold};
 use table::Pace;
@@ -211,6 +211,12 @@ impl<R: Data> Blobs<R> {
         let ids = blobs.iter().map(|blob| blob.order.id);
         self.writer.send(Job::Delete(ids.collect()));
         drop_in_background(blobs);
+    }
+
+    /// The result of [`Store::bytes`], or 0 if the store cannot be read.
+    pub(crate) fn stored_bytes(&self, process: ProcessId) -> usize {
+        let read = |engine: Arc<RwLock<Engine>>| Reader::new(&shared(&engine), process)?.bytes();
+        self.engine.upgrade().map_or(0, |it| read(it).unwrap_or(0))
     }
 
     /// A log refers to at most one blob. A store that cannot be read reports that elsewhere.
