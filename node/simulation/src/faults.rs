@@ -133,7 +133,7 @@ impl Fault {
             Kind::FailedSync => format!("fail a sync of {node}, restart it, and cut its power"),
             Kind::TightDisk => format!("leave {node} little more disk space than its reserve"),
             Kind::LaggingThread => format!("delay one disk thread of {node}"),
-            Kind::Reset => format!("reset connections instead of responses of {node}"),
+            Kind::Reset => format!("reset connections of {node}"),
             Kind::Throttle => format!("limit the bandwidth of {node}"),
             Kind::Overload => "slow all links between nodes, and overload them".to_owned(),
             Kind::Burst => return "send a burst of requests".to_owned(),

@@ -15,7 +15,7 @@ use crate::outcome::count;
 use crate::settings::{Settings, pick};
 use crate::world::disk::Condition::{Fails, FailsSyncs, Lags, NearlyFull, Slow};
 use crate::world::machine::{FIRST_CLIENT, HARNESS, MACHINES, Machine, OPERATOR, Undo};
-use crate::world::network::Condition::{Broken, Delayed, Partitioned, Resets, Throttled};
+use crate::world::network::Condition::{Broken, Delayed, Dropped, Partitioned, Resets, Throttled};
 use crate::world::network::{Link, links_of};
 use crate::world::{clock, disk, network, scheduler, triggers};
 
@@ -182,7 +182,10 @@ async fn inject(
             let thread = pick(rng, &[disk::WRITER, disk::BLOBS]);
             disk::impose(id, Lags(thread, fault.duration / pick(rng, &[1, 4])))
         }
-        Kind::Reset => network::impose(Resets, links_of(id).filter(|(from, _)| *from == id)),
+        Kind::Reset => {
+            let condition = pick(rng, &[Resets, Resets, Dropped]);
+            network::impose(condition, links_of(id).filter(|(from, _)| *from == id))
+        }
         Kind::Burst => {
             triggers::announce(id, Event::Burst);
             return Some(());

@@ -24,6 +24,8 @@ const CLIENTS_IN_OVERLOAD: usize = 640;
 const DISTANT_BURST: usize = 250;
 /// Four times the smallest window of started requests.
 const STEADY_CLIENTS: u32 = 128;
+/// The part of them that begins on fast links.
+const FIRST_CLIENTS: u32 = 8;
 
 /// Starts many clients at each [`Event::Burst`] and [`Event::Crowd`]. They share a connection, or
 /// each has its own.
@@ -140,10 +142,15 @@ pub(crate) async fn check_rising_latency(service: &impl Service) -> Option<()> {
         Rc::new(Cell::new(0)),
     );
     let crowd = Undo::new(|| scheduler::kill(CROWD));
-    (0..STEADY_CLIENTS).for_each(|_| keep_writing(service, &client, &done));
-    timeout(PATIENCE, until(|| done.get() > 20)).await.ok()?;
+    (0..FIRST_CLIENTS).for_each(|_| keep_writing(service, &client, &done));
+    timeout(PATIENCE, until(|| done.get() > 40)).await.ok()?;
     let _distant = network::impose(Delayed(Duration::from_millis(100)), all_peer_links());
-    sleep(Duration::from_secs(5)).await;
+    // Clients that begin together would stay in step, and leave the node idle between their rounds.
+    for _ in FIRST_CLIENTS..STEADY_CLIENTS {
+        sleep(POLL).await;
+        keep_writing(service, &client, &done);
+    }
+    sleep(Duration::from_secs(3)).await;
     done.set(0);
     sleep(Duration::from_secs(1)).await;
     let loaded = done.get();

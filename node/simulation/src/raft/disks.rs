@@ -107,7 +107,7 @@ pub(super) async fn slow_installation_ends(run: &Run, follower: Machine) -> Opti
     drop(apart);
     let _ = timeout(PATIENCE, triggers::next(Event::SnapshotChunk)).await;
     sleep(run.workload.bounds().request() * fastrand::u32(..4)).await;
-    match fastrand::u8(..6) {
+    match fastrand::u8(..8) {
         0 | 1 => node.request_stop(),
         2 => scheduler::kill(follower),
         3 => disk::cut_power(follower),

@@ -24,6 +24,8 @@ pub(crate) enum Condition {
     Throttled(Duration),
     /// One in three responses resets its connection instead of being sent.
     Resets,
+    /// The connections that the sender has dialled end. Those of the receiver stay.
+    Dropped,
 }
 
 /// The use of a link.
@@ -126,8 +128,8 @@ pub(super) fn partitioned_since(link: Link) -> Option<Duration> {
     worst(link, select).map(|Reverse(since)| since)
 }
 
-pub(super) fn is_broken(link: Link) -> bool {
-    worst(link, |it, _| (it == Condition::Broken).then_some(())).is_some()
+pub(super) fn has(link: Link, condition: Condition) -> bool {
+    worst(link, |it, _| (it == condition).then_some(())).is_some()
 }
 
 pub(super) fn draw_latency(link: Link) -> Duration {
@@ -149,8 +151,7 @@ pub(super) fn time_of_byte(link: Link) -> Option<Duration> {
 }
 
 pub(super) fn draw_reset(link: Link) -> bool {
-    let resets = worst(link, |it, _| (it == Condition::Resets).then_some(()));
-    resets.is_some() && fastrand::u8(..3) == 0
+    has(link, Condition::Resets) && fastrand::u8(..3) == 0
 }
 
 /// Wakes a task whenever the condition of any link changes.

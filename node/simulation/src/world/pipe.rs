@@ -18,8 +18,9 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::clock::{self, Alarm};
 use super::machine::{self, Machine, Undo};
+use super::network::Condition::{Broken, Dropped};
 use super::network::{
-    Link, Watch, account, draw_latency, draw_reset, is_broken, partitioned_since, time_of_byte,
+    Link, Watch, account, draw_latency, draw_reset, has, partitioned_since, time_of_byte,
 };
 use super::scheduler::is_killed;
 use crate::events::Event;
@@ -197,9 +198,12 @@ impl AsyncRead for Reader {
         let (reader, waker) = (self.get_mut(), context.waker());
         let pipe = &mut *lock(&reader.pipe);
         let (from, to) = pipe.link;
+        if pipe.is_from_listener && has((to, from), Dropped) {
+            return Poll::Ready(Err(ErrorKind::ConnectionReset.into()));
+        }
         let (inbound, outbound) = (partitioned_since((from, to)), partitioned_since((to, from)));
         if let Some(since) = inbound.into_iter().chain(outbound).min() {
-            if since + reader.stall_timeout <= clock::time() || is_broken(pipe.link) {
+            if since + reader.stall_timeout <= clock::time() || has(pipe.link, Broken) {
                 count(Event::ConnectionTimeout);
                 return Poll::Ready(Err(ErrorKind::TimedOut.into()));
             }
