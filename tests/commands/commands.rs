@@ -30,6 +30,7 @@ mod programs;
 mod promises;
 mod promotion;
 mod recover;
+mod reelection;
 mod registers;
 mod simulate;
 mod slow_links;

@@ -96,6 +96,7 @@ fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
         let expected = [
             Violation::InconsistentHistory,
             Violation::LostWrite,
+            Violation::LostRecord,
             further,
         ];
         let outcome =
@@ -225,6 +226,14 @@ fn a_store_that_has_opened_survives_a_power_cut_wherever_its_creation_was_killed
             "killed after {changes} changes"
         );
     }
+}
+
+#[test]
+fn the_summary_counts_the_pairs_of_rare_events() {
+    let [lines, _] = simulate(0, "--seed 7 --format json");
+    let summary: Value = serde_json::from_str(lines.lines().last().unwrap()).unwrap();
+    // Every run ends with a power cut, from which the nodes restart at once.
+    assert!(summary["pairs"]["crash-then-node-started"].as_u64() > Some(0));
 }
 
 #[test]

@@ -14,10 +14,11 @@ use quorate_simulation::harness::{self, CLUSTER, Defects};
 use quorate_simulation::{Plan, Protocol};
 
 const RESERVE: u64 = 1 << 20;
+const PATIENCE: Duration = Duration::from_secs(10);
 const VALUE: usize = 20_000;
 
 /// Runs a scenario on three simulated nodes of each protocol, of which node 0 leads.
-fn on_both_logs(scenario: impl AsyncFn(Session) + Copy + 'static) {
+pub fn on_both_logs(scenario: impl AsyncFn(Session) + Copy + 'static) {
     for protocol in [PROTOCOL, MULTI_PAXOS] {
         let outcome = harness::simulate(0, Defects::default(), async move {
             let cluster = harness::Cluster::start(Plan::new(0, Protocol::Paxos), 3, move |boot| {
@@ -39,11 +40,8 @@ fn on_both_logs(scenario: impl AsyncFn(Session) + Copy + 'static) {
                 PROTOCOL => Client::new,
                 _ => Client::of_multi_paxos,
             };
-            let client = Arc::new(new(
-                CLUSTER,
-                cluster.addresses.clone(),
-                Duration::from_secs(10),
-            ));
+            let client = new(CLUSTER, cluster.addresses.clone(), PATIENCE);
+            let client = Arc::new(client.with_turn(PATIENCE));
             let session = client.session().await.unwrap();
             sleep(Duration::from_secs(3)).await;
             client

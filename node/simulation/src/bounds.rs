@@ -89,6 +89,11 @@ impl Bounds<'_> {
         self.settings.raft.heartbeat + self.discovery() + 2 * self.request()
     }
 
+    /// The time to write a snapshot, which may wait for an earlier one and for a deletion.
+    pub(crate) fn installation(&self) -> Duration {
+        6 * self.settings.blob_latency
+    }
+
     /// The time to send a node all data twice. Lowered limits may allow only one piece in a round.
     fn catching_up(&self) -> Duration {
         let (operations, bytes) = self.backlog;
@@ -97,7 +102,17 @@ impl Bounds<'_> {
             _ => 10 + 2 * operations,
         };
         let bytes = 2 * (bytes + 100 * operations);
-        self.round() * rounds as u32 + self.settings.time_of_byte * bytes as u32
+        self.round() * rounds as u32
+            + self.settings.time_of_byte * bytes as u32
+            + self.installation()
+    }
+
+    /// The repeats of a lost message until the transport sends one. It drops more of long messages.
+    fn repeats(&self) -> u32 {
+        match self.settings.percent_lowered {
+            0 => 2,
+            _ => 10,
+        }
     }
 
     /// The time until a cluster serves after any faults.
@@ -105,8 +120,8 @@ impl Bounds<'_> {
         let it = self.settings;
         let protocol = match self.protocol {
             Protocol::Raft | Protocol::MultiPaxos => self.election(BACK_OFF_MAX),
-            Protocol::Paxos => it.registers.resend * STRETCH_MAX,
-            Protocol::TwoPhaseCommit => 2 * it.ledger.deadline,
+            Protocol::Paxos => it.registers.resend * STRETCH_MAX * self.repeats(),
+            Protocol::TwoPhaseCommit => 2 * it.ledger.deadline + it.ledger.resend * self.repeats(),
         };
         let outage = 2 * self.reconnection() + protocol + self.catching_up();
         outage + self.detour(outage.min(LOG_TURN * 8)) * 2 + OVERLOAD_PAUSE + self.discovery()
@@ -114,6 +129,9 @@ impl Bounds<'_> {
 
     /// The time until the nodes have finished all work of clients that have gone.
     pub(crate) fn rest(&self) -> Duration {
-        self.reconnection() + self.catching_up() + FORWARDING
+        self.reconnection()
+            + self.catching_up()
+            + FORWARDING
+            + self.settings.registers.resend * STRETCH_MAX * self.repeats()
     }
 }

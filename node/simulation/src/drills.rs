@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use quorate::timing::transmission;
+use quorate_node::environment::timeout;
 use quorate_node::key_value::VALUE_MAX;
 
 use crate::events::Event;
@@ -59,6 +60,14 @@ async fn check_largest_value(service: &impl Service) -> Option<()> {
     let _slow = network::impose(Throttled(transmission(1)), links_of(HARNESS));
     let bound = 3 * transmission(VALUE_MAX) + service.workload().bounds().failover(false);
     let (client, value) = (service.connect(2 * bound), Bytes::from(vec![1; VALUE_MAX]));
+    // A connection that ends within a long request must leave nothing behind.
+    let quitter = service.connect(bound);
+    let _ = timeout(
+        transmission(VALUE_MAX / 8),
+        service.write_and_read(&quitter, value.clone()),
+    )
+    .await;
+    drop(quitter);
     let round_trip = async || match service.write_and_read(&client, value.clone()).await {
         Ok(found) if found.as_ref() == Some(&value) => Ok(()),
         Ok(_) => Err("the client has read another value".to_owned()),

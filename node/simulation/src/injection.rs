@@ -13,7 +13,7 @@ use crate::events::Event;
 use crate::faults::{Command, Fault, Kind, Target};
 use crate::outcome::count;
 use crate::settings::{Settings, pick};
-use crate::world::disk::Condition::{Fails, FailsSyncs, Lags, NearlyFull, Slow};
+use crate::world::disk::Condition::{Fails, FailsJobs, FailsSyncs, Lags, NearlyFull, Slow};
 use crate::world::machine::{FIRST_CLIENT, HARNESS, MACHINES, Machine, OPERATOR, Undo};
 use crate::world::network::Condition::{Broken, Delayed, Dropped, Partitioned, Resets, Throttled};
 use crate::world::network::{Link, links_of};
@@ -170,7 +170,7 @@ async fn inject(
             ]
             .map(|it| disk::impose(id, it)),
         ),
-        Kind::FailingDisk => disk::impose(id, Fails(ErrorKind::Other)),
+        Kind::FailingDisk => disk::impose(id, pick(rng, &[Fails(ErrorKind::Other), FailsJobs])),
         Kind::KillBeforeSync => restart_and_cut_power(&node, disk::kill_before_sync(id), rng).await,
         Kind::FailedSync => restart_and_cut_power(&node, disk::impose(id, FailsSyncs), rng).await,
         Kind::TightDisk => {
@@ -250,6 +250,11 @@ async fn cut_power(node: &Rc<Node>, changes: u32) -> Undo {
 
 pub(crate) fn peer_links(node: Machine) -> impl Iterator<Item = Link> {
     links_of(node).filter(|(from, to)| *from < HARNESS && *to < HARNESS)
+}
+
+/// Breaks the connections between a node and its peers, until the result is dropped.
+pub fn isolate(node: Machine) -> impl Sized {
+    network::impose(Broken, peer_links(node))
 }
 
 pub(crate) fn all_peer_links() -> impl Iterator<Item = Link> {

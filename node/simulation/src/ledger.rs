@@ -13,9 +13,10 @@ use futures_util::future::join_all;
 use quorate::consistency::Moment;
 use quorate::ledger::{Amount, Change, Ledger, Output, Role, State, shard_of};
 use quorate::protocol::ProcessId;
+use quorate::timing::transmission;
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_node::environment::{sleep, timeout};
-use quorate_node::ledger::{Accounts, Client, Timed};
+use quorate_node::ledger::{ACCOUNT_MAX, Accounts, CHANGES_MAX, Client, Timed};
 use quorate_node::transport::CallError;
 
 use crate::cluster::{Boot, CLUSTER, Cluster, Exit};
@@ -29,10 +30,13 @@ use crate::outcome::{count, history, violate};
 use crate::overload::start_crowd;
 use crate::plan::Plan;
 use crate::service::{PATIENCE, Service, limit_bandwidth};
-use crate::workload::{Workload, record, settle, start_clients, think};
+use crate::workload::{Workload, eventually, record, settle, start_clients, think};
 use crate::world::disk::{self, Condition::NearlyFull};
 use crate::world::machine::{self, CROWD, Machine, Undo};
-use crate::world::network::{self, Condition::Delayed};
+use crate::world::network::{
+    self,
+    Condition::{Delayed, Throttled},
+};
 use crate::world::{scheduler, triggers};
 
 const HANDSHAKE: &str = <TwoPhaseCommit>::NAME;
@@ -127,15 +131,45 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
 
     workload.absent.set(None);
     drop(client);
-    drills::run(&bank, check_exhausted_shard(&bank)).await;
+    let own = async {
+        match fastrand::u8(..3) {
+            0 => check_exhausted_shard(&bank).await,
+            1 if cluster.plan.settings.percent_lowered == 0 => check_largest_transfer(&bank).await,
+            _ => None,
+        }
+    };
+    drills::run(&bank, own).await;
     power_cycle(&cluster);
     bank.audit(&bank.connect(PATIENCE)).await
 }
 
+/// The largest transfer to one shard takes longer than the deadline on the slowest supported links.
+async fn check_largest_transfer(bank: &Rc<Bank>) -> Option<()> {
+    count(Event::LargestTransfer);
+    tracing::warn!("the largest transfer crosses slow links");
+    let _slow = network::impose(Throttled(transmission(1) * 4 / 5), all_peer_links());
+    let bound = 2 * transmission(CHANGES_MAX * ACCOUNT_MAX) + bank.workload.bounds().request();
+    let client = bank.connect(bound);
+    let accounts = (0..).map(|number| format!("{number:-<ACCOUNT_MAX$}"));
+    let accounts = accounts
+        .filter(|it| client.shard(it) == ProcessId(1))
+        .take(CHANGES_MAX);
+    let changes = Vec::from_iter(accounts.map(|account| Change { account, by: 1 }));
+    let transfer = async || client.transfer(changes.clone()).await;
+    eventually(
+        Late,
+        "the largest transfer on links of 2 Mbit/s",
+        bound,
+        transfer,
+    )
+    .await;
+    Some(())
+}
+
 /// Checks that a shard whose disk is exhausted under load still finishes its prepared transactions.
 async fn check_exhausted_shard(bank: &Rc<Bank>) -> Option<()> {
-    let shard = fastrand::choice(bank.spare()).filter(|_| fastrand::bool())?;
-    count(Event::ExhaustedShard);
+    let shard = fastrand::choice(bank.spare())?;
+    count(Event::ExhaustedNode);
     tracing::warn!("the disk of node {shard} is exhausted under load");
     let client = bank.connect(PATIENCE);
     // Each transfer is prepared for long enough to meet the node's next look at its disk.

@@ -52,7 +52,7 @@ pub use world::scheduler::position;
 #[doc(hidden)]
 pub mod harness {
     pub use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
-    pub use crate::injection::inject_faults;
+    pub use crate::injection::{inject_faults, isolate};
     pub use crate::raft::{MemberBoot, scenario as raft};
     pub use crate::scenarios::run_with;
     pub use crate::world::disk::space::leave_free;

@@ -22,8 +22,10 @@ use crate::outcome::Violation::{self, Unavailable};
 use crate::outcome::{count, history, violate};
 use crate::overload::start_crowd;
 use crate::plan::Plan;
+use crate::rest::write_promptly;
 use crate::service::{self, PATIENCE, Service as _, limit_bandwidth};
 use crate::workload::{Workload, check_kept, record, start_clients, think};
+use crate::world::disk::{self, Condition::NearlyFull};
 use crate::world::machine::{Machine, Undo};
 use crate::world::network::{self, Condition::Delayed};
 
@@ -107,9 +109,37 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     drop((disabled, client));
     workload.check_clients().await;
     drop((clients, crowd));
-    drills::run(&run, check_duel(&run)).await;
+    let own = async {
+        match fastrand::bool() {
+            true => check_duel(&run).await,
+            false => check_exhausted_node(&run).await,
+        }
+    };
+    drills::run(&run, own).await;
     power_cycle(&cluster);
     audit(&cluster, &workload).await
+}
+
+/// A node whose disk is exhausted must store nothing further, while the others serve.
+async fn check_exhausted_node(run: &Run) -> Option<()> {
+    let node = fastrand::choice(run.spare())?;
+    count(Event::ExhaustedNode);
+    tracing::warn!("the disk of node {node} is exhausted");
+    let _full = disk::impose(node, NearlyFull(0));
+    sleep(disk::LOOK).await;
+    let (before, client) = (disk::count_writes(node), run.connect(PATIENCE));
+    let writes = async || write_promptly(run, &client).await;
+    run.1
+        .recovers(Unavailable, &format!("writes without node {node}"), writes)
+        .await?;
+    sleep(run.1.bounds().request()).await;
+    if let writes @ 1.. = disk::count_writes(node) - before {
+        violate(
+            Violation::ReserveUsedUp,
+            format!("node {node} has written {writes} times to its exhausted disk"),
+        );
+    }
+    Some(())
 }
 
 /// All nodes propose for one register, and a ballot takes far longer than the first back-off.

@@ -32,6 +32,11 @@ pub(crate) async fn check(service: &impl Service) {
     let (client, bounds) = (service.connect(PATIENCE), service.workload().bounds());
     let writes = async || write_promptly(service, &client).await;
     eventually(Late, "prompt writes", bounds.recovery(), writes).await;
+    if !bounds.installation().is_zero() {
+        // A checkpoint that is due waits for the previous one, and then for a write.
+        sleep(bounds.installation()).await;
+        eventually(Late, "prompt writes", bounds.recovery(), writes).await;
+    }
     drop(client);
     service.visit_all().await;
     tracing::warn!("all clients have stopped");
@@ -82,7 +87,13 @@ async fn is_at_rest(service: &impl Service) -> Result<(), String> {
     for (&node, before) in members.iter().zip(writes) {
         let levels = timeout(POLL, inspection::levels(node)).await.ok().flatten();
         let levels = levels.ok_or(format!("node {node} does not run"))?;
-        (levels.excess()).try_for_each(|it| limit(node, it.name, it.amount, it.at_rest))?;
+        let excess = levels
+            .excess()
+            .map(|it| limit(node, it.name, it.amount, it.at_rest));
+        let excess = Vec::from_iter(excess.filter_map(Result::err));
+        if !excess.is_empty() {
+            return Err(excess.join("; "));
+        }
         limit(
             node,
             "new disk writes",

@@ -36,6 +36,8 @@ pub(crate) struct Settings {
     pub(crate) percent_copied: u8,
     pub(crate) network_latency: Duration,
     pub(crate) disk_latency: Duration,
+    /// The least time for a snapshot, a checkpoint or a deletion. Large ones outlast many batches.
+    pub(crate) blob_latency: Duration,
     /// With the default cache, a running node would never read its small store.
     pub(crate) cache_bytes: Option<usize>,
     /// The bytes that a new store preallocates.
@@ -131,6 +133,7 @@ impl Settings {
             percent_copied: if rng.u8(..32) == 0 { 100 } else { 2 },
             network_latency: Duration::from_micros(pick(rng, &[100, 1000, 5000])),
             disk_latency: Duration::from_micros(pick(rng, &[100, 2000, 8000])),
+            blob_latency: Duration::from_millis(pick(rng, &[0, 0, 30, 200])),
             cache_bytes: pick(rng, &[None, None, Some(0), Some(64 << 10)]),
             room: pick(rng, &[0, 0, 0, 1 << 20]),
             conversions: pick(rng, &[0, 0, 30]),

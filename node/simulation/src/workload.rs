@@ -19,9 +19,12 @@ use crate::history::{Action, History, Key, Value};
 use crate::outcome::{Violation, count, history, violate};
 use crate::plan::Plan;
 use crate::settings::Settings;
-use crate::world::machine::{self, FIRST_CLIENT, Machine, Undo};
+use crate::world::machine::{self, FIRST_CLIENT, HARNESS, Machine, Undo};
+use crate::world::network::traffic;
 use crate::world::{clock, scheduler};
 
+/// Resets cannot explain so many new connections in a row.
+const REDIALS_MAX: u32 = 20;
 /// The keys from this one on are written only once.
 const FIRST_UNIQUE: Key = 1_000_000;
 
@@ -33,12 +36,19 @@ pub(crate) struct Workload {
     bytes: Cell<u64>,
     /// The acknowledged writes that nothing overwrites.
     pub(crate) permanent: RefCell<BTreeMap<Key, u64>>,
-    /// When each client last began an operation that has succeeded.
-    successes: RefCell<BTreeMap<Machine, Duration>>,
+    successes: RefCell<BTreeMap<Machine, Success>>,
     /// The node that a check has disabled. New keys of the ledger avoid it.
     pub(crate) absent: Cell<Option<Machine>>,
     /// Whether all nodes are healed. A client that fails then has no reason to restart.
     pub(crate) is_healed: Cell<bool>,
+}
+
+/// The latest operation of a client that has succeeded.
+#[derive(Clone, Copy, Default)]
+struct Success {
+    began: Duration,
+    /// The number of successes in a row, in quick succession, for which the client has connected.
+    redials: u32,
 }
 
 impl Workload {
@@ -82,6 +92,12 @@ impl Workload {
             machine::current(),
             self.plan.settings.patience,
         );
+        let dials = || {
+            (0..HARNESS)
+                .map(|node| traffic((client, node)).dials)
+                .sum::<u64>()
+        };
+        let before = dials();
         let result = operation.await;
         let took = clock::time() - began;
         if took > patience {
@@ -90,7 +106,18 @@ impl Workload {
             violate(Violation::Late, evidence);
         }
         if result.is_ok() {
-            self.successes.borrow_mut().insert(client, began);
+            let successes = &mut self.successes.borrow_mut();
+            let last = successes.entry(client).or_default();
+            // A node may close a connection that was idle for longer.
+            let has_redialled = dials() > before && began - last.began < Duration::from_secs(1);
+            let redials = if has_redialled { last.redials + 1 } else { 0 };
+            *last = Success { began, redials };
+            if redials == REDIALS_MAX {
+                let client = machine::name(client);
+                let evidence =
+                    format!("{client} has connected again for each of {REDIALS_MAX} requests");
+                violate(Violation::ExcessTraffic, evidence);
+            }
         }
         result
     }
@@ -102,7 +129,7 @@ impl Workload {
         let all_succeed = async || {
             let mut clients = FIRST_CLIENT..FIRST_CLIENT + settings.clients;
             let successes = self.successes.borrow();
-            match clients.find(|it| successes.get(it).is_none_or(|at| *at < since)) {
+            match clients.find(|it| successes.get(it).is_none_or(|it| it.began < since)) {
                 Some(client) => Err(format!("{} has none", machine::name(client))),
                 None => Ok(()),
             }

@@ -121,7 +121,7 @@ impl KeyValue {
                 }
                 // A deposed leader may not know yet that it is.
                 leader if leader == to => self.waiting.confirm(Purpose::Leadership, waiting),
-                _ => self.transfers.request(to, waiting),
+                _ => self.transfers.request(to, state.epoch, waiting),
             },
         }
     }
@@ -181,6 +181,9 @@ impl KeyValue {
             if self.leads.is_some() {
                 // The next leader may commit the pending commands, but does not tell this node.
                 self.waiting.refuse_all(&Refusal::Deposed { leader });
+            }
+            if let Some(term) = leads {
+                self.transfers.on_election(term);
             }
             self.observations.on_leadership_change();
             self.leads = leads;

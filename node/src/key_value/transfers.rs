@@ -1,10 +1,10 @@
 //! Leadership transfers: those that clients request, and those of a leader that stops or lacks space.
 
 use quorate::protocol::ProcessId;
-use quorate::replicated_log::Request;
+use quorate::replicated_log::{Request, Term};
 
 use super::waiting::WaitingClient;
-use super::{Answer, Map, Replica};
+use super::{Answer, Map, Refusal, Replica};
 use crate::environment::Levels;
 use crate::transport::Reports;
 
@@ -24,14 +24,15 @@ enum Departure {
 pub(super) struct Transfers {
     /// The targets of the transfers that were not submitted yet.
     requested: Vec<Option<ProcessId>>,
-    waiting: Vec<WaitingClient>,
+    /// Each client with the term in which it has asked.
+    waiting: Vec<(Term, WaitingClient)>,
     departure: Departure,
 }
 
 impl Transfers {
-    pub(super) fn request(&mut self, to: Option<ProcessId>, client: WaitingClient) {
+    pub(super) fn request(&mut self, to: Option<ProcessId>, term: Term, client: WaitingClient) {
         self.requested.push(to);
-        self.waiting.push(client);
+        self.waiting.push((term, client));
     }
 
     /// Requests a transfer for which no client waits.
@@ -73,11 +74,18 @@ impl Transfers {
         if self.departure == Departure::HandsOver {
             self.departure = Departure::Alone;
         }
-        std::mem::take(&mut self.waiting)
+        self.waiting.drain(..).map(|(_, client)| client).collect()
+    }
+
+    /// The node leads this term. A transfer of an earlier term has ended without another leader.
+    pub(super) fn on_election(&mut self, term: Term) {
+        for (_, client) in self.waiting.extract_if(.., |(asked, _)| *asked < term) {
+            client.answer(Err(Refusal::NotTransferred));
+        }
     }
 
     pub(super) fn on_other_leader(&mut self, leader: ProcessId) {
-        for client in self.waiting.drain(..) {
+        for (_, client) in self.waiting.drain(..) {
             client.answer(Ok(Answer::Leads(leader)));
         }
     }

@@ -311,7 +311,12 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         // A server of a replicated log has two, and other processes have none.
         levels.at_most("timers", self.process.timer_count() as u64, 2);
         let (bytes, max) = (self.log_bytes as u64, self.log_bytes_max as u64);
-        levels.at_most("bytes in the log", bytes, max.saturating_mul(2));
+        // The last writes may have arrived during a checkpoint, and no later one begins the next.
+        levels.at_most(
+            "bytes in the log",
+            bytes,
+            max.saturating_add(max.max(1 << 13)),
+        );
         // A log begins with its checkpoint, which is at most half of the limit.
         let stored = self.log.blobs.stored_bytes(self.process.me()) as u64;
         levels.at_most("bytes in the stored log", stored, bytes.saturating_add(max));

@@ -473,11 +473,15 @@ impl<A> Calling<A> {
         let scaled = measured.map(|(size, time)| time.mul_f64(4.0 * bytes as f64 / size as f64));
         transmission(bytes).min(scaled.unwrap_or(Duration::MAX))
     }
+}
 
-    /// Nobody waits for this answer any more.
-    fn forget(&self, number: u64) {
-        if let Some(waiting) = lock(&self.waiting).as_mut() {
-            waiting.remove(&number);
+/// Owns a request's entry among the pending ones, so that a cancelled request leaves none behind.
+struct Awaited<'a, A>(&'a Calling<A>, u64);
+
+impl<A> Drop for Awaited<'_, A> {
+    fn drop(&mut self) {
+        if let Some(waiting) = lock(&self.0.waiting).as_mut() {
+            waiting.remove(&self.1);
         }
     }
 }
@@ -490,11 +494,9 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             Some(waiting) => drop(waiting.insert(number, sender)),
             None => return Err(NoAnswer::NotConnected(Error::Closed.into())),
         }
+        let _entry = Awaited(self, number);
         let put = (self.outbox).put_with(&Request { number, query }, Urgency::Now, None);
-        let bytes = put.map_err(|error| {
-            self.forget(number);
-            NoAnswer::NotConnected(error.into())
-        })?;
+        let bytes = put.map_err(|error| NoAnswer::NotConnected(error.into()))?;
         // Half of the time is left for other nodes, in case this one is frozen.
         let (sent, spare) = (
             now(),
@@ -514,7 +516,6 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             }
             let later = lock(&self.progress).map(|it| wait.deadline.min(it + AFTER_PROGRESS));
             let Some(later) = later.filter(|later| *later > until) else {
-                self.forget(number);
                 return Err(NoAnswer::Silent);
             };
             until = later;

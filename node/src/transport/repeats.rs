@@ -15,7 +15,7 @@ use crate::environment::Tunable;
 const REMEMBERED: Tunable = Tunable::new("remembered messages", 1, 1 << 13);
 /// An echo does not wait for the peer's disk, so it may precede the response. After the echo, a message
 /// is therefore dropped once more for each multiple of this size, in bytes.
-const BYTES_PER_GRACE: usize = 1 << 15;
+const BYTES_PER_GRACE: Tunable = Tunable::new("bytes for each dropped repeat", 16, 1 << 15);
 const GRACE_MAX: usize = 8;
 
 /// What makes a message the repeat of another.
@@ -71,7 +71,7 @@ impl Repeats {
 
     /// Whether a message of this size is to be sent.
     pub(super) fn admit(&mut self, identity: Identity, bytes: usize) -> bool {
-        let (marks, grace) = (self.marks, (bytes / BYTES_PER_GRACE).min(GRACE_MAX));
+        let (marks, grace) = (self.marks, (bytes / BYTES_PER_GRACE.get()).min(GRACE_MAX));
         match identity {
             Identity::Hash(hash) => self.admit_hash(hash, Sent { marks, grace }),
             // A needless repeat would take all later messages along.

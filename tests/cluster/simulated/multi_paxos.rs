@@ -36,6 +36,39 @@ impl Rules for NeedsNoQuorumToRead {
     }
 }
 
+/// A new leader sends all values again.
+struct SharesNoVotes;
+
+impl Rules for SharesNoVotes {
+    fn is_same_vote(&self, _: u64, _: u64) -> bool {
+        false
+    }
+}
+
+struct SupportsAnyCandidate;
+
+impl Rules for SupportsAnyCandidate {
+    fn supports(&self, _: bool, _: bool) -> bool {
+        true
+    }
+}
+
+/// The rules without which a cluster stalls on slow links, and a part of the evidence.
+const REVERTED: [(&str, &dyn Rules, Violation, &str); 2] = [
+    (
+        "SharesNoVotes",
+        &SharesNoVotes,
+        ExcessTraffic,
+        "the restarted nodes",
+    ),
+    (
+        "SupportsAnyCandidate",
+        &SupportsAnyCandidate,
+        Late,
+        "for the download",
+    ),
+];
+
 fn snapshots_lack_sessions(_: ProcessId, disk: &mut Durable<Map>) {
     if let Some(snapshot) = &mut disk.snapshot {
         let mut without = Snapshot::clone(snapshot);
@@ -52,10 +85,14 @@ fn ends_at_the_snapshot(_: ProcessId, disk: &mut Durable<Map>) {
     }
 }
 
-fn mutated(bug: Bug, paxos: MultiPaxos<Map>) -> Mutated<MultiPaxos<Map, &'static dyn Rules>> {
+fn mutated(
+    bug: Bug,
+    rules: &'static dyn Rules,
+    paxos: MultiPaxos<Map>,
+) -> Mutated<MultiPaxos<Map, &'static dyn Rules>> {
     let mut mutated = Mutated::of(paxos.by_rules(match bug {
         Bug::ReadsWithoutQuorum => &NeedsNoQuorumToRead as &dyn Rules,
-        _ => &Published,
+        _ => rules,
     }));
     match bug {
         Bug::TellsBeforeItIsDurable => {
@@ -73,7 +110,7 @@ fn mutated(bug: Bug, paxos: MultiPaxos<Map>) -> Mutated<MultiPaxos<Map, &'static
     mutated
 }
 
-fn run_with_bug(seed: u64, bug: Bug) -> Outcome {
+fn run_with_bug(seed: u64, bug: Bug, rules: &'static dyn Rules) -> Outcome {
     let mut defects = Defects::default();
     defects.ignores_syncs = bug == Bug::NeverSyncs;
     let scenario = harness::raft(Plan::new(seed, Protocol::MultiPaxos), move |boot| {
@@ -84,23 +121,42 @@ fn run_with_bug(seed: u64, bug: Bug) -> Outcome {
             let plain = matches!(bug, Bug::LacksExtensions | Bug::ReadsWithoutQuorum)
                 .then(|| MultiPaxos::new(site.nodes.len(), settings.limits.clone()).unwrap());
             let node = assemble_multi_paxos(site, settings).await?;
-            let node = node.map(|paxos, service| (mutated(bug, plain.unwrap_or(paxos)), service));
+            let node =
+                node.map(|paxos, service| (mutated(bug, rules, plain.unwrap_or(paxos)), service));
             boot.run_multi_paxos(node).await
         })
     });
     harness::simulate(seed, defects, scenario)
 }
 
+fn trial(
+    name: &str,
+    bug: Bug,
+    rules: &'static dyn Rules,
+    expected: Violation,
+    text: &'static str,
+) -> Trial {
+    let test = move || -> Result<(), Failed> {
+        let seed = first_seed(|seed| {
+            let evidence = run_with_bug(seed, bug, rules).violations.remove(&expected);
+            evidence.filter(|it| it.contains(text))
+        })?;
+        assert_eq!(
+            run_with_bug(seed, Bug::None, &Published).violations,
+            [].into()
+        );
+        Ok(())
+    };
+    Trial::test(
+        format!("the simulation finds {name} in Multi-Paxos as {expected:?}"),
+        test,
+    )
+}
+
 pub fn trials() -> impl Iterator<Item = Trial> {
-    PLANTED.into_iter().map(|(bug, expected)| {
-        let test = move || -> Result<(), Failed> {
-            let seed = first_seed(|seed| run_with_bug(seed, bug).violations.remove(&expected))?;
-            assert_eq!(run_with_bug(seed, Bug::None).violations, [].into());
-            Ok(())
-        };
-        Trial::test(
-            format!("the simulation finds {bug:?} in Multi-Paxos as {expected:?}"),
-            test,
-        )
-    })
+    let planted =
+        PLANTED.map(|(bug, expected)| trial(&format!("{bug:?}"), bug, &Published, expected, ""));
+    let reverted =
+        REVERTED.map(|(name, rules, expected, text)| trial(name, Bug::None, rules, expected, text));
+    planted.into_iter().chain(reverted)
 }

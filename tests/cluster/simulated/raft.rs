@@ -1,7 +1,11 @@
 //! Planted bugs in simulated nodes of the key-value store.
 
+use std::time::Duration;
+
 use libtest_mimic::{Failed, Trial};
 use quorate::roster::Rules;
+use quorate_node::key_value::MemberSettings;
+use quorate_node::runtime::Site;
 use quorate_simulation::Violation::{self, *};
 use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol};
@@ -10,7 +14,7 @@ use super::reverted::{BindsListedAddress, MovesRace, SkipsDisplacedVoter, WipedF
 use super::search::first_seed;
 use crate::node::{Bug, creating_store, plant};
 
-const PLANTED: [(Bug, Violation); 13] = [
+const PLANTED: [(Bug, Violation); 14] = [
     (Bug::TellsBeforeItIsDurable, LostWrite),
     (Bug::TellsBeforeItIsDurable, ForgottenAcknowledgement),
     (Bug::LosesItsVote, DoubleVote),
@@ -19,6 +23,7 @@ const PLANTED: [(Bug, Violation); 13] = [
     (Bug::ReplacedLogsEndAtTheSnapshot, LostWrite),
     (Bug::SnapshotsLackSessions, Divergence),
     (Bug::NeverSyncs, LostWrite),
+    (Bug::NeverSyncs, LostRecord),
     (Bug::AcceptsAnyDisk, InconsistentHistory),
     (Bug::LacksExtensions, DeposedLeader),
     (Bug::LacksExtensions, DeafLeaderStays),
@@ -33,12 +38,53 @@ const REVERTED: [(&str, &dyn Rules, Violation); 4] = [
     ("BindsListedAddress", &BindsListedAddress, LaggingFollower),
 ];
 
+type Change = fn(&mut Site, &mut MemberSettings);
+
+/// Nodes that behave as if they had other settings than those from which the bounds follow.
+const MISCONFIGURED: [(&str, Change, Violation, &str); 5] = [
+    (
+        "UnlimitedRedialPause",
+        |site, _| site.settings.transport.redial_max = Duration::from_secs(1 << 20),
+        Late,
+        "a reconnection",
+    ),
+    (
+        "NoRedialPause",
+        |site, _| site.settings.transport.redial_max = Duration::from_millis(100),
+        ExcessTraffic,
+        "has dialled a peer",
+    ),
+    (
+        "SlowElections",
+        |_, settings| settings.service.election *= 8,
+        Late,
+        "a write after the",
+    ),
+    (
+        "UnflushedRecords",
+        |site, _| site.settings.lazy_max = Duration::from_secs(1 << 20),
+        Leak,
+        "pending records",
+    ),
+    (
+        "TinyWindow",
+        |_, settings| settings.limits.uncommitted_max = 20,
+        NeedlessRefusal,
+        "of a burst",
+    ),
+];
+
 fn run_with_bug(plan: Plan, bug: Bug) -> Outcome {
+    run_changed(plan, bug, |_, _| ())
+}
+
+fn run_changed(plan: Plan, bug: Bug, change: Change) -> Outcome {
     let mut defects = Defects::default();
     defects.ignores_syncs = bug == Bug::NeverSyncs;
     let scenario = harness::raft(plan.clone(), move |boot| {
         Box::pin(async move {
-            let (site, settings) = creating_store(bug, boot.site()).await?;
+            let (mut site, mut settings) = creating_store(bug, boot.site()).await?;
+            change(&mut site, &mut settings);
             boot.run(plant(bug, site, settings).await?).await
         })
     });
@@ -77,5 +123,16 @@ pub fn trials() -> Vec<Trial> {
     let reverted = REVERTED.map(|(name, rules, expected)| {
         trial(name, expected, move |plan| run_with_rules(plan, rules))
     });
-    planted.into_iter().chain(reverted).collect()
+    let misconfigured = MISCONFIGURED.map(|(name, change, expected, text)| {
+        trial(name, expected, move |plan| {
+            let mut outcome = run_changed(plan, Bug::None, change);
+            outcome.violations.retain(|_, why| why.contains(text));
+            outcome
+        })
+    });
+    planted
+        .into_iter()
+        .chain(reverted)
+        .chain(misconfigured)
+        .collect()
 }

@@ -3,23 +3,21 @@
 use std::time::Duration;
 
 use quorate_node::environment::{sleep, timeout};
+use quorate_node::key_value::VALUE_MAX;
 use quorate_node::transport::CallError;
 
 use super::healing::{has_caught_up, write};
 use super::run::Run;
-use super::slow_links::write_ballast;
+use super::slow_links::{ballast, write_ballast};
 use crate::events::Event;
-use crate::injection::{disable, peer_links};
+use crate::injection::{disable, isolate};
 use crate::outcome::Violation::{LaggingFollower, Unavailable};
 use crate::outcome::count;
 use crate::service::{PATIENCE, Service};
 use crate::world::disk::Condition::{Lags, NearlyFull};
 use crate::world::machine::{Machine, Undo};
-use crate::world::network::Condition::Broken;
-use crate::world::{disk, network, scheduler, triggers};
+use crate::world::{disk, scheduler, triggers};
 
-/// Longer than the time between two looks of a node at its disk.
-const LOOK: Duration = Duration::from_millis(600);
 /// The deletes whose entries exceed a low snapshot threshold.
 const DELETES: usize = 30;
 
@@ -37,7 +35,7 @@ pub(super) async fn full_disks_leave_service(
                 .iter()
                 .map(|it| disk::impose(*it, NearlyFull(percent))),
         );
-        sleep(LOOK).await;
+        sleep(disk::LOOK).await;
         full
     };
     let writes = async |goal: &str| {
@@ -45,7 +43,10 @@ pub(super) async fn full_disks_leave_service(
             .recovers(Unavailable, goal, async || write(run).await)
             .await
     };
-    match fastrand::u8(..3) {
+    match fastrand::u8(..4) {
+        3 if run.cluster.plan.settings.reserve > 4 * VALUE_MAX as u64 => {
+            deletes_free_space(run).await
+        }
         0 => {
             let _full = fill(&[leader], 99).await;
             writes("a write although the leader's disk is nearly full").await
@@ -75,6 +76,30 @@ pub(super) async fn full_disks_leave_service(
     }
 }
 
+/// All disks are a little below their reserves. Once the large values are deleted, the nodes must
+/// return their space, and accept writes again.
+async fn deletes_free_space(run: &Run) -> Option<()> {
+    write_ballast(run, 2, VALUE_MAX as u64).await?;
+    tracing::warn!("the disks stay nearly full until large values are deleted");
+    let free = run.cluster.plan.settings.reserve - VALUE_MAX as u64 / 4;
+    let _full = Vec::from_iter(
+        run.members()
+            .into_iter()
+            .map(|it| disk::space::leave_free(it, free)),
+    );
+    sleep(disk::LOOK).await;
+    let delete_and_write = async || {
+        let mut session = run.client().session().await?;
+        for number in 0..2 {
+            session.delete(ballast(number)).await?;
+        }
+        write(run).await
+    };
+    run.workload
+        .recovers(Unavailable, "a write after deletes", delete_and_write)
+        .await
+}
+
 async fn check_deletes(run: &Run, count: usize) -> Option<()> {
     let delete_and_read = async || -> Result<(), CallError> {
         let mut session = run.client().session().await?;
@@ -102,7 +127,7 @@ pub(super) async fn slow_installation_ends(run: &Run, follower: Machine) -> Opti
     let bytes = settings.raft.snapshot_bytes;
     write_ballast(run, 2, bytes).await?;
     // A mere partition would deliver the entries afterwards.
-    let apart = network::impose(Broken, peer_links(follower));
+    let apart = isolate(follower);
     write_ballast(run, 6, bytes).await?;
     drop(apart);
     let _ = timeout(PATIENCE, triggers::next(Event::SnapshotChunk)).await;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use quorate::protocol::ProcessId;
 use quorate_node::environment::{sleep, timeout};
 
@@ -25,16 +26,16 @@ const VALUE_BYTES: u64 = 200_000;
 /// The bytes of handshakes, heartbeats and probes that a link may carry in each second.
 const OVERHEAD: f64 = 4000.0;
 
+pub(super) fn ballast(number: u64) -> Bytes {
+    format!("ballast {number}").into()
+}
+
 /// The values overwrite two keys. If they are many, a snapshot is smaller than the log and replaces it.
 pub(super) async fn write_ballast(run: &Run, values: u64, bytes: u64) -> Option<()> {
     for number in (0..values).map(|it| it % 2) {
         let put = async || {
-            let (key, value) = (format!("ballast {number}"), vec![0; bytes as usize]);
-            run.client()
-                .session()
-                .await?
-                .put(key.into(), value.into())
-                .await
+            let (key, value) = (ballast(number), vec![0; bytes as usize]);
+            run.client().session().await?.put(key, value.into()).await
         };
         run.workload
             .recovers(Unavailable, "a long write", put)
@@ -74,7 +75,8 @@ pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Mach
     let received = || bytes_among(&run.members(), Some(follower));
     let (before, began) = (received(), clock::time());
     drop(down);
-    let bound = run.workload.bounds().reconnection() + SLOWEST * 2 * lacked as u32;
+    let bounds = run.workload.bounds();
+    let bound = bounds.reconnection() + bounds.installation() + SLOWEST * 2 * lacked as u32;
     let goal = format!("node {follower} to get {lacked} bytes at 2 Mbit/s");
     eventually(LaggingFollower, &goal, bound, async || {
         has_caught_up(run, index)

@@ -32,6 +32,9 @@ impl Drive {
                 (Condition::Fails(kind), Call::Read) => (kind, 32),
                 (Condition::Fails(kind), _) => (kind, 4),
                 (Condition::FailsSyncs, Call::Sync) => (ErrorKind::Other, 2),
+                (Condition::FailsJobs, Call::Change | Call::Sync) if space::is_job() => {
+                    (ErrorKind::Other, 8)
+                }
                 _ => return None,
             };
             (fastrand::u8(..one_in) == 0).then_some(kind)

@@ -20,6 +20,8 @@ pub(crate) mod space;
 
 pub(super) use files::System;
 
+/// Longer than the time between two looks of a node at its free space.
+pub(crate) const LOOK: Duration = Duration::from_millis(600);
 pub(crate) const DIRECTORY: &str = "/data";
 /// The name of the node's thread that writes the log.
 pub(crate) const WRITER: &str = "writer";
@@ -57,6 +59,8 @@ pub(crate) enum Condition {
     Capacity(u64),
     /// One in four writes and syncs fails, and some reads. A write fails after any of its bytes.
     Fails(ErrorKind),
+    /// One in eight writes and syncs of snapshots, checkpoints and deletions fails.
+    FailsJobs,
     /// One in two syncs fails.
     FailsSyncs,
     /// The thread with this name takes this long for each group of jobs.
@@ -99,6 +103,9 @@ fn drive<T>(machine: Machine, access: impl FnOnce(&mut Drive) -> T) -> T {
 pub(crate) fn configure(machine: Machine, settings: &Settings) {
     drive(machine, |drive| {
         (drive.latency, drive.cache_bytes) = (settings.disk_latency, settings.cache_bytes);
+        drive
+            .conditions
+            .push(Condition::Lags(BLOBS, settings.blob_latency));
         (drive.reserve, drive.percent_copied) = (settings.reserve, settings.percent_copied);
     });
 }

@@ -50,7 +50,7 @@ pub(super) fn reported(drive: &Drive) -> u64 {
         Condition::NearlyFull(percent) => Some(drive.reserve * u64::from(*percent) / 100),
         _ => None,
     });
-    match defects().hides_full_disks && JOB.get().is_some() {
+    match defects().hides_full_disks && is_job() {
         true => PLENTY,
         false => limits.fold(free(drive), u64::min),
     }
@@ -98,4 +98,8 @@ pub(in crate::world) fn begin_job() {
 
 pub(in crate::world) fn end_step() {
     JOB.set(None);
+}
+
+pub(super) fn is_job() -> bool {
+    JOB.get().is_some()
 }
