@@ -122,7 +122,10 @@ impl Service<Mutated<Server>> for MutatedService {
         Some((record, durable))
     }
 
-    fn starts(&mut self, _: &Mutated<Server>) {}
+    fn starts(&mut self, _: &Mutated<Server>) {
+        let protocol = self.service.protocol(Default::default()).unwrap();
+        self.service.starts(&protocol);
+    }
 
     fn wire(&self) -> transport::Wire<raft::Message<Map>> {
         self.service.wire()

@@ -19,6 +19,7 @@ mod ledger;
 mod load;
 mod members;
 mod multi_paxos;
+mod negotiation;
 mod objects;
 mod operations;
 mod output;

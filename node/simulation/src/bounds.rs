@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use quorate::timing::STRETCH_MAX;
+use quorate::timing::{PaxosTimeouts, STRETCH_MAX};
 
 use crate::cluster::RESTART_DELAY;
 use crate::protocol::Protocol;
@@ -107,6 +107,12 @@ impl Bounds<'_> {
             + self.installation()
     }
 
+    /// The time until rival proposers have reached the longest back-off, if each ballot takes so long.
+    pub(crate) fn duel(&self, ballot: Duration) -> Duration {
+        let doublings = PaxosTimeouts::DOUBLINGS_MAX;
+        self.settings.registers.campaign * (4 << doublings) + ballot * doublings
+    }
+
     /// The repeats of a lost message until the transport sends one. It drops more of long messages.
     fn repeats(&self) -> u32 {
         match self.settings.percent_lowered {
@@ -120,7 +126,12 @@ impl Bounds<'_> {
         let it = self.settings;
         let protocol = match self.protocol {
             Protocol::Raft | Protocol::MultiPaxos => self.election(BACK_OFF_MAX),
-            Protocol::Paxos => it.registers.resend * STRETCH_MAX * self.repeats(),
+            Protocol::Paxos => {
+                // On slow links, a duel about a long value delays all other messages.
+                let duel = self.duel(3 * it.time_of_byte * it.long_value as u32);
+                it.registers.resend * STRETCH_MAX * self.repeats()
+                    + duel * (!it.time_of_byte.is_zero()).into()
+            }
             Protocol::TwoPhaseCommit => 2 * it.ledger.deadline + it.ledger.resend * self.repeats(),
         };
         let outage = 2 * self.reconnection() + protocol + self.catching_up();

@@ -8,7 +8,7 @@ use fastrand::Rng;
 use futures_util::future::join_all;
 use quorate::protocol::ProcessId;
 use quorate::registers::Registers;
-use quorate::timing::{PaxosTimeouts, STRETCH_MAX};
+use quorate::timing::STRETCH_MAX;
 use quorate_node::environment::{now, sleep, timeout};
 use quorate_node::registers::{Answer, Client, Operation, PROTOCOL, Service};
 use quorate_node::transport::{CallError, Calls};
@@ -109,6 +109,9 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     drop((disabled, client));
     workload.check_clients().await;
     drop((clients, crowd));
+    if !cluster.is_intact() {
+        decide_all(&run).await?;
+    }
     let own = async {
         match fastrand::bool() {
             true => check_duel(&run).await,
@@ -118,6 +121,19 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     drills::run(&run, own).await;
     power_cycle(&cluster);
     audit(&cluster, &workload).await
+}
+
+/// A learner inquires about a decree until it is decided. If its proposer has lost its disk, only
+/// another write ends that.
+async fn decide_all(run: &Run) -> Option<()> {
+    let (Run(_, workload), client) = (run, run.connect(PATIENCE));
+    let mut open = history(|it| it.keys());
+    open.retain(|key| !workload.permanent.borrow().contains_key(key));
+    for key in open {
+        let decide = async || write(&client, workload, key, workload.short_number()).await;
+        workload.recovers(Unavailable, "a write", decide).await?;
+    }
+    Some(())
 }
 
 /// A node whose disk is exhausted must store nothing further, while the others serve.
@@ -148,10 +164,9 @@ async fn check_duel(run: &Run) -> Option<()> {
     count(Event::Duel);
     tracing::warn!("the nodes are {DELAY:?} apart, and all propose for one register");
     let _distant = network::impose(Delayed(DELAY), all_peer_links());
-    let (key, settings) = (run.1.unique_key(), &run.0.plan.settings);
-    // The sum of all back-offs up to the longest. A ballot has two round trips.
-    let ballots = 4 * (DELAY + run.1.bounds().round()) * PaxosTimeouts::DOUBLINGS_MAX;
-    let bound = settings.registers.campaign * (4 << PaxosTimeouts::DOUBLINGS_MAX) + ballots;
+    let (key, bounds) = (run.1.unique_key(), run.1.bounds());
+    // A ballot has two round trips.
+    let bound = bounds.duel(4 * (DELAY + bounds.round()));
     let calls = &Calls::<Answer>::new(CLUSTER, PROTOCOL, run.0.addresses.clone());
     let writes = run.members().into_iter().map(async |node| {
         let (name, value) = (format!("duel {key}"), run.1.encode(run.1.short_number()));

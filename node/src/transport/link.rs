@@ -73,8 +73,27 @@ impl Link {
         }
     }
 
-    /// Connects, and also returns whether the peer has accepted the additions.
+    /// Connects, and also returns whether the peer has accepted the additions. An older program closes
+    /// the connection at a frame that it does not know, but so does a peer that restarts. The peer
+    /// therefore counts as older only after a second attempt.
     async fn negotiate(
+        &self,
+        address: &Address,
+        member: Option<(&Peers, &Route)>,
+    ) -> Result<(Connection, Program, bool), Error> {
+        let greets = member.is_some() || self.checks.agreement.is_some();
+        let mut is_first = true;
+        loop {
+            let (connection, program, has_additions) = self.negotiate_once(address, member).await?;
+            let seems_older = greets && matches!(program, Program::Outdated)
+                || self.checks.features.negotiates() && !has_additions;
+            if !(seems_older && std::mem::take(&mut is_first)) {
+                return Ok((connection, program, has_additions));
+            }
+        }
+    }
+
+    async fn negotiate_once(
         &self,
         address: &Address,
         member: Option<(&Peers, &Route)>,

@@ -28,7 +28,7 @@ fn with<T>(machine: Machine, access: impl FnOnce(&mut Inspected) -> T) -> T {
 }
 
 /// Waits until the node's event loop is idle. A node that is down does not respond.
-pub(crate) async fn levels(node: Machine) -> Option<Levels> {
+pub async fn levels(node: Machine) -> Option<Levels> {
     let (sender, receiver) = oneshot::channel();
     with(node, |it| {
         it.request = Some(sender);
