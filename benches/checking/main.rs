@@ -12,6 +12,11 @@
 //!
 //! All searches share one allocator: the system's.
 
+#![expect(
+    deprecated,
+    reason = "only the deprecated actors have the parameters of `System`"
+)]
+
 use std::cell::LazyCell;
 use std::fmt::Debug;
 use std::hash::Hash;

@@ -1,5 +1,7 @@
 //! Two environments, one protocol: what `System` and Stateright's `ActorModel` have in common.
 
+#![expect(deprecated, reason = "released programs still use these models")]
+
 use std::collections::{BTreeSet, HashSet};
 use std::fmt::Debug;
 use std::hash::Hash;

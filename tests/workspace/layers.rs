@@ -151,24 +151,9 @@ fn cycles_of_the_workspace() -> BTreeSet<String> {
     all
 }
 
-/// The import cycles that are still to be removed. Do not add to this list.
-const KNOWN_CYCLES: [&str; 6] = [
-    "models/checker/src: cli/model_check/explanations.rs, cli/model_check/imported.rs",
-    "models/checker/src: families/assumptions.rs, families/entry.rs, families/fixed.rs",
-    "node/simulation/src: world/disk/mod.rs, world/scheduler.rs",
-    "node/src: environment/simulator.rs, environment/tunable.rs",
-    "node/src: registers/resend.rs, registers/service.rs",
-    "node/src: storage/blobs/headroom.rs, storage/blobs/table.rs",
-];
-
 #[test]
-fn the_only_import_cycles_are_the_known_ones() {
-    let mut cycles = cycles_of_the_workspace();
-    let removed = Vec::from_iter(KNOWN_CYCLES.iter().filter(|known| !cycles.remove(**known)));
-    assert!(
-        cycles.is_empty() && removed.is_empty(),
-        "new cycles: {cycles:#?}\nto delete from KNOWN_CYCLES: {removed:#?}"
-    );
+fn no_files_import_each_other_in_a_cycle() {
+    assert_eq!(cycles_of_the_workspace(), BTreeSet::new());
 }
 
 /// The cycles of a crate in which `a/x.rs` imports `b/mod.rs`, which imports `a/y.rs`.

@@ -2,6 +2,8 @@
 //!
 //! The package `quorate-actors` supersedes this module, which stays for released programs.
 
+#![expect(deprecated, reason = "this module is deprecated too")]
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

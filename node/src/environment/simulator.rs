@@ -88,6 +88,13 @@ pub(crate) fn simulator() -> Option<&'static dyn Simulator> {
     SIMULATOR.get()
 }
 
+impl Tunable {
+    #[inline]
+    pub(crate) fn get(self) -> usize {
+        simulator().map_or(self.default, |simulator| simulator.tune(self))
+    }
+}
+
 pub(crate) fn file_system() -> &'static dyn FileSystem {
     simulator().map_or(&OsFiles, |simulator| simulator)
 }

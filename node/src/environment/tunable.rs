@@ -1,7 +1,5 @@
 //! Sizes and limits that are constant in a real node, and that a simulator draws.
 
-use super::simulator::simulator;
-
 /// A size or a limit. A simulator may lower it for a whole run, so that a short run crosses it.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
@@ -21,10 +19,5 @@ impl Tunable {
             least,
             default,
         }
-    }
-
-    #[inline]
-    pub(crate) fn get(self) -> usize {
-        simulator().map_or(self.default, |simulator| simulator.tune(self))
     }
 }

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::service::{Answer, NAME_MAX, Name, Operation, PROTOCOL, Status, VALUE_MAX};
+use super::Name;
+use super::service::{Answer, NAME_MAX, Operation, PROTOCOL, Status, VALUE_MAX};
 use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::compiled::Compiled;
 use crate::environment::deadline_in;

@@ -8,3 +8,6 @@ pub use client::Client;
 pub use service::{
     Answer, NAME_MAX, Operation, PROTOCOL, RegisterSettings, Service, Status, VALUE_MAX,
 };
+
+/// The name of a register.
+type Name = String;

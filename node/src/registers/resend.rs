@@ -9,7 +9,7 @@ use bytes::Bytes;
 use quorate::registers::{Register, State};
 use quorate::timing::{PaxosTimeouts, STRETCH_MAX};
 
-use super::service::Name;
+use super::Name;
 use crate::environment::{Levels, Tunable, elapsed, now};
 
 /// The longest timeout, as a multiple of the shortest.

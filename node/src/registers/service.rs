@@ -7,6 +7,7 @@ use bytes::Bytes;
 use metrics::{Gauge, gauge};
 use serde::{Deserialize, Serialize};
 
+use super::Name;
 use super::resend::ResendTimeout;
 use crate::pending::PendingRequests;
 use crate::runtime::{self, Inspection, draw};
@@ -21,9 +22,6 @@ use quorate::timing::{PaxosTimeouts, Timeouts};
 
 /// The name of the protocol in the handshakes of nodes and clients.
 pub const PROTOCOL: &str = "paxos registers";
-
-/// The name of a register.
-pub type Name = String;
 
 /// Bytes of the longest name of a register.
 pub const NAME_MAX: usize = 1 << 10;

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::assumptions::conflict;
+use super::assumptions::{FlagList, conflict};
 use super::check::AnyModel;
 use super::entry::{ActorMutant, Entry, Subject, parsed_flags};
 use super::features::{Declaration, Generated};
@@ -379,7 +379,7 @@ impl<F: Family> Entry for F {
         engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<Report, UsageError> {
-        if let Some(fixed) = FixedInstance::chosen(self, instance, flags)? {
+        if let Some(fixed) = fixed_named(self, instance, flags)? {
             return Ok(fixed.check(engine, settings));
         }
         let mut chosen = choose_for_user(self, instance, flags)?;
@@ -444,7 +444,7 @@ impl<F: Family> Entry for F {
 
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
         let (name, mutant) = instance_and_mutant::<F>(subject)?;
-        if let Some(fixed) = FixedInstance::chosen(self, name, flags)? {
+        if let Some(fixed) = fixed_named(self, name, flags)? {
             return fixed.open(mutant.is_some());
         }
         let Chosen {
@@ -465,5 +465,20 @@ impl<F: Family> Entry for F {
             mutant,
         };
         Ok(Opened { about, exhibit })
+    }
+}
+
+/// The fixed instance of an entry, if it has this name. It accepts no parameters.
+fn fixed_named(
+    entry: &dyn Entry,
+    name: &str,
+    flags: &ArgMatches,
+) -> Result<Option<FixedInstance>, UsageError> {
+    let fixed = entry.fixed_instance();
+    match fixed.filter(|it| it.listed.instance == name) {
+        Some(fixed) if !FlagList::given(entry, flags).0.is_empty() => {
+            Err(fixed.refusal("parameters"))
+        }
+        fixed => Ok(fixed),
     }
 }

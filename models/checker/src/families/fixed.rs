@@ -2,11 +2,7 @@
 
 use std::fmt::{self, Debug};
 
-use clap::ArgMatches;
-
-use super::assumptions::FlagList;
 use super::check::AnyModel;
-use super::entry::Entry;
 use super::request::Report;
 use crate::reports::listed::{InstanceSummary, UsageError};
 use crate::reports::opened::{About, Opened};
@@ -24,24 +20,7 @@ pub struct FixedInstance {
 }
 
 impl FixedInstance {
-    /// The fixed instance of an entry, if it has this name.
-    pub(super) fn chosen(
-        entry: &dyn Entry,
-        name: &str,
-        flags: &ArgMatches,
-    ) -> Result<Option<Self>, UsageError> {
-        match entry
-            .fixed_instance()
-            .filter(|it| it.listed.instance == name)
-        {
-            Some(fixed) if !FlagList::given(entry, flags).0.is_empty() => {
-                Err(fixed.refusal("parameters"))
-            }
-            fixed => Ok(fixed),
-        }
-    }
-
-    fn refusal(&self, what: &str) -> UsageError {
+    pub(super) fn refusal(&self, what: &str) -> UsageError {
         let (name, command) = (self.listed.instance, &self.command);
         UsageError(format!(
             "the instance '{name}' has its own {what}: see `{command} --help`"

@@ -6,6 +6,8 @@
 //!
 //! Requests of the application are pseudo-timers; outputs are collected in the actor's state.
 
+#![expect(deprecated, reason = "this module implements `ProcessActor`")]
+
 use std::borrow::Cow;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -19,8 +21,7 @@ pub type Permits<P> =
     Arc<dyn Fn(ProcessId, &<P as Protocol>::State, &<P as Protocol>::Timer) -> bool + Send + Sync>;
 
 /// A process of a protocol, as an actor. An `ActorModel` has one for each id, in order.
-///
-/// The adapter of the package `quorate-actors` supersedes it.
+#[deprecated(since = "0.1.2", note = "use `quorate_actors::adapter::Node`")]
 #[derive(Clone)]
 #[derive_where(Debug; P)]
 #[doc(hidden)]

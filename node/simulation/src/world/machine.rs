@@ -17,6 +17,8 @@ pub(crate) const CROWD: Machine = MACHINES - 1;
 pub(crate) const MACHINES: Machine = 80;
 
 thread_local! {
+    /// The disk's free bytes at the beginning of this step, if the step is a background job.
+    pub(super) static JOB: Cell<Option<u64>> = const { Cell::new(None) };
     pub(super) static CURRENT: Cell<Machine> = const { Cell::new(HARNESS) };
 }
 

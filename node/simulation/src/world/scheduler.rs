@@ -12,8 +12,8 @@ use std::task::{Context, Wake, Waker};
 
 use futures_util::future::LocalBoxFuture;
 
-use super::machine::{self, CURRENT, HARNESS, Machine, Undo};
-use super::{clock, disk};
+use super::clock;
+use super::machine::{self, CURRENT, HARNESS, JOB, Machine, Undo};
 use crate::outcome::{Violation, trace_step, violate};
 
 /// The number of steps at one instant that counts as a livelock.
@@ -146,7 +146,7 @@ pub(crate) fn pause(machine: Machine) -> Undo {
 /// Runs until the scenario ends or a task panics, and then drops all tasks.
 pub(super) fn run(scenario: LocalBoxFuture<'static, ()>) {
     SCHEDULER.take();
-    disk::space::end_step();
+    JOB.set(None);
     spawn(HARNESS, scenario);
     if let Err(panic) = catch_unwind(run_scenario) {
         on_panic(&*panic);
@@ -198,7 +198,7 @@ fn step(mut task: Task) -> bool {
     } else {
         SCHEDULER.with_borrow_mut(|scheduler| scheduler.slots[slot] = Some(task));
     }
-    disk::space::end_step();
+    JOB.set(None);
     has_ended
 }
 

@@ -7,7 +7,7 @@ use std::sync::RwLock;
 
 use redb::{ReadableDatabase, ReadableTableMetadata, TableStats};
 
-use super::table::{BLOBS, unsynced_bytes_max};
+use super::layout::{BLOBS, unsynced_bytes_max};
 use crate::environment::{Milestone, Tunable, elapsed, now, reach};
 use crate::storage::engine::{Engine, exclusive, shared};
 use crate::storage::log::Log;

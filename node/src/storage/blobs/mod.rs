@@ -19,6 +19,7 @@ pub(super) use table::{all, create_tables, delete_replaced_now, read};
 
 mod headroom;
 mod jobs;
+mod layout;
 mod table;
 
 /// The number of a blob in its store.

@@ -13,19 +13,13 @@ use redb::{
 use serde::Serialize;
 
 use super::headroom::{Allowance, records_fit};
+use super::layout::{BLOBS, PART, UNSYNCED_MAX};
 use super::{BlobId, Order};
 use crate::environment::{Tunable, block_for, elapsed, now};
 use crate::storage::engine::Engine;
 use crate::storage::log::Log;
 use crate::storage::tables::{self, BEGINS, PIECE, RECORDS};
 use crate::storage::{DiskSpace, Error, record};
-
-/// By blob, and by the number of the piece.
-pub(super) const BLOBS: TableDefinition<(u64, u32), &[u8]> = TableDefinition::new("blobs");
-/// Pieces that are written in one transaction.
-const PART: Tunable = Tunable::new("pieces in a part", 1, 8);
-/// Parts between two syncs. Without these, the last sync, or the next of the log, would take as long as all parts.
-const UNSYNCED_MAX: Tunable = Tunable::new("parts in a sync", 1, 4);
 
 /// Entries that are deleted in one transaction. Deletion must keep up with a log that is given many short records at once.
 const DELETED_MAX: Tunable = Tunable::new("entries in a deletion", 8, 1 << 11);
@@ -35,11 +29,6 @@ const DELETED_BYTES_MAX: Tunable = Tunable::new("bytes in a deletion", 1 << 10, 
 const UNPACED: Tunable = Tunable::new("pieces without a pause", 0, 1 << 7);
 /// The pause after a part that is written in the background, by the time that this took. The log grows in memory until the blob is written.
 const PAUSE: u32 = 1;
-
-/// The bytes of a blob that can be written between two syncs.
-pub(super) fn unsynced_bytes_max() -> u64 {
-    (UNSYNCED_MAX.get() * PART.get() * PIECE.get()) as u64
-}
 
 /// Counts a part, and returns whether it is synced.
 fn next_durability(unsynced: &mut usize) -> Durability {

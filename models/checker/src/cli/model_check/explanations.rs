@@ -13,16 +13,6 @@ use crate::reports::ending::Stop;
 use crate::reports::report::{CheckReport, PropertyReport, RunReport, WorstCase, is_liveness};
 use crate::search::actors::tuples::Facts;
 
-pub const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
-                                   the boundary before it reaches the goal.";
-pub const RETRIES: &str = "If retries fill the network, call `ModelCheck::partial_synchrony`. The \
-                           boundary then limits only the runs before stabilisation.";
-pub const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
-                                `quorate_checker::actors` needs far less memory. So does --trust-hash, \
-                                but it may merge different states.";
-pub const NEEDS_DEPTH: &str =
-    "No run within the depth bound decides it: raise or remove the bound.";
-
 const HAS_DURATIONS: &str = "Tip: this verdict assumes that timers take turns, and ignores their \
                              durations. `ModelCheck::with_durations` checks those.";
 const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \

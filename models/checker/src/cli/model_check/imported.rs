@@ -7,7 +7,6 @@ use stateright::{Expectation, Model};
 
 use super::choices::{Choices, Flags};
 use super::deadlock;
-use super::explanations::{LEAVES_BOUNDARY, NEEDS_DEPTH, NEEDS_MEMORY, RETRIES};
 use super::symmetry::is_symmetric;
 use crate::families::check::Runner;
 use crate::families::request::{NO_PROTOCOL, Report, Request, run, search_with};
@@ -25,6 +24,15 @@ use crate::search::actors::tuples::{Declined, Facts, Reduced, Scopes};
 use crate::search::actors::{DELIVERIES_END, Restrictions};
 use crate::search::model_stepper::{Representative, explore_model};
 use crate::search::{Options, Search, Settings};
+
+const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
+                               the boundary before it reaches the goal.";
+const RETRIES: &str = "If retries fill the network, call `ModelCheck::partial_synchrony`. The \
+                       boundary then limits only the runs before stabilisation.";
+const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
+                            `quorate_checker::actors` needs far less memory. So does --trust-hash, \
+                            but it may merge different states.";
+const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
 
 /// A [`ModelCheck`](super::ModelCheck) as the command line uses it.
 #[derive_where(Clone)]

@@ -1,21 +1,15 @@
 //! The space on a disk, and the check that background writes leave some of the reserve.
 
-use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use super::{Condition, Drive, drive};
 use crate::outcome::{Violation, violate};
 use crate::world::defects;
-use crate::world::machine::{self, Machine};
+use crate::world::machine::{self, JOB, Machine};
 
 /// The unit of allocation, in bytes.
 const BLOCK: u64 = 4096;
 const PLENTY: u64 = 1 << 40;
-
-thread_local! {
-    /// The free bytes at the beginning of this step, if the step is a background job.
-    static JOB: Cell<Option<u64>> = const { Cell::new(None) };
-}
 
 /// The blocks of a file that have been written. Its holes take no space.
 #[derive(Default)]
@@ -94,10 +88,6 @@ pub(super) fn allocate(drive: &mut Drive, inode: usize, offset: u64, length: usi
 /// The rest of this step is a job of the thread that writes snapshots and checkpoints.
 pub(in crate::world) fn begin_job() {
     JOB.set(Some(drive(machine::current(), |drive| free(drive))));
-}
-
-pub(in crate::world) fn end_step() {
-    JOB.set(None);
 }
 
 pub(super) fn is_job() -> bool {
