@@ -6,8 +6,6 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
-use proptest::strategy::ValueTree;
-use proptest::test_runner::{RngAlgorithm, TestError, TestRng, TestRunner};
 use quorate::raft::Role;
 use quorate_checker::Claimed;
 use quorate_checker::quotient::SAME_STEPS;
@@ -17,10 +15,10 @@ use quorate_models::raft::parameters::{Parameters, instances};
 use quorate_models::raft::properties::AnyRaft;
 use quorate_models::raft::{Model, application::Clients, model};
 use quorate_models::reduction::SPENT;
-use quorate_models::system::{Action, Disk, Environment, NetworkKind, SystemState};
+use quorate_models::system::{Action, Environment, SystemState};
 use stateright::Model as _;
 
-use crate::crash::crash;
+use crate::walker::{Schedule, check, environments, sample, schedules, step};
 
 type ModelState<P> = SystemState<P, Clients>;
 
@@ -37,41 +35,16 @@ const NEVER_CALM: &str = "once faults end, all that are up have what their leade
 #[derive(Clone, Debug)]
 struct Walk {
     parameters: Parameters,
-    /// One in so many steps is a crash.
-    crash_every: u16,
-    /// Among so many steps may be one timer or drop.
-    mishap_every: u16,
-    choices: Vec<u16>,
+    schedule: Schedule,
 }
 
 /// Which of the claims that something happens have come true in how many walks.
 type Sights = BTreeMap<&'static str, usize>;
 
-fn environments() -> impl Strategy<Value = Environment> {
-    let network = prop_oneof![
-        Just(NetworkKind::Set),
-        Just(NetworkKind::Bag),
-        Just(NetworkKind::Fifo),
-    ];
-    (network, 0_u8..=10, any::<bool>(), 1_u8..=3).prop_map(
-        |(network, drops, is_buffered, pending_max)| Environment {
-            network,
-            drops,
-            disk: match is_buffered {
-                true => Disk::Buffered,
-                false => Disk::Atomic,
-            },
-            pending_max,
-            stabilises: true,
-            ..Environment::default()
-        },
-    )
-}
-
 fn clusters() -> impl Strategy<Value = Parameters> {
     let application = (1_u8..=6, 0_u8..=2, 0_u8..=3, 0_u8..=6);
     let messages = (0_u8..=2, 1_u8..=3);
-    let cluster = (1_u16..=7, application, messages, environments());
+    let cluster = (1_u16..=7, application, messages, environments(Just(1)));
     cluster.prop_map(
         |(servers, (commands, proposals, reads, snapshots), messages, environment)| Parameters {
             servers,
@@ -86,24 +59,20 @@ fn clusters() -> impl Strategy<Value = Parameters> {
             heartbeats: true,
             entries_max: messages.0,
             in_flight_max: messages.1,
-            environment,
+            environment: Environment {
+                stabilises: true,
+                ..environment
+            },
             ..Parameters::default()
         },
     )
 }
 
 fn walks() -> impl Strategy<Value = Walk> {
-    let choices = prop::collection::vec(any::<u16>(), 50..400);
-    let crash_every = prop_oneof![Just(u16::MAX), 15_u16..100];
-    let mishap_every = prop_oneof![Just(1_u16), Just(5), Just(25)];
-    (clusters(), crash_every, mishap_every, choices).prop_map(
-        |(parameters, crash_every, mishap_every, choices)| Walk {
-            parameters,
-            crash_every,
-            mishap_every,
-            choices,
-        },
-    )
+    (clusters(), schedules()).prop_map(|(parameters, schedule)| Walk {
+        parameters,
+        schedule,
+    })
 }
 
 impl Walk {
@@ -121,8 +90,8 @@ impl Walk {
         } = model(&self.parameters, protocol);
         let mut state = model.init_states().remove(0);
         let mut seen = Vec::new();
-        for &choice in &self.choices {
-            let Some((action, next)) = self.next(&model, &state, choice) else {
+        for &choice in &self.schedule.choices {
+            let Some((action, next)) = self.schedule.next(&model, &state, choice, |_| false) else {
                 continue;
             };
             for property in &properties {
@@ -132,28 +101,6 @@ impl Walk {
         }
         calm_down(&model, &properties, state)?;
         Ok(seen)
-    }
-
-    fn next<P: AnyRaft>(
-        &self,
-        model: &Model<P>,
-        state: &ModelState<P>,
-        choice: u16,
-    ) -> Option<(Action<P>, ModelState<P>)> {
-        if choice.is_multiple_of(self.crash_every) {
-            let crash = crash(model, state, choice / self.crash_every)?;
-            return Some((crash, model.next_state(state, crash)?));
-        }
-        let mut actions = Vec::new();
-        model.actions(state, &mut actions);
-        actions.retain(|action| !matches!(action, Action::Stabilise));
-        if !(choice / 16).is_multiple_of(self.mishap_every) {
-            actions.retain(|action| !matches!(action, Action::Timeout(..) | Action::Drop(_)));
-        }
-        let first = usize::from(choice) % actions.len().max(1);
-        actions.rotate_left(first);
-        let mut steps = actions.into_iter();
-        steps.find_map(|action| Some((action, model.next_state(state, action)?)))
     }
 }
 
@@ -195,15 +142,9 @@ fn calm_down<P: AnyRaft>(
         if is_calm(&state) {
             return Ok(());
         }
-        let mut actions = Vec::new();
-        model.actions(&state, &mut actions);
         // Clients ask no more.
-        actions.retain(|action| !matches!(action, Action::Submit(..)));
-        let first = turn % actions.len().max(1);
-        actions.rotate_left(first);
-        let mut steps = actions.into_iter();
-        let step = steps.find_map(|action| Some((action, model.next_state(&state, action)?)));
-        let (action, next) = step.ok_or(NEVER_CALM)?;
+        let is_allowed = |action: &Action<P>| !matches!(action, Action::Submit(..));
+        let (action, next) = step(model, &state, turn, is_allowed).ok_or(NEVER_CALM)?;
         for property in properties {
             look(property, model, (&state, &action, &next), &mut Vec::new())?;
         }
@@ -223,42 +164,18 @@ fn is_calm<P: AnyRaft>(state: &ModelState<P>) -> bool {
     })
 }
 
-/// The same walks, always.
-fn runner(cases: u32) -> TestRunner {
-    let config = ProptestConfig {
-        cases,
-        failure_persistence: None,
-        max_shrink_iters: 200,
-        ..ProptestConfig::default()
-    };
-    TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha))
-}
-
-/// Takes so many walks.
-fn walk<P: AnyRaft>(
-    cases: u32,
-    protocol: impl Fn(&Parameters) -> P,
-) -> Result<(), Box<TestError<Walk>>> {
-    let outcome = runner(cases).run(&walks(), |walk| {
-        let went = walk.go(protocol(&walk.parameters));
-        went.map(|_| ()).map_err(TestCaseError::fail)
-    });
-    outcome.map_err(Box::new)
-}
-
 const CASES: u32 = 500;
 
 #[test]
 fn every_walk_is_safe_and_calms_down() {
-    walk(CASES, unmutated).unwrap_or_else(|error| panic!("{error}"));
+    check(walks(), CASES, |walk| walk.go(unmutated(&walk.parameters)))
+        .unwrap_or_else(|error| panic!("{error}"));
 }
 
 #[test]
 fn the_walks_go_somewhere() {
-    let mut runner = runner(0);
     let mut sights = Sights::new();
-    for _ in 0..300 {
-        let walk = walks().new_tree(&mut runner).expect("a walk").current();
+    for walk in sample(walks(), 300) {
         let seen = walk.go(unmutated(&walk.parameters));
         for sight in seen.expect("a right one") {
             *sights.entry(sight).or_insert(0) += 1;
@@ -309,10 +226,7 @@ fn is_of_an_extension(bug: &Mutant) -> bool {
 
 /// What walks find that have a bug.
 fn found(bug: &Mutant) -> Option<&'static str> {
-    let mut runner = runner(0);
-    let walks = (0..WALKS_FOR_A_BUG).map(|_| walks().new_tree(&mut runner).expect("a walk"));
-    let mut walks = walks.map(|tree| tree.current());
-    walks.find_map(|walk| {
+    sample(walks(), WALKS_FOR_A_BUG).find_map(|walk| {
         let violated = walk.go(bug.protocol(&walk.parameters)).err()?;
         let without_bug = walk.go(unmutated(&walk.parameters)).err();
         assert_eq!(

@@ -3,16 +3,15 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use crate::crash::crash;
-use crate::subsets::{AnyRules, Model, ModelState, Subsets, TheAction, calm_down, violation};
+use crate::subsets::{AnyRules, Model, ModelState, Subsets, calm_down, violation};
+use crate::walker::{Schedule, actions, check, environments, sample, schedules};
 use proptest::prelude::*;
-use proptest::strategy::ValueTree;
-use proptest::test_runner::{RngAlgorithm, TestError, TestRng, TestRunner};
+use proptest::test_runner::TestError;
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{
     Decision, Phase, Published, Request, Rules, Standing, TransactionId, TwoPhaseCommit, Vote,
 };
-use quorate_models::system::{Action, Disk, Environment, NetworkKind, System};
+use quorate_models::system::{Environment, System};
 use stateright::Model as _;
 
 /// A walk: where, and which way at each crossing.
@@ -22,37 +21,7 @@ struct Walk {
     is_cooperative: bool,
     application: Subsets,
     environment: Environment,
-    /// One in so many steps is a crash.
-    crash_every: u16,
-    /// Among so many steps may be one timer, drop or request to abort.
-    mishap_every: u16,
-    choices: Vec<u16>,
-}
-
-fn environments() -> impl Strategy<Value = Environment> {
-    let network = prop_oneof![
-        Just(NetworkKind::Set),
-        Just(NetworkKind::Bag),
-        Just(NetworkKind::Fifo),
-    ];
-    (network, 1_u8..=2, 0_u8..=10, any::<bool>(), 1_u8..=3).prop_map(
-        |(network, copies, drops, is_buffered, pending_max)| Environment {
-            network,
-            copies_max: if network == NetworkKind::Set {
-                1
-            } else {
-                copies
-            },
-            drops,
-            disk: if is_buffered {
-                Disk::Buffered
-            } else {
-                Disk::Atomic
-            },
-            pending_max,
-            ..Environment::default()
-        },
-    )
+    schedule: Schedule,
 }
 
 fn walks() -> impl Strategy<Value = Walk> {
@@ -70,21 +39,19 @@ fn walks() -> impl Strategy<Value = Walk> {
             aborts,
             is_hasty,
         });
-        let choices = prop::collection::vec(any::<u16>(), 50..400);
-        let every = (
-            prop_oneof![Just(u16::MAX), 15_u16..100],
-            prop_oneof![Just(1), Just(5), Just(25)],
+        let walk = (
+            application,
+            environments(1..=2_u8),
+            any::<bool>(),
+            schedules(),
         );
-        let walk = (application, environments(), any::<bool>(), every, choices);
         walk.prop_map(
-            move |(application, environment, is_cooperative, every, choices)| Walk {
+            move |(application, environment, is_cooperative, schedule)| Walk {
                 participants,
                 is_cooperative,
                 application,
                 environment,
-                crash_every: every.0,
-                mishap_every: every.1,
-                choices,
+                schedule,
             },
         )
     })
@@ -107,7 +74,7 @@ impl Walk {
     fn go(&self, rules: AnyRules) -> Result<ModelState, &'static str> {
         let model = self.model(rules);
         let mut state = model.init_states().remove(0);
-        for &choice in &self.choices {
+        for &choice in &self.schedule.choices {
             if let Some(next) = self.next(&model, &state, choice) {
                 state = next;
                 violation(&model, &state).map_or(Ok(()), Err)?;
@@ -124,55 +91,23 @@ impl Walk {
     }
 
     fn next(&self, model: &Model, state: &ModelState, choice: u16) -> Option<ModelState> {
-        if choice.is_multiple_of(self.crash_every) {
-            let crash = crash(model, state, choice / self.crash_every)?;
-            return model.next_state(state, crash);
-        }
-        let mut actions = Vec::new();
-        model.actions(state, &mut actions);
-        if !(choice / 16).is_multiple_of(self.mishap_every) {
-            actions.retain(|action| !is_mishap(action));
-        }
-        let first = usize::from(choice) % actions.len().max(1);
-        actions.rotate_left(first);
-        let mut steps = actions.into_iter();
-        steps.find_map(|action| model.next_state(state, action))
+        let is_abort = |request: &Request| matches!(request, Request::Abort(_));
+        let (_, next) = self.schedule.next(model, state, choice, is_abort)?;
+        Some(next)
     }
-}
-
-fn is_mishap(action: &TheAction) -> bool {
-    matches!(action, Action::Timeout(..) | Action::Drop(_))
-        || matches!(action, Action::Submit(_, request) if matches!(**request, Request::Abort(_)))
-}
-
-/// Takes so many walks, always the same.
-fn walk(rules: AnyRules, cases: u32) -> Result<(), TestError<Walk>> {
-    let config = ProptestConfig {
-        cases,
-        failure_persistence: None,
-        max_shrink_iters: 200,
-        ..ProptestConfig::default()
-    };
-    let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
-    TestRunner::new_with_rng(config, random).run(&walks(), |walk| {
-        walk.go(rules).map(|_| ()).map_err(TestCaseError::fail)
-    })
 }
 
 const CASES: u32 = 2_000;
 
 #[test]
 fn every_walk_agrees_and_calms_down() {
-    walk(&Published, CASES).unwrap_or_else(|error| panic!("{error}"));
+    check(walks(), CASES, |walk| walk.go(&Published)).unwrap_or_else(|error| panic!("{error}"));
 }
 
 #[test]
 fn the_walks_go_somewhere() {
-    let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
-    let mut runner = TestRunner::new_with_rng(ProptestConfig::default(), random);
     let (mut commits, mut aborts, mut crashes, mut retirements) = (0, 0, 0, 0);
-    for _ in 0..300 {
-        let walk = walks().new_tree(&mut runner).expect("a walk").current();
+    for walk in sample(walks(), 300) {
         let end = walk.go(&Published).expect("a right one");
         let told = || end.view.transactions.values();
         commits += told().filter(|told| !told.committed.is_empty()).count();
@@ -194,21 +129,12 @@ fn hash(state: &ModelState) -> u64 {
     hasher.finish()
 }
 
-fn actions(model: &Model, state: &ModelState) -> Vec<TheAction> {
-    let mut actions = Vec::new();
-    model.actions(state, &mut actions);
-    actions
-}
-
 /// The same walks for all tests that look at each state on the way.
 fn looking_around(look: impl Fn(&Walk, &Model, &ModelState)) {
-    let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
-    let mut runner = TestRunner::new_with_rng(ProptestConfig::default(), random);
-    for _ in 0..60 {
-        let walk = walks().new_tree(&mut runner).expect("a walk").current();
+    for walk in sample(walks(), 60) {
         let model = walk.model(&Published);
         let mut state = model.init_states().remove(0);
-        for &choice in walk.choices.iter().take(150) {
+        for &choice in walk.schedule.choices.iter().take(150) {
             look(&walk, &model, &state);
             state = walk.next(&model, &state, choice).unwrap_or(state);
         }
@@ -265,7 +191,7 @@ fn two_systems_of_one_model_agree_whatever_they_have_met_before() {
 
 /// Walks by rules of which one is wrong violate this.
 fn assert_is_found(rules: AnyRules, violated: &[&str]) {
-    match walk(rules, CASES) {
+    match check(walks(), CASES, |walk| walk.go(rules)) {
         Err(TestError::Fail(reason, _)) => {
             assert!(violated.contains(&reason.message()), "{reason}");
         }
