@@ -24,97 +24,32 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use criterion::{BatchSize, Criterion, Throughput};
 use fastrand::Rng;
-use quorate::cluster::Envelope;
-use quorate::paxos::{Message, Output, Paxos, Quorums, Request, Timer};
-use quorate::protocol::{Data, Driver, Input, Outside, ProcessId, Protocol};
+use quorate::cluster::{Cluster, Envelope};
+use quorate::paxos::{Message, Output, Paxos, Progress, Quorums, Request, State, Timer};
+use quorate::protocol::{Data, ProcessId};
 
 const ACCEPTORS: usize = 3;
+/// The number of messages per round for which space is preallocated.
+const ROUND_CAPACITY: usize = 16;
 
-/// The processes of one decree, and what surrounds them.
-struct Cluster<V: Data> {
-    paxos: Paxos<V>,
-    processes: Vec<Process<V>>,
-    network: Network<V>,
-    /// Empty: the space of an earlier round, to be used again.
-    spare: Vec<Envelope<Message<V>>>,
-}
-
-/// Messages in rounds.
-struct Network<V> {
-    /// The messages that arrive in the next round.
-    in_flight: Vec<Envelope<Message<V>>>,
-    /// In what order messages arrive, and how long who is rejected waits; or without chance in the order in which they
-    /// were sent.
-    chance: Option<(Rng, RangeInclusive<usize>)>,
-    /// How many rounds there have been.
-    round: usize,
-    sent: usize,
-    /// When the learner came to know.
-    learned: Option<usize>,
-}
-
-struct Process<V: Data> {
-    driver: Driver<Paxos<V>>,
-    waits: Waits<V>,
-}
-
-/// A process as the benchmark sees it: its role, its back-off, the value that it told.
-struct Waits<V> {
-    is_learner: bool,
-    /// The round at whose end it campaigns again.
-    campaign: Option<usize>,
-    told: Option<V>,
-}
-
-/// The surroundings of a process that takes a step.
-struct Around<'a, V> {
-    me: ProcessId,
-    waits: &'a mut Waits<V>,
-    network: &'a mut Network<V>,
-}
-
-impl<V: Data> Outside<Paxos<V>> for Around<'_, V> {
-    fn send(&mut self, to: ProcessId, message: Message<V>) {
-        let from = self.me;
-        self.network.sent += 1;
-        self.network.in_flight.push(Envelope { from, to, message });
-    }
-
-    fn emit(&mut self, output: Output<V>) {
-        match output {
-            Output::Chosen(value) => {
-                if self.waits.is_learner {
-                    self.network.learned.get_or_insert(self.network.round);
-                }
-                self.waits.told = Some(value);
-            }
-            Output::Refused(why) => panic!("{:?} refuses: {why:?}", self.me),
-        }
-    }
-
-    /// Nothing is lost, so that nobody has to say anything again or to ask.
-    fn set_timer(&mut self, timer: Timer) {
-        if timer == Timer::Campaign {
-            let wait = match &mut self.network.chance {
-                Some((chance, back_off)) => chance.usize(back_off.clone()),
-                None => 0,
-            };
-            self.waits.campaign = Some(self.network.round + wait);
-        }
-    }
-
-    fn cancel_timer(&mut self, timer: Timer) {
-        if timer == Timer::Campaign {
-            self.waits.campaign = None;
-        }
-    }
-}
-
-/// A decree about to be decided: what happens first, and to whom.
+/// One decree, whose messages arrive in rounds.
 struct Decree<V: Data> {
-    cluster: Cluster<V>,
-    begins: Vec<(ProcessId, Input<Paxos<V>>)>,
+    cluster: Cluster<Paxos<V>>,
     proposed: Vec<V>,
+    /// The proposals that are not submitted yet.
+    requests: Vec<(ProcessId, Request<V>)>,
+    /// The promise that completes a majority, if only phase 2 is measured.
+    last_promise: Option<Envelope<Message<V>>>,
+    /// Shuffles each round, and draws back-offs from the range. `None` delivers in order.
+    chance: Option<(Rng, RangeInclusive<usize>)>,
+    /// For each proposer, the round at whose end it campaigns again. Proposers have the first ids.
+    campaigns: Vec<Option<usize>>,
+    /// An empty buffer for the next round.
+    spare: Vec<Envelope<Message<V>>>,
+    round: usize,
+    delivered: usize,
+    /// The round of the first output, which is the learner's.
+    learned: Option<usize>,
 }
 
 /// How decrees are decided.
@@ -129,91 +64,63 @@ struct Scenario {
     delays: Option<usize>,
 }
 
-impl<V: Data> Cluster<V> {
-    /// Proposers, acceptors and a learner, all of which have started.
-    fn new(proposers: usize, chance: Option<(Rng, RangeInclusive<usize>)>) -> Self {
-        let quorums = Quorums::majorities(ACCEPTORS).expect("there are acceptors");
-        let paxos = Paxos::new(proposers, 1, quorums).expect("there are proposers");
-        let mut network = Network {
-            in_flight: Vec::new(),
-            chance,
-            round: 0,
-            sent: 0,
-            learned: None,
-        };
-        let processes = (0..).map(ProcessId).take(paxos.processes());
-        let processes = processes.map(|me| {
-            let mut waits = Waits {
-                is_learner: paxos.learners().any(|learner| learner == me),
-                campaign: None,
-                told: None,
-            };
-            let mut around = Around {
-                me,
-                waits: &mut waits,
-                network: &mut network,
-            };
-            let driver = Driver::start(&paxos, me, Default::default(), &mut around);
-            Process { driver, waits }
-        });
-        Self {
-            processes: processes.collect(),
-            paxos,
-            network,
-            spare: Vec::new(),
+impl<V: Data> Decree<V> {
+    fn begin(&mut self) {
+        for (proposer, request) in self.requests.drain(..) {
+            self.cluster.submit(proposer, request);
+        }
+        if let Some(promise) = self.last_promise.take() {
+            self.cluster.deliver(promise);
         }
     }
 
-    /// What each of those who wait for the decision has told.
-    fn told(&self) -> impl Iterator<Item = Option<&V>> {
-        let waiting = self.paxos.proposers().chain(self.paxos.learners());
-        waiting.map(|process| self.processes[process.index()].waits.told.as_ref())
-    }
-
-    /// Steps a process. What it writes is durable at once.
-    fn step(&mut self, me: ProcessId, input: Input<Paxos<V>>) {
-        let Process { driver, waits } = &mut self.processes[me.index()];
-        let network = &mut self.network;
-        let mut around = Around { me, waits, network };
-        driver.step(&self.paxos, me, input, &mut around);
-        driver.all_durable(&self.paxos, me, &mut around);
-    }
-
-    /// Delivers all that is in flight. Then those campaign whose back-off is over.
+    /// Delivers all messages in flight. Then the proposers whose back-off has ended campaign.
     fn pass_round(&mut self) {
-        let network = &mut self.network;
-        network.round += 1;
+        self.round += 1;
         let spare = std::mem::take(&mut self.spare);
-        let mut arrived = std::mem::replace(&mut network.in_flight, spare);
-        if let Some((chance, _)) = &mut network.chance {
+        let mut arrived = Vec::from(std::mem::replace(&mut self.cluster.in_flight, spare.into()));
+        self.delivered += arrived.len();
+        if let Some((chance, _)) = &mut self.chance {
             chance.shuffle(&mut arrived);
         }
-        for Envelope { from, to, message } in arrived.drain(..) {
-            self.step(to, Input::Receive { from, message });
-        }
-        self.spare = arrived;
-        for proposer in self.paxos.proposers() {
-            let waits = &mut self.processes[proposer.index()].waits;
-            let round = self.network.round;
-            if waits.campaign.take_if(|due| *due <= round).is_some() {
-                self.step(proposer, Input::Timeout(Timer::Campaign));
+        for envelope in arrived.drain(..) {
+            let to = envelope.to;
+            let is_rejection = matches!(envelope.message, Message::Rejected { .. });
+            self.cluster.deliver(envelope);
+            if is_rejection && self.campaigns[to.index()].is_none() && self.is_waiting(to) {
+                let (chance, back_off) = self.chance.as_mut().expect("there is contention");
+                self.campaigns[to.index()] = Some(self.round + chance.usize(back_off.clone()));
             }
         }
+        self.spare = arrived;
+        for proposer in self.cluster.protocol().proposers() {
+            let due = self.campaigns[proposer.index()].take_if(|due| *due <= self.round);
+            if due.is_some() && self.is_waiting(proposer) {
+                self.cluster.expire(proposer, Timer::Campaign);
+            }
+        }
+        if !self.cluster.outputs.is_empty() {
+            self.learned.get_or_insert(self.round);
+        }
     }
-}
 
-impl<V: Data> Decree<V> {
+    /// Whether `Timer::Campaign` is set. `Cluster::timers` would allocate.
+    fn is_waiting(&self, proposer: ProcessId) -> bool {
+        let Some(State::Proposer(proposer)) = self.cluster.state(proposer) else {
+            return false;
+        };
+        matches!(proposer.progress, Progress::Waiting { .. })
+    }
+
     /// Takes steps until all who wait for the decision know it, and checks what they know. Gives itself back, so that
     /// its memory is freed where nothing is measured.
     // `tools/instructions` finds it by its name.
     #[inline(never)]
     fn decide(mut self) -> Self {
-        for (process, input) in self.begins.drain(..) {
-            self.cluster.step(process, input);
-        }
-        while self.cluster.told().any(|told| told.is_none()) {
-            self.cluster.pass_round();
-            assert!(self.cluster.network.round < 10_000, "it is never decided");
+        self.begin();
+        while self.cluster.outputs.len() <= self.proposed.len() {
+            self.pass_round();
+            assert!(self.round < 10_000, "it is never decided");
         }
         self.check();
         self
@@ -221,9 +128,15 @@ impl<V: Data> Decree<V> {
 
     /// All know the same value, and it was proposed.
     fn check(&self) {
-        let mut told = self.cluster.told().flatten();
-        let value = told.next().expect("there is a learner");
-        assert!(told.all(|other| other == value), "two values are chosen");
+        let (paxos, outputs) = (self.cluster.protocol(), &self.cluster.outputs);
+        let [(learner, chosen @ Output::Chosen(value)), others @ ..] = &outputs[..] else {
+            panic!("no value is chosen: {outputs:?}");
+        };
+        assert_eq!(paxos.learners().next(), Some(*learner));
+        let knows = |proposer| others.iter().any(|(id, _)| *id == proposer);
+        assert!(paxos.proposers().all(knows), "a proposer has no output");
+        let agree = others.iter().all(|(_, output)| output == chosen);
+        assert!(agree, "the outputs differ: {outputs:?}");
         assert!(self.proposed.contains(value), "nobody has proposed that");
     }
 }
@@ -260,34 +173,36 @@ impl Scenario {
     fn decree<V: Data>(&self, number: u64, value: fn(u64) -> V) -> Decree<V> {
         let chance = self.back_off.clone();
         let chance = chance.map(|back_off| (Rng::with_seed(number), back_off));
-        let mut cluster = Cluster::new(self.proposers.into(), chance);
+        let quorums = Quorums::majorities(ACCEPTORS).expect("there are acceptors");
+        let paxos = Paxos::new(self.proposers.into(), 1, quorums).expect("there are proposers");
         let numbers = (0..self.proposers.into()).map(|p| number * u64::from(self.proposers) + p);
         let proposed: Vec<V> = numbers.map(value).collect();
         let requests = proposed.iter().cloned().map(Request::Propose);
-        let requests = cluster.paxos.proposers().zip(requests.map(Input::Submit));
-        let mut begins: Vec<_> = requests.collect();
-        if self.holds_promises {
-            for (process, input) in begins.drain(..) {
-                cluster.step(process, input);
-            }
-            cluster.pass_round();
-            let promises = cluster.network.in_flight.drain(..);
-            let promises = promises
-                .map(|Envelope { from, to, message }| (to, Input::Receive { from, message }));
-            let mut promises: Vec<_> = promises.collect();
-            // A majority; the others are lost.
-            promises.truncate(ACCEPTORS / 2 + 1);
-            begins.extend(promises.pop());
-            for (process, input) in promises {
-                cluster.step(process, input);
-            }
-            (cluster.network.round, cluster.network.sent) = (0, 0);
-        }
-        Decree {
-            cluster,
-            begins,
+        let mut decree = Decree {
+            requests: paxos.proposers().zip(requests).collect(),
+            cluster: Cluster::without_disks(paxos, 0),
+            campaigns: vec![None; proposed.len()],
             proposed,
+            last_promise: None,
+            chance,
+            spare: Vec::with_capacity(ROUND_CAPACITY),
+            round: 0,
+            delivered: 0,
+            learned: None,
+        };
+        // The cluster's queues should not grow during the measurement.
+        decree.cluster.outputs.reserve(decree.proposed.len() + 1);
+        decree.cluster.in_flight.reserve(ROUND_CAPACITY);
+        if self.holds_promises {
+            decree.begin();
+            decree.pass_round();
+            // A majority; the others are lost.
+            decree.cluster.in_flight.truncate(ACCEPTORS / 2 + 1);
+            decree.last_promise = decree.cluster.in_flight.pop_back();
+            decree.cluster.settle();
+            (decree.round, decree.delivered) = (0, 0);
         }
+        decree
     }
 }
 
@@ -296,10 +211,10 @@ const DECREES: u64 = 1_000;
 
 /// Counts what time does not change, and compares it with the table of docs/benchmarks.md.
 fn count(scenario: &Scenario) {
-    let decided =
-        (0..DECREES).map(|number| scenario.decree(number, |value| value).decide().cluster);
+    let decided = (0..DECREES).map(|number| scenario.decree(number, |value| value).decide());
+    let sent = |decree: &Decree<_>| decree.delivered + decree.cluster.in_flight.len();
     let counts: Vec<(usize, usize)> = decided
-        .map(|Cluster { network, .. }| (network.learned.expect("the learner knows"), network.sent))
+        .map(|decree| (decree.learned.expect("the learner knows"), sent(&decree)))
         .collect();
     if let Some(expected) = scenario.delays {
         assert!(counts.iter().all(|(delays, _)| *delays == expected));
