@@ -1,6 +1,7 @@
 //! What three-phase commit claims, one sentence at a time: phases, termination rules, recovery.
 
-use crate::harness::{Cluster, Envelope, ONE, TWO, id, ids};
+use crate::harness::{Cluster, ONE, TWO, id, ids};
+use quorate::cluster::Envelope;
 use quorate::protocol::{EffectList, Input, ProcessId, Protocol};
 use quorate::three_phase_commit::{
     COORDINATOR, Decision, Message, Output, Progress, Record, Refusal, Request, Standing,
@@ -16,7 +17,7 @@ fn cluster(participants: usize) -> Three {
 }
 
 fn standing(cluster: &Three, process: ProcessId, transaction: TransactionId) -> Standing {
-    let knows = cluster.nodes[process.index()].state.as_ref();
+    let knows = cluster.state(process);
     knows.expect("a live process").standing(transaction)
 }
 
@@ -30,18 +31,18 @@ fn suspect(transaction: TransactionId, process: ProcessId) -> Timer {
 /// Delivers what is in flight from one process to another, oldest first, until nothing is.
 fn deliver_between(cluster: &mut Three, from: ProcessId, to: ProcessId) {
     let is_between = |envelope: &Envelope<Message>| envelope.from == from && envelope.to == to;
-    while let Some(at) = cluster.network.iter().position(is_between) {
-        let Envelope { message, .. } = cluster.network.remove(at);
+    while let Some(at) = cluster.in_flight.iter().position(is_between) {
+        let Envelope { message, .. } = cluster.in_flight.remove(at).expect("a message");
         cluster.receive(from, to, message);
     }
 }
 
 fn lose_all_from(cluster: &mut Three, from: ProcessId) {
-    cluster.network.retain(|envelope| envelope.from != from);
+    cluster.in_flight.retain(|envelope| envelope.from != from);
 }
 
 fn told_last(cluster: &Three, process: ProcessId) -> Option<Output> {
-    cluster.nodes[process.index()].outputs.last().copied()
+    cluster.outputs_of(process).last().copied()
 }
 
 /// All have voted Yes, and the coordinator's messages of the second phase are in flight.
@@ -62,12 +63,12 @@ fn a_committed_transaction_of_n_participants_costs_2n_plus_2_forced_writes_and_5
         let before = cluster.forced();
         let transaction = cluster.commit(1..=n);
         assert_eq!(cluster.forced() - before, 2 * usize::from(n) + 2);
-        assert_eq!(cluster.sent.len(), 5 * usize::from(n));
-        for node in &cluster.nodes {
+        assert_eq!(cluster.sent().len(), 5 * usize::from(n));
+        for process in cluster.ids() {
             let last = Output::Decided(transaction, Decision::Commit);
-            assert_eq!(node.outputs.last(), Some(&last));
-            assert_eq!(node.lazy, []);
-            assert!(node.timers.is_empty());
+            assert_eq!(cluster.outputs_of(process).last(), Some(&last));
+            assert_eq!(cluster.appended_by(process), []);
+            assert!(cluster.timers(process).is_empty());
         }
     }
 }
@@ -83,15 +84,15 @@ fn a_no_aborts_and_whoever_has_said_it_is_not_told() {
         transaction,
         decision: Decision::Abort,
     };
-    let told = cluster.sent.iter().filter(|e| e.message == abort);
+    let told = cluster.sent().into_iter().filter(|e| e.message == abort);
     assert_eq!(told.map(|e| e.to).collect::<Vec<_>>(), [TWO]);
     for process in [COORDINATOR, ONE, TWO] {
         let aborted = Output::Decided(transaction, Decision::Abort);
         assert_eq!(told_last(&cluster, process), Some(aborted));
     }
     let own = Record::Aborted { transaction };
-    assert!(cluster.node(1).forced.contains(&own), "before it says No");
-    assert_eq!(cluster.node(2).lazy, [own], "it was told");
+    assert!(cluster.forced_by(ONE).contains(&own), "before it says No");
+    assert_eq!(cluster.appended_by(TWO), [own], "it was told");
 }
 
 #[test]
@@ -133,7 +134,7 @@ fn tr4_if_one_is_committable_all_become_so_before_it_commits() {
         deliver_between(&mut cluster, other, ONE);
     }
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Committable);
-    let pre_commits = cluster.network.iter().filter(|e| e.from == ONE);
+    let pre_commits = cluster.in_flight.iter().filter(|e| e.from == ONE);
     let pre_commits: Vec<_> = pre_commits.map(|e| (e.to, e.message.clone())).collect();
     assert_eq!(pre_commits, [(TWO, Message::PreCommit { transaction })]);
     cluster.deliver_all();
@@ -152,7 +153,7 @@ fn tr1_and_tr2_if_one_has_decided_all_follow() {
         (Decision::Commit, Standing::Committed),
     ] {
         let (mut cluster, transaction) = voted(2);
-        cluster.network.clear();
+        cluster.in_flight.clear();
         for process in [ONE, TWO] {
             let pre_commit = Message::PreCommit { transaction };
             if decision == Decision::Commit {
@@ -164,7 +165,7 @@ fn tr1_and_tr2_if_one_has_decided_all_follow() {
             decision,
         };
         cluster.receive(COORDINATOR, TWO, message);
-        cluster.network.clear();
+        cluster.in_flight.clear();
         cluster.crash(COORDINATOR);
         cluster.fire(ONE, suspect(transaction, COORDINATOR));
         cluster.deliver_all();
@@ -195,7 +196,7 @@ fn whoever_has_answered_a_later_coordinator_ignores_the_one_before() {
     assert_eq!(standing(&cluster, TWO, transaction), Standing::Uncertain);
     let acknowledges =
         |e: &Envelope<Message>| e.from == TWO && matches!(e.message, Message::Acknowledge { .. });
-    assert!(!cluster.network.iter().any(acknowledges));
+    assert!(!cluster.in_flight.iter().any(acknowledges));
 }
 
 #[test]
@@ -203,7 +204,7 @@ fn if_the_one_that_is_elected_fails_the_next_is() {
     let (mut cluster, transaction) = voted(3);
     cluster.crash(COORDINATOR);
     cluster.crash(ONE);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.fire(TWO, suspect(transaction, COORDINATOR));
     cluster.fire(TWO, suspect(transaction, ONE));
     cluster.deliver_all();
@@ -215,33 +216,33 @@ fn if_the_one_that_is_elected_fails_the_next_is() {
 #[test]
 fn whoever_is_told_that_all_before_it_have_failed_takes_over_at_once() {
     let (mut cluster, transaction) = voted(3);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.crash(COORDINATOR);
     cluster.fire(THREE, suspect(transaction, COORDINATOR));
     deliver_between(&mut cluster, THREE, ONE);
     let request = Message::StateRequest { transaction };
     let asked = |to| {
         cluster
-            .network
+            .in_flight
             .iter()
             .any(|sent| sent.to == to && sent.message == request)
     };
     assert!(asked(TWO) && asked(THREE));
     // Not if it follows a later coordinator by then.
     cluster.receive(TWO, ONE, request);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.receive(THREE, ONE, Message::Elected { transaction });
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
 }
 
 #[test]
 fn a_coordinator_that_has_not_asked_for_votes_is_asked_for_its_standing_in_vain() {
     let mut cluster = cluster(2);
     let transaction = cluster.begin();
-    let before = cluster.node(0).state.clone();
+    let before = cluster.state(COORDINATOR).cloned();
     cluster.receive(ONE, COORDINATOR, Message::StateRequest { transaction });
-    assert!(cluster.node(0).state == before);
-    assert_eq!(cluster.network, []);
+    assert!(cluster.state(COORDINATOR).cloned() == before);
+    assert_eq!(cluster.in_flight, []);
 }
 
 #[test]
@@ -261,14 +262,14 @@ fn an_abort_ends_the_work_of_whoever_was_not_asked_to_vote_yet() {
 #[test]
 fn a_recovered_participant_is_not_counted_and_asks_until_somebody_knows() {
     let (mut cluster, transaction) = voted(2);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.restart(ONE);
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Recovering);
     // It neither coordinates nor reports.
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.receive(TWO, ONE, Message::Elected { transaction });
     cluster.receive(TWO, ONE, Message::StateRequest { transaction });
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
     // Its question says that it has failed, so the coordinator does not wait for it.
     cluster.fire(ONE, Timer::Inquire { transaction });
     let pre_commit = Message::PreCommit { transaction };
@@ -284,7 +285,7 @@ fn a_recovered_participant_is_not_counted_and_asks_until_somebody_knows() {
 #[test]
 fn what_was_lost_is_said_again() {
     let (mut cluster, transaction) = voted(2);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.fire(COORDINATOR, Timer::Resend { transaction });
     cluster.deliver_all();
     assert_eq!(
@@ -296,7 +297,7 @@ fn what_was_lost_is_said_again() {
     let (mut cluster, transaction) = voted(1);
     deliver_between(&mut cluster, COORDINATOR, ONE);
     deliver_between(&mut cluster, ONE, COORDINATOR);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.fire(ONE, Timer::Resend { transaction });
     cluster.deliver_all();
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Committed);
@@ -305,12 +306,8 @@ fn what_was_lost_is_said_again() {
 #[test]
 fn strangers_and_messages_for_the_other_role_change_nothing() {
     let (mut cluster, transaction) = voted(2);
-    let before: Vec<_> = cluster
-        .nodes
-        .iter()
-        .map(|node| node.state.clone())
-        .collect();
-    cluster.network.clear();
+    let before: Vec<_> = cluster.ids().map(|id| cluster.state(id).cloned()).collect();
+    cluster.in_flight.clear();
     for message in [
         Message::Inquire { transaction },
         Message::Acknowledge { transaction },
@@ -327,13 +324,9 @@ fn strangers_and_messages_for_the_other_role_change_nothing() {
         participants,
     };
     cluster.receive(TWO, ONE, prepare);
-    let after: Vec<_> = cluster
-        .nodes
-        .iter()
-        .map(|node| node.state.clone())
-        .collect();
+    let after: Vec<_> = cluster.ids().map(|id| cluster.state(id).cloned()).collect();
     assert!(before == after);
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
 }
 
 #[test]
@@ -342,10 +335,10 @@ fn a_stranger_is_not_told_the_outcome() {
     cluster.deliver_all();
     for stranger in [ProcessId(7), ONE] {
         cluster.receive(stranger, ONE, Message::Inquire { transaction });
-        assert_eq!(cluster.network, []);
+        assert_eq!(cluster.in_flight, []);
     }
     cluster.receive(TWO, ONE, Message::Inquire { transaction });
-    assert_eq!(cluster.network.len(), 1);
+    assert_eq!(cluster.in_flight.len(), 1);
 }
 
 #[test]
@@ -353,8 +346,8 @@ fn whoever_takes_no_part_has_no_say() {
     let mut cluster = cluster(3);
     let transaction = cluster.prepare([1, 2]);
     deliver_between(&mut cluster, COORDINATOR, ONE);
-    cluster.network.clear();
-    let before = cluster.node(1).state.clone();
+    cluster.in_flight.clear();
+    let before = cluster.state(ONE).cloned();
     let decision = Decision::Commit;
     let standing = Standing::Committed;
     for message in [
@@ -373,7 +366,7 @@ fn whoever_takes_no_part_has_no_say() {
     ] {
         cluster.receive(THREE, ONE, message);
     }
-    assert!(cluster.node(1).state == before);
+    assert!(cluster.state(ONE).cloned() == before);
     // Nor does a Prepare with processes that do not exist, or the coordinator among its participants.
     for participants in [ids([1, 7]), ids([0, 1])] {
         let transaction = id(1, 2);
@@ -383,14 +376,14 @@ fn whoever_takes_no_part_has_no_say() {
         };
         cluster.receive(COORDINATOR, ONE, prepare);
     }
-    assert!(cluster.node(1).state == before);
-    assert_eq!(cluster.network, []);
+    assert!(cluster.state(ONE).cloned() == before);
+    assert_eq!(cluster.in_flight, []);
 }
 
 #[test]
 fn a_report_of_what_no_process_reports_is_not_counted() {
     let (mut cluster, transaction) = voted(2);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.crash(COORDINATOR);
     cluster.fire(ONE, suspect(transaction, COORDINATOR));
     for standing in [Standing::Unknown, Standing::Working, Standing::Recovering] {
@@ -406,7 +399,7 @@ fn a_report_of_what_no_process_reports_is_not_counted() {
 #[test]
 fn whoever_has_decided_answers_a_pre_commit_with_the_outcome() {
     let (mut cluster, transaction) = voted(1);
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.fire(ONE, suspect(transaction, COORDINATOR));
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Aborted);
     cluster.fire(COORDINATOR, Timer::Resend { transaction });
@@ -420,13 +413,14 @@ fn whoever_has_decided_answers_a_pre_commit_with_the_outcome() {
 #[test]
 fn a_timer_that_is_not_set_fires_too_late_and_changes_nothing() {
     let (mut cluster, transaction) = voted(3);
-    cluster.network.clear();
-    let before = cluster.node(1).state.clone();
+    cluster.in_flight.clear();
+    let before = cluster.state(ONE).cloned();
     // It waits for the coordinator, and not for another participant.
     let mut state = before.clone().expect("a live process");
     let mut effects = EffectList::new();
     let late = Input::Timeout(suspect(transaction, TWO));
-    cluster.protocol.step(ONE, &mut state, late, &mut effects);
+    let protocol = cluster.protocol().of(ONE);
+    protocol.step(ONE, &mut state, late, &mut effects);
     assert!(Some(state) == before);
     assert_eq!(effects.as_slice(), []);
 }
@@ -488,14 +482,14 @@ fn a_process_reads_well() {
     cluster.crash(COORDINATOR);
     lose_all_from(&mut cluster, COORDINATOR);
     cluster.fire(ONE, suspect(transaction, COORDINATOR));
-    let reads = |process: u16| format!("{:?}", cluster.node(process).state.as_ref().unwrap());
+    let reads = |process: u16| format!("{:?}", cluster.state(ProcessId(process)).unwrap());
     assert_eq!(
         reads(1),
         "t1.1 uncertain, collecting states ({1: Uncertain}), suspects {0}"
     );
     assert_eq!(reads(2), "t1.1 uncertain, follows 0");
     assert!(matches!(
-        cluster.node(2).state.as_ref().unwrap().transactions[&transaction],
+        cluster.state(TWO).unwrap().transactions[&transaction],
         Progress::Undecided(_)
     ));
 }

@@ -1,19 +1,12 @@
 //! What two-phase commit with presumed abort claims, one sentence at a time: costs, votes and
 //! answers.
 
-use crate::harness::{Cluster, Envelope, ONE, TWO, decided, ids, prepare, vote};
-use quorate::protocol::ProcessId;
+use crate::harness::{Cluster, ONE, TWO, decided, ids, prepare, vote};
+use quorate::cluster::Envelope;
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Message, Output, Record, Refusal, Request, Status, Timer,
     TwoPhaseCommit, Vote,
 };
-
-/// What is in flight from one process to another.
-fn in_flight(cluster: &Cluster, from: ProcessId, to: ProcessId) -> Vec<Message> {
-    let network = cluster.network.iter();
-    let between = network.filter(|envelope| envelope.from == from && envelope.to == to);
-    between.map(|envelope| envelope.message.clone()).collect()
-}
 
 /// The coordinator's `Started`, one per start and none per transaction, is not counted.
 #[test]
@@ -24,14 +17,21 @@ fn a_committed_transaction_of_n_participants_costs_2n_plus_1_forced_writes_and_4
         let transaction = cluster.commit(1..=n);
         let n = usize::from(n);
         assert_eq!(cluster.forced() - before, 2 * n + 1);
-        assert_eq!(cluster.sent.len(), 4 * n);
-        assert_eq!(cluster.node(0).forced.len(), 2, "Started and Commit");
-        assert_eq!(cluster.node(0).lazy, [Record::End { transaction }]);
-        for participant in 1..=n {
-            let told = &cluster.nodes[participant].outputs;
+        assert_eq!(cluster.sent().len(), 4 * n);
+        assert_eq!(
+            cluster.forced_by(COORDINATOR).len(),
+            2,
+            "Started and Commit"
+        );
+        assert_eq!(
+            cluster.appended_by(COORDINATOR),
+            [Record::End { transaction }]
+        );
+        for participant in cluster.ids().skip(1) {
+            let told = cluster.outputs_of(participant);
             let last = Output::Decided(transaction, Decision::Commit);
             assert_eq!(told.last(), Some(&last));
-            assert_eq!(cluster.nodes[participant].lazy, []);
+            assert_eq!(cluster.appended_by(participant), []);
         }
         assert!(cluster.coordinator().transactions.is_empty());
     }
@@ -49,13 +49,16 @@ fn a_transaction_that_one_of_n_refuses_costs_n_forced_writes_none_of_them_the_co
         let n = usize::from(n);
         assert_eq!(cluster.forced() - before, n, "a No, and Prepared elsewhere");
         // Prepare and a vote of each; Abort to all but the one who knows.
-        assert_eq!(cluster.sent.len(), 3 * n - 1);
-        assert_eq!(cluster.node(0).forced, [Record::Started { epoch: 1 }]);
-        assert_eq!(cluster.node(0).lazy, []);
+        assert_eq!(cluster.sent().len(), 3 * n - 1);
+        assert_eq!(
+            cluster.forced_by(COORDINATOR),
+            [Record::Started { epoch: 1 }]
+        );
+        assert_eq!(cluster.appended_by(COORDINATOR), []);
         assert!(cluster.coordinator().transactions.is_empty());
-        for node in &cluster.nodes {
+        for process in cluster.ids() {
             let last = Output::Decided(transaction, Decision::Abort);
-            assert_eq!(node.outputs.last(), Some(&last));
+            assert_eq!(cluster.outputs_of(process).last(), Some(&last));
         }
     }
 }
@@ -65,39 +68,39 @@ fn an_abort_that_is_told_is_written_lazily_and_not_acknowledged() {
     let mut cluster = Cluster::new(1);
     let transaction = cluster.prepare([1]);
     cluster.deliver();
-    cluster.network.clear();
+    cluster.in_flight.clear();
     let told = cluster.receive(COORDINATOR, ONE, decided(transaction, Decision::Abort));
     assert_eq!(told, [Output::Decided(transaction, Decision::Abort)]);
-    assert_eq!(cluster.node(1).lazy, [Record::Aborted { transaction }]);
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.appended_by(ONE), [Record::Aborted { transaction }]);
+    assert_eq!(cluster.in_flight, []);
 }
 
 #[test]
 fn nobody_learns_of_a_promise_a_commit_or_an_own_abort_before_it_is_durable() {
     let mut cluster = Cluster::new(2);
     cluster.disks_are_slow = true;
-    cluster.flush(COORDINATOR);
+    cluster.flush(COORDINATOR, usize::MAX);
     let refused = cluster.begin();
     cluster.work(refused, [1]);
     assert_eq!(cluster.submit(ONE, Request::Abort(refused)), []);
     let transaction = cluster.prepare([1, 2]);
     cluster.deliver_all();
-    assert_eq!(cluster.network, [], "no votes");
-    cluster.flush(ONE);
-    cluster.flush(TWO);
+    assert_eq!(cluster.in_flight, [], "no votes");
+    cluster.flush(ONE, usize::MAX);
+    cluster.flush(TWO, usize::MAX);
     let aborted = Output::Decided(refused, Decision::Abort);
-    assert!(cluster.node(1).outputs.contains(&aborted));
+    assert!(cluster.outputs_of(ONE).contains(&aborted));
     cluster.deliver_all();
-    assert_eq!(cluster.network, [], "no commits");
+    assert_eq!(cluster.in_flight, [], "no commits");
     let committed = Output::Decided(transaction, Decision::Commit);
-    assert!(!cluster.node(0).outputs.contains(&committed));
-    cluster.flush(COORDINATOR);
-    assert_eq!(in_flight(&cluster, COORDINATOR, TWO).len(), 1);
+    assert!(!cluster.outputs_of(COORDINATOR).contains(&committed));
+    cluster.flush(COORDINATOR, usize::MAX);
+    assert_eq!(cluster.in_flight(COORDINATOR, TWO).len(), 1);
     cluster.deliver_all();
-    assert_eq!(cluster.network, [], "no acknowledgements");
-    cluster.flush(ONE);
-    cluster.flush(TWO);
-    assert_eq!(cluster.network.len(), 2);
+    assert_eq!(cluster.in_flight, [], "no acknowledgements");
+    cluster.flush(ONE, usize::MAX);
+    cluster.flush(TWO, usize::MAX);
+    assert_eq!(cluster.in_flight.len(), 2);
 }
 
 #[test]
@@ -107,7 +110,7 @@ fn a_vote_that_does_not_come_aborts() {
     cluster.deliver();
     cluster.deliver();
     cluster.deliver();
-    cluster.network.clear();
+    cluster.in_flight.clear();
     let told = cluster.fire(COORDINATOR, Timer::Deadline(transaction));
     assert_eq!(told, [Output::Decided(transaction, Decision::Abort)]);
     // The vote comes after all.
@@ -125,7 +128,7 @@ fn an_unknown_transaction_is_answered_with_abort() {
     let mut cluster = Cluster::new(1);
     let transaction = cluster.prepare([1]);
     cluster.deliver();
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.restart(COORDINATOR);
     cluster.fire(ONE, Timer::Inquire(transaction));
     cluster.deliver_all();
@@ -138,7 +141,7 @@ fn an_inquiry_is_not_answered_while_votes_come_in_and_with_commit_after() {
     let transaction = cluster.prepare([1, 2]);
     cluster.receive(ONE, COORDINATOR, Message::Inquire { transaction });
     assert!(
-        in_flight(&cluster, COORDINATOR, ONE).len() == 1,
+        cluster.in_flight(COORDINATOR, ONE).len() == 1,
         "Prepare only"
     );
     cluster.deliver_all();
@@ -147,7 +150,7 @@ fn an_inquiry_is_not_answered_while_votes_come_in_and_with_commit_after() {
     cluster.deliver();
     cluster.deliver();
     cluster.deliver();
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.fire(ONE, Timer::Inquire(transaction));
     cluster.deliver_all();
     assert_eq!(cluster.status(1, transaction), Some(Status::Committed));
@@ -164,7 +167,7 @@ fn a_commit_is_resent_to_those_who_have_not_acknowledged_and_then_forgotten() {
     for _ in 0..5 {
         cluster.deliver();
     }
-    cluster.network.retain(|envelope| envelope.from == ONE);
+    cluster.in_flight.retain(|envelope| envelope.from == ONE);
     cluster.deliver_all();
     cluster.fire(COORDINATOR, Timer::Resend(transaction));
     let again = Envelope {
@@ -172,10 +175,10 @@ fn a_commit_is_resent_to_those_who_have_not_acknowledged_and_then_forgotten() {
         to: TWO,
         message: decided(transaction, Decision::Commit),
     };
-    assert_eq!(cluster.network, [again]);
+    assert_eq!(cluster.in_flight, [again]);
     cluster.deliver_all();
     assert_eq!(cluster.progress(transaction), None);
-    assert!(cluster.node(0).timers.is_empty());
+    assert!(cluster.timers(COORDINATOR).is_empty());
 }
 
 #[test]
@@ -185,7 +188,7 @@ fn a_participant_that_lost_its_work_votes_no_and_does_not_take_the_work_up_again
     cluster.restart(ONE);
     cluster.deliver();
     let no = vote(transaction, Vote::No);
-    assert_eq!(in_flight(&cluster, ONE, COORDINATOR), [no]);
+    assert_eq!(cluster.in_flight(ONE, COORDINATOR), [no]);
     cluster.restart(ONE);
     let refused = Output::Refused(transaction, Refusal::Finished);
     assert_eq!(cluster.submit(ONE, Request::Work(transaction)), [refused]);
@@ -199,7 +202,7 @@ fn a_participant_that_aborted_votes_no_also_after_a_crash() {
     cluster.restart(ONE);
     cluster.deliver();
     let no = vote(transaction, Vote::No);
-    assert_eq!(in_flight(&cluster, ONE, COORDINATOR), [no]);
+    assert_eq!(cluster.in_flight(ONE, COORDINATOR), [no]);
 }
 
 #[test]
@@ -213,9 +216,9 @@ fn a_repeated_prepare_is_answered_the_same_and_one_of_a_decided_transaction_not(
         for _ in 0..3 {
             cluster.receive(COORDINATOR, ONE, prepare(transaction, transaction));
         }
-        let votes = in_flight(&cluster, ONE, COORDINATOR);
+        let votes = cluster.in_flight(ONE, COORDINATOR);
         assert_eq!(votes, vec![vote(transaction, answer); 3]);
-        assert_eq!(cluster.node(1).forced.len(), 1);
+        assert_eq!(cluster.forced_by(ONE).len(), 1);
     }
     let mut cluster = Cluster::new(1);
     let transaction = cluster.commit([1]);
@@ -223,7 +226,7 @@ fn a_repeated_prepare_is_answered_the_same_and_one_of_a_decided_transaction_not(
         cluster.receive(COORDINATOR, ONE, prepare(transaction, transaction)),
         []
     );
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
 }
 
 #[test]
@@ -237,7 +240,7 @@ fn a_late_commit_is_acknowledged_again_also_when_its_outcome_is_retired() {
         let late = decided(transaction, Decision::Commit);
         assert_eq!(cluster.receive(COORDINATOR, ONE, late), []);
         let acknowledgement = Message::Acknowledge { transaction };
-        assert_eq!(in_flight(&cluster, ONE, COORDINATOR), [acknowledgement]);
+        assert_eq!(cluster.in_flight(ONE, COORDINATOR), [acknowledgement]);
         cluster.deliver_all();
         assert_eq!(cluster.forced(), writes);
     }
@@ -250,7 +253,7 @@ fn transactions_at_once_with_different_participants_do_not_disturb_each_other() 
     let other = cluster.prepare([2, 3]);
     let lost = cluster.begin();
     cluster.ask_commit(lost, [1, 3]);
-    cluster.network.reverse();
+    cluster.in_flight.make_contiguous().reverse();
     cluster.deliver_all();
     for (participant, transaction, status) in [
         (1, both, Some(Status::Committed)),
@@ -277,7 +280,7 @@ fn a_participant_in_doubt_asks_its_peers_if_it_is_configured_to() {
             cluster.deliver();
         }
         // Commit has reached participant 1, and no other ever.
-        cluster.network.clear();
+        cluster.in_flight.clear();
         cluster.crash(COORDINATOR);
         cluster.fire(TWO, Timer::Inquire(transaction));
         cluster.deliver_all();
@@ -292,8 +295,8 @@ fn a_peer_that_has_not_voted_aborts_durably_before_it_says_so() {
     let mut cluster = Cluster::of(protocol.cooperative(true));
     let transaction = cluster.prepare([1, 2]);
     cluster.deliver();
-    let late = cluster.network.remove(0);
-    cluster.network.clear();
+    let late = cluster.in_flight.remove(0).expect("a message");
+    cluster.in_flight.clear();
     cluster.fire(ONE, Timer::Inquire(transaction));
     cluster.disks_are_slow = true;
     cluster.deliver_all();
@@ -301,13 +304,13 @@ fn a_peer_that_has_not_voted_aborts_durably_before_it_says_so() {
         cluster.status(1, transaction),
         Some(Status::Prepared { peers: ids([2]) })
     );
-    cluster.flush(TWO);
+    cluster.flush(TWO, usize::MAX);
     cluster.deliver_all();
     assert_eq!(cluster.status(1, transaction), Some(Status::Aborted));
     cluster.restart(TWO);
     cluster.receive(late.from, late.to, late.message);
     assert_eq!(
-        in_flight(&cluster, TWO, COORDINATOR),
+        cluster.in_flight(TWO, COORDINATOR),
         [vote(transaction, Vote::No)]
     );
 }
@@ -320,10 +323,10 @@ fn a_peer_that_has_retired_a_transaction_says_that_it_was_aborted() {
     cluster.deliver();
     cluster.deliver();
     // Both are in doubt, their votes are lost, and the abort reaches one of them.
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.fire(COORDINATOR, Timer::Deadline(transaction));
     cluster.deliver();
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.commit([1]);
     assert_eq!(cluster.status(1, transaction), None);
     cluster.crash(COORDINATOR);

@@ -74,12 +74,12 @@ fn requests_that_make_no_sense_are_refused_with_their_reason_and_change_nothing(
         (ONE, Request::Abort(committed), committed, Refusal::Finished),
         (ONE, Request::Work(committed), committed, Refusal::Finished),
     ] {
-        let state = cluster.nodes[process.index()].state.clone();
-        let (writes, sent) = (cluster.forced(), cluster.sent.len());
+        let state = cluster.state(process).cloned();
+        let (writes, sent) = (cluster.forced(), cluster.sent().len());
         let told = cluster.submit(process, request.clone());
         assert_eq!(told, [Output::Refused(transaction, refusal)], "{request:?}");
-        assert_eq!(cluster.nodes[process.index()].state, state, "{request:?}");
-        assert_eq!((cluster.forced(), cluster.sent.len()), (writes, sent));
+        assert_eq!(cluster.state(process).cloned(), state, "{request:?}");
+        assert_eq!((cluster.forced(), cluster.sent().len()), (writes, sent));
     }
 }
 
@@ -133,13 +133,13 @@ fn messages_of_the_other_role_and_from_strangers_change_nothing() {
             (COORDINATOR, TWO, inquire),
         ];
         for (from, to, message) in from_strangers.chain(of_the_other_role) {
-            let state = cluster.nodes[to.index()].state.clone();
-            let (writes, sent) = (cluster.forced(), cluster.sent.len());
+            let state = cluster.state(to).cloned();
+            let (writes, sent) = (cluster.forced(), cluster.sent().len());
             let what = format!("{message:?} from {from:?} to {to:?}");
             assert_eq!(cluster.receive(from, to, message), [], "{what}");
-            assert_eq!(cluster.nodes[to.index()].state, state, "{what}");
+            assert_eq!(cluster.state(to).cloned(), state, "{what}");
             assert_eq!(
-                (cluster.forced(), cluster.sent.len()),
+                (cluster.forced(), cluster.sent().len()),
                 (writes, sent),
                 "{what}"
             );
@@ -158,8 +158,8 @@ fn every_message_and_every_record_survives_its_encoding() {
     cluster.deliver();
     cluster.fire(ONE, Timer::Inquire(refused));
     cluster.deliver_all();
-    let messages: BTreeSet<Message> = cluster.sent.into_iter().map(|e| e.message).collect();
-    let records = cluster.nodes.iter().flat_map(|node| node.log.clone());
+    let messages: BTreeSet<Message> = cluster.sent().into_iter().map(|e| e.message).collect();
+    let records = cluster.ids().flat_map(|id| cluster.disk(id).clone());
     let records: BTreeSet<Record> = records.collect();
     assert_eq!(kinds(&messages), 5, "{messages:?}");
     assert_eq!(kinds(&records), 7, "{records:?}");

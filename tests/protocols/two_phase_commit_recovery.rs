@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::harness::{Cluster, ONE, decided, fold, id, ids, prepare};
-use quorate::protocol::{Input, ProcessId, Protocol};
+use crate::harness::{Cluster, ONE, decided, id, ids, prepare};
+use crate::observed::fold;
+use quorate::protocol::{ProcessId, Protocol};
 use quorate::two_phase_commit::{
-    COORDINATOR, Decision, Message, Output, Progress, Record, Refusal, Request, State, Status,
-    Timer, TransactionId, TwoPhaseCommit, Vote,
+    COORDINATOR, Decision, Durable, Message, Output, Progress, Record, Refusal, Request, State,
+    Status, Timer, TransactionId, TwoPhaseCommit, Vote,
 };
 
 /// A cluster whose disks have seen every kind of record, with transactions in every phase.
@@ -24,13 +25,13 @@ fn busy_cluster() -> Cluster {
     for _ in 0..5 {
         cluster.deliver();
     }
-    cluster.network.clear();
+    cluster.in_flight.clear();
     // In doubt, and at work.
     cluster.prepare([1, 2]);
     for _ in 0..2 {
         cluster.deliver();
     }
-    cluster.network.clear();
+    cluster.in_flight.clear();
     let working = cluster.begin();
     cluster.work(working, [1, 2]);
     cluster
@@ -46,10 +47,9 @@ fn ids_are_unique_across_restarts_whatever_crashes_lose() {
             cluster.submit(COORDINATOR, Request::Begin);
         }
         if round % 3 != 0 {
-            cluster.flush(COORDINATOR);
+            cluster.flush(COORDINATOR, usize::MAX);
         }
-        let told = std::mem::take(&mut cluster.nodes[0].outputs);
-        for output in told {
+        for (_, output) in cluster.outputs.drain(..) {
             if let Output::Begun(name) = output {
                 assert!(names.insert(name), "{name} is used twice");
             }
@@ -68,7 +68,7 @@ fn a_coordinator_takes_up_what_it_committed_and_forgets_what_it_did_not() {
     for _ in 0..4 {
         cluster.deliver();
     }
-    cluster.network.clear();
+    cluster.in_flight.clear();
     let voting = cluster.prepare([1]);
     let working = cluster.begin();
     let told = cluster.restart(COORDINATOR);
@@ -80,7 +80,7 @@ fn a_coordinator_takes_up_what_it_committed_and_forgets_what_it_did_not() {
         unacknowledged: ids([1, 2]),
     };
     assert_eq!(cluster.progress(committed), Some(&all));
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.fire(COORDINATOR, Timer::Resend(committed));
     cluster.deliver_all();
     assert_eq!(cluster.status(1, committed), Some(Status::Committed));
@@ -94,7 +94,9 @@ fn a_coordinator_that_forgot_its_end_sees_the_commit_through_again() {
     let first = cluster.commit([1, 2]);
     let second = cluster.commit([1, 2]);
     let is_end = |record: &Record| matches!(record, Record::End { .. });
-    cluster.nodes[0].log.retain(|record| !is_end(record));
+    let mut log = cluster.disk(COORDINATOR).clone();
+    log.retain(|record| !is_end(record));
+    cluster.replace_disk(COORDINATOR, &log);
     let told = cluster.restart(COORDINATOR);
     let again = [first, second].map(|t| Output::Decided(t, Decision::Commit));
     assert_eq!(told, again);
@@ -133,27 +135,26 @@ fn a_participant_takes_up_its_promises_and_outcomes_and_not_its_work() {
 #[test]
 fn either_role_recovers_from_any_prefix_of_its_records_also_after_a_crash_during_recovery() {
     for process in [COORDINATOR, ONE, ProcessId(2)] {
-        let log = busy_cluster().nodes[process.index()].log.clone();
+        let log = busy_cluster().disk(process).clone();
         for length in 0..=log.len() {
             let mut cluster = Cluster::new(2);
-            cluster.crash(process);
-            cluster.nodes[process.index()].log = log[..length].to_vec();
+            cluster.replace_disk(process, &log[..length]);
             cluster.disks_are_slow = true;
-            cluster.recover(process);
-            let first = cluster.nodes[process.index()].state.clone();
+            cluster.restart(process);
+            let first = cluster.state(process).cloned();
             // What the recovery wrote is lost.
             cluster.restart(process);
-            assert_eq!(cluster.nodes[process.index()].state, first);
+            assert_eq!(cluster.state(process).cloned(), first);
             // It is not.
-            cluster.flush(process);
+            cluster.flush(process, usize::MAX);
             cluster.restart(process);
-            let mut expected = fold::<TwoPhaseCommit>(&log[..length]);
+            let mut expected = fold(Durable::default(), &log[..length]);
             if process == COORDINATOR {
                 expected.epoch += 2;
             }
-            let state = cluster.nodes[process.index()].state.as_ref();
+            let state = cluster.state(process);
             let state = state.expect("a live process");
-            assert_eq!(cluster.protocol.durable(state), expected);
+            assert_eq!(cluster.protocol().of(process).durable(state), expected);
         }
     }
 }
@@ -161,7 +162,7 @@ fn either_role_recovers_from_any_prefix_of_its_records_also_after_a_crash_during
 #[test]
 fn the_busy_clusters_disks_have_seen_every_kind_of_record() {
     let cluster = busy_cluster();
-    let records = cluster.nodes.iter().flat_map(|node| &node.log);
+    let records = cluster.ids().flat_map(|id| cluster.disk(id));
     let kinds: std::collections::HashSet<_> = records.map(std::mem::discriminant).collect();
     assert_eq!(kinds.len(), 7);
 }
@@ -197,7 +198,7 @@ fn a_retired_transaction_is_refused_and_its_prepare_not_answered_also_after_a_cr
     for transaction in [committed, aborted] {
         assert_eq!(cluster.status(1, transaction), None);
         cluster.receive(COORDINATOR, ONE, prepare(transaction, transaction));
-        assert_eq!(cluster.network, []);
+        assert_eq!(cluster.in_flight, []);
         let told = cluster.submit(ONE, Request::Work(transaction));
         assert!(matches!(told[..], [Output::Refused(..)]));
     }
@@ -210,7 +211,7 @@ fn what_is_at_work_or_in_doubt_below_the_watermark_is_not_retired() {
     cluster.commit([1]);
     let in_doubt = cluster.prepare([1]);
     cluster.deliver();
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.commit([1]);
     let working = cluster.begin();
     cluster.work(working, [1]);
@@ -234,7 +235,7 @@ fn the_watermark_stays_below_a_commit_that_is_not_acknowledged_by_all() {
     cluster.deliver();
     cluster.deliver();
     cluster.deliver();
-    cluster.network.clear();
+    cluster.in_flight.clear();
     cluster.restart(COORDINATOR);
     for _ in 0..5 {
         cluster.commit([1]);
@@ -268,7 +269,7 @@ fn a_participant_that_is_down_does_not_keep_the_others_from_retiring_outcomes() 
         transaction: missed,
     };
     cluster.receive(ProcessId(2), ONE, inquiry);
-    assert_eq!(cluster.network, [], "a retired commit is no abort");
+    assert_eq!(cluster.in_flight, [], "a retired commit is no abort");
     cluster.restart(COORDINATOR);
     cluster.restart(ProcessId(2));
     cluster.fire(COORDINATOR, Timer::Resend(missed));
@@ -298,7 +299,7 @@ fn memory_stays_bounded_over_a_thousand_transactions() {
             // A vote that does not come.
             1 => {
                 let transaction = cluster.prepare([1, 2, 3]);
-                cluster.network.pop();
+                cluster.in_flight.pop_back();
                 cluster.deliver_all();
                 cluster.fire(COORDINATOR, Timer::Deadline(transaction));
                 cluster.deliver_all();
@@ -317,19 +318,10 @@ fn memory_stays_bounded_over_a_thousand_transactions() {
             cluster.restart(ProcessId(round % 4));
         }
         assert!(cluster.coordinator().transactions.is_empty());
-        assert!(
-            fold::<TwoPhaseCommit>(&cluster.node(0).log)
-                .committed
-                .is_empty()
-        );
+        assert!(cluster.durable(COORDINATOR).committed.is_empty());
         for participant in 1..=3 {
             assert!(cluster.participant(participant).statuses.len() <= 2);
-            assert!(
-                fold::<TwoPhaseCommit>(&cluster.node(participant).log)
-                    .statuses
-                    .len()
-                    <= 2
-            );
+            assert!(cluster.durable(ProcessId(participant)).statuses.len() <= 2);
         }
     }
 }
@@ -355,7 +347,7 @@ fn an_answer_to_an_old_inquiry_changes_no_outcome() {
     let mut cluster = Cluster::new(1);
     let transaction = cluster.commit([1]);
     cluster.receive(ONE, COORDINATOR, Message::Inquire { transaction });
-    assert_eq!(cluster.network.len(), 1, "abort, presumed");
+    assert_eq!(cluster.in_flight.len(), 1, "abort, presumed");
     cluster.deliver_all();
     assert_eq!(cluster.status(1, transaction), Some(Status::Committed));
     let stale = Message::Vote {
@@ -370,14 +362,14 @@ fn a_start_twice_in_a_row_finds_the_same() {
     let mut cluster = busy_cluster();
     for process in [ONE, ProcessId(2)] {
         cluster.restart(process);
-        let first = cluster.nodes[process.index()].state.clone();
+        let first = cluster.state(process).cloned();
         cluster.restart(process);
-        assert_eq!(cluster.nodes[process.index()].state, first);
+        assert_eq!(cluster.state(process).cloned(), first);
     }
-    let durable = fold::<TwoPhaseCommit>(&cluster.node(0).log);
-    cluster.crash(COORDINATOR);
-    cluster.nodes[0].state = Some(State::Coordinator(Default::default()));
-    cluster.step(COORDINATOR, Input::Start(durable.clone()));
+    let durable = cluster.durable(COORDINATOR);
+    let initial = cluster.protocol().initial(COORDINATOR);
+    assert_eq!(initial, State::Coordinator(Default::default()));
+    cluster.restart(COORDINATOR);
     assert_eq!(cluster.coordinator().epoch, durable.epoch + 1);
     assert_eq!(id(cluster.coordinator().epoch, 1), cluster.begin());
 }

@@ -4,5 +4,3 @@ mod consistency;
 mod forged_numbers;
 mod replication;
 mod strange_messages;
-#[path = "../protocols/sum.rs"]
-mod sum;

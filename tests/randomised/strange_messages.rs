@@ -6,10 +6,11 @@ use std::num::NonZeroU16;
 use fastrand::Rng;
 use proptest::prelude::*;
 use quorate::atomic_commit::{self, COORDINATOR, TransactionId};
+use quorate::cluster::{Cluster, Envelope};
 use quorate::ledger::{self, Change, Ledger};
 use quorate::multi_paxos::MultiPaxos;
 use quorate::paxos::{self, Paxos, Quorums};
-use quorate::protocol::{Effect, EffectList, Input, ProcessId, Protocol};
+use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{self, ClientId, Limits, Origin, Proposal, Raft};
 use quorate::registers::Registers;
 use quorate::replication::log_based::{self, LogBased};
@@ -19,56 +20,32 @@ use quorate::replication::t_connected::TConnected;
 use quorate::replication::{self, Operation, SetWrite};
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate_protocol_tests::Sum;
 use serde_json::{Value, json};
-
-use crate::sum::Sum;
 
 /// Steps of one run.
 const STEPS: usize = 400;
 
-/// Processes whose disks are written at once, and all that was ever sent.
-struct Processes<'a, P: Protocol> {
-    protocol: &'a P,
-    states: Vec<P::State>,
-    sent: Vec<(ProcessId, ProcessId, P::Message)>,
+/// A cluster whose messages stay in flight, so that each may arrive any number of times.
+struct Processes<P: Protocol> {
+    cluster: Cluster<P>,
     random: Rng,
     /// How many strange messages were received.
     strange: usize,
 }
 
-impl<'a, P: Protocol> Processes<'a, P> {
-    fn new(protocol: &'a P, seed: u64) -> Self {
-        let processes = (0..).map(ProcessId).take(protocol.processes());
-        let mut all = Self {
-            protocol,
-            states: processes.clone().map(|me| protocol.initial(me)).collect(),
-            sent: Vec::new(),
+impl<P: Protocol + Clone> Processes<P> {
+    fn new(protocol: &P, seed: u64) -> Self {
+        Self {
+            cluster: Cluster::new(protocol.clone(), seed),
             random: Rng::with_seed(seed),
             strange: 0,
-        };
-        processes.for_each(|me| all.step(me, Input::Start(P::Durable::default())));
-        all
-    }
-
-    fn step(&mut self, me: ProcessId, input: Input<P>) {
-        let mut effects = EffectList::new();
-        self.protocol
-            .step(me, &mut self.states[me.index()], input, &mut effects);
-        let mut durable = Vec::new();
-        for effect in effects.take() {
-            match effect {
-                Effect::Send { to, message } => self.sent.push((me, to, message)),
-                Effect::ReportDurable(position) => durable.push(position),
-                _ => {}
-            }
-        }
-        for position in durable {
-            self.step(me, Input::Durable(position));
         }
     }
 
     fn anybody(&mut self) -> ProcessId {
-        ProcessId(self.random.u16(..) % u16::try_from(self.states.len()).unwrap())
+        let processes = self.cluster.protocol().processes();
+        ProcessId(self.random.u16(..) % u16::try_from(processes).unwrap())
     }
 
     /// Something happens.
@@ -77,25 +54,25 @@ impl<'a, P: Protocol> Processes<'a, P> {
         match self.random.u8(..10) {
             0 => {
                 let (process, request) = request(&mut self.random);
-                self.step(process, Input::Submit(request));
+                self.cluster.submit(process, request);
             }
             1 | 2 => {
-                let timers = self.protocol.timers(&self.states[process.index()]);
-                if let Some(timer) = self.random.choice(timers) {
-                    self.step(process, Input::Timeout(timer));
+                if let Some(timer) = self.random.choice(self.cluster.timers(process)) {
+                    self.cluster.expire(process, timer);
                 }
             }
             3 => {
-                let durable = self.protocol.durable(&self.states[process.index()]);
-                self.states[process.index()] = self.protocol.initial(process);
-                self.step(process, Input::Start(durable));
+                let state = self.cluster.state(process).expect("no process stays down");
+                let durable = self.cluster.protocol().durable(state);
+                assert_eq!(*self.cluster.disk(process), durable);
+                self.cluster.restart(process);
             }
             4 | 5 => self.strange_message(process),
             _ => {
-                if let Some((from, to, message)) = self.random.choice(&self.sent).cloned()
-                    && to.index() < self.states.len()
+                if let Some(envelope) = self.random.choice(&self.cluster.in_flight).cloned()
+                    && envelope.to.index() < self.cluster.protocol().processes()
                 {
-                    self.step(to, Input::Receive { from, message });
+                    self.cluster.deliver(envelope);
                 }
             }
         }
@@ -103,9 +80,9 @@ impl<'a, P: Protocol> Processes<'a, P> {
 
     /// A message like one that was sent arrives, from anybody, at anybody.
     fn strange_message(&mut self, to: ProcessId) {
-        let message = self.random.choice(&self.sent);
+        let sent = self.random.choice(&self.cluster.in_flight);
         // JSON has no numbers of more than 64 bits.
-        let value = message.and_then(|(_, _, message)| serde_json::to_value(message).ok());
+        let value = sent.and_then(|sent| serde_json::to_value(&sent.message).ok());
         let Some(mut value) = value else {
             return;
         };
@@ -122,7 +99,7 @@ impl<'a, P: Protocol> Processes<'a, P> {
                 _ => self.anybody(),
             };
             self.strange += 1;
-            self.step(to, Input::Receive { from, message });
+            self.cluster.deliver(Envelope { from, to, message });
         }
     }
 }
@@ -174,7 +151,10 @@ fn alter(place: &mut Value, random: &mut Rng) {
 }
 
 /// Runs from many seeds.
-fn all_go_on<P: Protocol>(protocol: &P, request: impl Fn(&mut Rng) -> (ProcessId, P::Request)) {
+fn all_go_on<P: Protocol + Clone>(
+    protocol: &P,
+    request: impl Fn(&mut Rng) -> (ProcessId, P::Request),
+) {
     let mut strange = 0;
     let config = ProptestConfig {
         failure_persistence: None,

@@ -1,8 +1,7 @@
 //! Flow control: a limit on everything that may pile up.
 
 use quorate::raft::{ENTRY_BYTES, Entries, Limits, Raft, Refusal, Register, Sending, StateMachine};
-
-use crate::sum::Sum;
+use quorate_protocol_tests::Sum;
 
 use super::cluster::{Cluster, Message, ONE, Output, Request, THREE, TWO, command, told};
 
@@ -126,7 +125,7 @@ fn a_limit_that_a_message_lost_has_used_up_is_free_again_when_that_is_known() {
     cluster.propose(ONE, [command(1)]);
     cluster.lose_all();
     cluster.propose(ONE, [command(2)]);
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
     cluster.beat(ONE);
     cluster.settle();
     for server in [ONE, TWO, THREE] {

@@ -84,7 +84,7 @@ fn a_snapshot_that_is_none_is_reported_and_asked_for_again_and_nothing_changes()
         let after = cluster.state(ONE);
         assert_eq!((&after.log, &after.applied), (&before.log, &before.applied));
         assert_eq!((after.commit, &after.snapshot), (0, &None));
-        assert_eq!(cluster.server(ONE).written, []);
+        assert_eq!(cluster.written(ONE), []);
     }
 }
 

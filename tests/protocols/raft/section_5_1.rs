@@ -99,12 +99,12 @@ fn whatever_message_tells_of_a_higher_term_a_server_in_any_role_follows_into_it(
         for mut cluster in in_each_role() {
             cluster.receive(TWO, ONE, message.clone());
             assert_eq!(cluster.state(ONE).term, 9, "{message:?}");
-            assert_eq!(cluster.server(ONE).durable.term, 9, "{message:?}");
+            assert_eq!(cluster.durable(ONE).term, 9, "{message:?}");
             assert!(
                 matches!(cluster.state(ONE).role, Role::Follower(_)),
                 "{message:?}"
             );
-            assert!(cluster.server(ONE).timers.contains(&Timer::Election));
+            assert!(cluster.timers(ONE).contains(&Timer::Election));
         }
     }
 }
@@ -178,7 +178,7 @@ fn a_new_term_is_on_disk_before_anything_is_sent_in_it() {
         for mut cluster in in_each_role() {
             cluster.disks_are_slow = true;
             cluster.receive(TWO, ONE, message.clone());
-            assert_eq!(cluster.network, [], "{message:?}");
+            assert_eq!(cluster.in_flight, [], "{message:?}");
             cluster.restart(ONE);
             assert_eq!(cluster.state(ONE).term, 3, "the term went with the crash");
         }
@@ -199,8 +199,8 @@ fn a_restart_forgets_neither_term_nor_log() {
 #[test]
 fn a_server_that_has_the_term_already_writes_nothing_to_answer() {
     let mut cluster = Cluster::led(3);
-    let written = cluster.server(TWO).written.len();
+    let written = cluster.written(TWO).len();
     cluster.beat(ONE);
     cluster.settle();
-    assert_eq!(cluster.server(TWO).written.len(), written);
+    assert_eq!(cluster.written(TWO).len(), written);
 }

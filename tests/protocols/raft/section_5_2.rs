@@ -17,9 +17,9 @@ fn a_server_starts_as_a_follower_that_waits_for_a_leader() {
     for server in cluster.ids() {
         assert_eq!(cluster.follower(server).leader, None);
         assert_eq!(cluster.state(server).term, 0);
-        assert!(cluster.server(server).timers.contains(&Timer::Election));
+        assert!(cluster.timers(server).contains(&Timer::Election));
     }
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
 }
 
 #[test]
@@ -47,9 +47,9 @@ fn a_candidate_asks_for_no_vote_before_its_own_is_on_disk() {
     let mut cluster = Cluster::new(3);
     cluster.disks_are_slow = true;
     cluster.campaign(ONE);
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
     cluster.flush(ONE, 1);
-    assert_eq!(cluster.network.len(), 2);
+    assert_eq!(cluster.in_flight.len(), 2);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_candidate_leads_with_the_votes_of_a_majority_and_no_sooner() {
     for servers in 2..=9 {
         let mut cluster = Cluster::new(servers);
         cluster.campaign(ONE);
-        let voters = cluster.ids().into_iter().skip(1);
+        let voters = cluster.ids().skip(1);
         for (votes, voter) in (2..).zip(voters) {
             assert_eq!(cluster.leads(ONE), 2 * (votes - 1) > servers);
             cluster.receive(voter, ONE, vote(1, true));
@@ -86,9 +86,9 @@ fn a_lone_server_leads_once_its_vote_is_on_disk() {
     let mut cluster = Cluster::new(1);
     cluster.disks_are_slow = true;
     cluster.campaign(ONE);
-    assert_eq!(cluster.server(ONE).told, []);
+    assert_eq!(cluster.outputs_of(ONE), []);
     cluster.flush_all();
-    let told = &cluster.server(ONE).told;
+    let told = &cluster.outputs_of(ONE);
     assert_eq!(told[0], Output::Leads { term: 1 });
     assert!(matches!(told[1], Output::Committed { last: 1, .. }));
 }
@@ -219,7 +219,7 @@ fn a_leader_tells_all_at_once_and_again_whenever_its_timer_fires() {
     assert_eq!(sent(&effects).len(), 2);
     assert!(sent(&effects).iter().all(is_announcement));
     assert!(sets(&effects, Timer::Heartbeat));
-    assert!(!cluster.server(ONE).timers.contains(&Timer::Election));
+    assert!(!cluster.timers(ONE).contains(&Timer::Election));
     for _ in 0..2 {
         let effects = cluster.beat(ONE);
         assert_eq!(sent(&effects).len(), 2);

@@ -67,7 +67,7 @@ fn an_entry_is_committed_when_a_majority_has_it_and_no_sooner() {
         cluster.disks_are_slow = true;
         cluster.propose(ONE, [command(7)]);
         cluster.flush(ONE, 1);
-        let others = cluster.ids().into_iter().skip(1);
+        let others = cluster.ids().skip(1);
         for (have, follower) in (2..).zip(others) {
             assert_eq!(cluster.state(ONE).commit == 2, 2 * (have - 1) > servers);
             cluster.receive(follower, ONE, appended(1, 2));
@@ -287,7 +287,7 @@ fn entries_that_conflict_go_with_all_that_follow_and_others_stay() {
             log(result),
             "{new:?} after {previous:?}"
         );
-        assert_eq!(cluster.server(ONE).durable.log, log(result));
+        assert_eq!(cluster.durable(ONE).log, log(result));
         let matched = previous.1 + new.len() as u64;
         assert_eq!(sent(&effects), [(TWO, appended(9, matched))]);
     }
@@ -297,7 +297,7 @@ fn entries_that_conflict_go_with_all_that_follow_and_others_stay() {
 fn only_what_is_new_is_written() {
     let mut cluster = Cluster::on(vec![disk(9, &[1, 2]); 3]);
     cluster.receive(TWO, ONE, append(9, (0, 0), &[1, 2], 0));
-    assert_eq!(cluster.server(ONE).written, []);
+    assert_eq!(cluster.written(ONE), []);
     let effects = cluster.receive(TWO, ONE, append(9, (0, 0), &[1, 2, 3], 0));
     let record = Record::Append {
         after: 2,
@@ -433,8 +433,8 @@ fn a_leader_looks_for_the_common_entry_a_term_at_a_time() {
         cluster.campaign(ONE);
         cluster.settle_among(&[ONE, TWO]);
         let mut rejections = 0;
-        while !cluster.network.is_empty() {
-            let message = &cluster.network[0].message;
+        while !cluster.in_flight.is_empty() {
+            let message = &cluster.in_flight[0].message;
             rejections += usize::from(matches!(message, Message::NotAppended { .. }));
             cluster.deliver_at(0);
         }
@@ -509,7 +509,7 @@ fn outputs_tell_of_each_entry_once_while_a_server_is_up_and_in_order() {
     cluster.settle();
     for server in cluster.ids() {
         let mut next = 1;
-        for output in &cluster.server(server).told {
+        for output in &cluster.outputs_of(server) {
             if let Output::Committed { first, last, .. } = output {
                 assert_eq!(*first, next);
                 next = last + 1;

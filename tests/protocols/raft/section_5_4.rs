@@ -36,7 +36,7 @@ fn a_server_votes_for_whose_log_is_at_least_as_up_to_date_as_its_own() {
         let effects = cluster.receive(TWO, ONE, ask);
         let vote = Message::Vote { term: 4, granted };
         assert_eq!(sent(&effects), [(TWO, vote)], "{candidate:?} asks {own:?}");
-        assert_eq!(cluster.server(ONE).durable.term, 4);
+        assert_eq!(cluster.durable(ONE).term, 4);
         assert_eq!(cluster.state(ONE).voted_for, granted.then_some(TWO));
         assert_eq!(sets(&effects, Timer::Election), granted);
     }
@@ -116,7 +116,7 @@ pub fn before_figure_8() -> Cluster {
 }
 
 fn committed(cluster: &Cluster) -> bool {
-    let mut told = cluster.servers.iter().flat_map(|server| &server.told);
+    let mut told = cluster.outputs.iter().map(|(_, output)| output);
     told.any(|output| matches!(output, Output::Committed { last, .. } if *last >= 2))
 }
 

@@ -187,8 +187,8 @@ fn who_lacks_what_is_compacted_is_sent_the_snapshot_chunk_by_chunk_and_then_the_
     cluster.start(THREE);
     cluster.beat(ONE);
     let mut numbers = Vec::new();
-    while !cluster.network.is_empty() {
-        if let Message::InstallSnapshot { number, .. } = cluster.network[0].message {
+    while !cluster.in_flight.is_empty() {
+        if let Message::InstallSnapshot { number, .. } = cluster.in_flight[0].message {
             numbers.push(number);
         }
         cluster.deliver_at(0);
@@ -237,7 +237,7 @@ fn a_snapshot_is_installed_with_its_last_chunk_and_on_disk_before_that_is_said()
             keeps_suffix: false
         }]
     );
-    assert_eq!(cluster.network, []);
+    assert_eq!(cluster.in_flight, []);
     cluster.flush(ONE, 1);
     assert_eq!(cluster.in_flight(ONE, TWO), [appended(40)]);
     assert_eq!(cluster.applied(ONE), [1, 2]);
@@ -248,7 +248,7 @@ fn a_snapshot_is_installed_with_its_last_chunk_and_on_disk_before_that_is_said()
         first: 40,
         last: 40,
     };
-    assert_eq!(cluster.server(ONE).told, [committed]);
+    assert_eq!(cluster.outputs_of(ONE), [committed]);
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn a_log_that_conflicts_with_a_snapshot_goes_and_one_that_has_its_last_entry_kee
         assert_eq!(answer, appended(3));
         assert_eq!(cluster.terms(ONE), rest, "{own:?} under {last:?}");
         assert_eq!(cluster.state(ONE).log.before(), position(last.0, last.1));
-        assert_eq!(cluster.server(ONE).durable.log, cluster.state(ONE).log);
+        assert_eq!(cluster.durable(ONE).log, cluster.state(ONE).log);
         assert_eq!(cluster.applied(ONE), [5]);
         cluster.restart(ONE);
         assert_eq!(cluster.terms(ONE), rest, "after a restart");
@@ -652,7 +652,7 @@ fn what_the_disk_has_once_a_snapshot_has_replaced_the_log_is_known_before() {
             cluster.settle();
         }
         for server in cluster.ids() {
-            let (state, protocol) = (cluster.state(server), &cluster.protocols[server.index()]);
+            let (state, protocol) = (cluster.state(server), cluster.protocol().of(server));
             let Some(snapshot) = &state.taken else {
                 continue;
             };
@@ -665,7 +665,7 @@ fn what_the_disk_has_once_a_snapshot_has_replaced_the_log_is_known_before() {
             assert_eq!(state.durable_with(snapshot), expected, "{server:?}");
         }
         if number % 7 == 0 {
-            cluster.ids().into_iter().for_each(|server| {
+            cluster.ids().for_each(|server| {
                 cluster.compact(server);
             });
         }

@@ -43,15 +43,15 @@ fn a_client_is_answered_by_the_leader_when_its_command_is_committed_and_applied(
         ticket: 5,
         session: 2,
     };
-    assert!(cluster.server(ONE).told.contains(&opened));
+    assert!(cluster.outputs_of(ONE).contains(&opened));
     let effects = cluster.propose(ONE, [numbered(2, 1, 77)]);
     assert_eq!(told(&effects), []);
     cluster.settle();
     let origin = origin(2, 1);
     let replied = Output::Replied { origin, reply: 77 };
-    assert!(cluster.server(ONE).told.contains(&replied));
+    assert!(cluster.outputs_of(ONE).contains(&replied));
     for follower in [TWO, THREE] {
-        let mut told = cluster.server(follower).told.iter();
+        let mut told = cluster.outputs_of(follower).into_iter();
         assert!(told.all(|output| matches!(output, Output::Committed { .. })));
     }
 }

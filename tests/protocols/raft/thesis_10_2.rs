@@ -17,9 +17,9 @@ fn a_leaders_messages_do_not_wait_for_its_disk() {
     let mut cluster = Cluster::led(3);
     cluster.disks_are_slow = true;
     cluster.propose(ONE, [command(7)]);
-    assert_eq!(cluster.network.len(), 2);
-    assert_eq!(cluster.server(ONE).pending(), 1);
-    let written = cluster.server(ONE).written.last();
+    assert_eq!(cluster.in_flight.len(), 2);
+    assert_eq!(cluster.pending(ONE), 1);
+    let written = cluster.written(ONE).pop();
     assert!(matches!(written, Some((Record::Append { .. }, false))));
 }
 
@@ -41,7 +41,7 @@ fn a_majority_of_followers_commits_before_the_leaders_disk_has_it() {
     cluster.deliver(TWO, ONE);
     cluster.deliver(THREE, ONE);
     assert_eq!(cluster.state(ONE).commit, 2);
-    assert_eq!(cluster.server(ONE).pending(), 1);
+    assert_eq!(cluster.pending(ONE), 1);
     // And if the leader crashes now, it is sent what it had not on disk.
     cluster.restart(ONE);
     assert_eq!(cluster.terms(ONE), [1]);
@@ -59,7 +59,7 @@ fn a_leader_whose_disk_has_lost_its_entries_is_one_of_a_minority_that_has_them_n
     cluster.deliver(TWO, ONE);
     cluster.restart(ONE);
     assert_eq!(cluster.state(ONE).commit, 0);
-    let mut told = cluster.servers.iter().flat_map(|server| &server.told);
+    let mut told = cluster.outputs.iter().map(|(_, output)| output);
     let is_second =
         |output: &_| matches!(output, super::cluster::Output::Committed { last, .. } if *last >= 2);
     assert!(!told.any(is_second));
@@ -95,10 +95,10 @@ fn entries_are_sent_ahead_of_the_answers_to_those_before() {
 #[test]
 fn what_is_proposed_together_is_one_record_and_one_message_to_each() {
     let mut cluster = Cluster::led(3);
-    let before = cluster.server(ONE).written.len();
+    let before = cluster.written(ONE).len();
     cluster.propose(ONE, (1..=50).map(command));
-    assert_eq!(cluster.network.len(), 2);
-    assert_eq!(cluster.server(ONE).written.len(), before + 1);
+    assert_eq!(cluster.in_flight.len(), 2);
+    assert_eq!(cluster.written(ONE).len(), before + 1);
     cluster.deliver(ONE, TWO);
     assert_eq!(cluster.in_flight(TWO, ONE).len(), 1);
 }
@@ -109,7 +109,7 @@ fn messages_sent_ahead_may_overtake_each_other() {
     for number in 1..=3 {
         cluster.propose(ONE, [command(number)]);
     }
-    cluster.network.reverse();
+    cluster.in_flight.make_contiguous().reverse();
     cluster.settle();
     cluster.beat(ONE);
     cluster.settle();

@@ -76,7 +76,7 @@ fn proposals_are_refused_meanwhile_and_reads_are_answered() {
     cluster.read(ONE, 7);
     cluster.settle_among(&[ONE, THREE]);
     let answered = |output: &Output| matches!(output, Output::Answered { ticket: 7, .. });
-    assert!(cluster.server(ONE).told.iter().any(answered));
+    assert!(cluster.outputs_of(ONE).iter().any(answered));
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn a_leader_that_nobody_answers_steps_down_after_an_election_timeout() {
         panic!("{refused:?}");
     };
     assert_eq!(*why, Refusal::NotLeader { leader: None });
-    assert!(cluster.server(ONE).timers.contains(&Timer::Election));
+    assert!(cluster.timers(ONE).contains(&Timer::Election));
 }
 
 #[test]

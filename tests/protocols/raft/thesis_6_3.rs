@@ -12,7 +12,7 @@ use super::cluster::{CLIENT, Cluster, ONE, Output, THREE, TWO, numbered, open_se
 fn open(cluster: &mut Cluster) -> Index {
     cluster.propose(ONE, [open_session(0)]);
     cluster.settle();
-    match cluster.server(ONE).told.last() {
+    match cluster.outputs_of(ONE).last() {
         Some(Output::Opened { session, .. }) => *session,
         other => panic!("{other:?}"),
     }
@@ -21,7 +21,7 @@ fn open(cluster: &mut Cluster) -> Index {
 /// What a server has told about a command of a session, in order.
 fn answers(cluster: &Cluster, session: Index, sequence: u64) -> Vec<Output> {
     let about = origin(session, sequence);
-    let told = cluster.servers.iter().flat_map(|server| &server.told);
+    let told = cluster.outputs.iter().map(|(_, output)| output);
     let told = told.filter(|output| match output {
         Output::Replied { origin, .. } | Output::Ended { origin } => *origin == about,
         _ => false,
@@ -141,7 +141,7 @@ fn a_command_of_a_session_that_never_was_is_not_applied() {
     cluster.settle();
     let origin = origin(9, 1);
     assert_eq!(
-        cluster.server(ONE).told.last(),
+        cluster.outputs_of(ONE).last(),
         Some(&Output::Ended { origin })
     );
     assert!(cluster.applied(ONE).is_empty());
@@ -197,7 +197,7 @@ fn open_sessions(cluster: &Cluster, server: ProcessId) -> Vec<Index> {
 fn open_with(cluster: &mut Cluster, leader: ProcessId) -> Index {
     cluster.propose(leader, [open_session(0)]);
     cluster.settle();
-    match cluster.server(leader).told.last() {
+    match cluster.outputs_of(leader).last() {
         Some(Output::Opened { session, .. }) => *session,
         other => panic!("{other:?}"),
     }
@@ -238,7 +238,7 @@ fn servers_of_which_every_limit_differs_have_the_same_state_and_the_same_session
     assert_alike(&cluster, &opened[1..]);
 
     // All come up again, some from a snapshot and some from their logs; and lead in turn.
-    cluster.ids().into_iter().for_each(|server| {
+    cluster.ids().for_each(|server| {
         cluster.restart(server);
     });
     cluster.elect(THREE);
@@ -251,7 +251,7 @@ fn servers_of_which_every_limit_differs_have_the_same_state_and_the_same_session
     let by_two = open_with(&mut cluster, TWO);
     assert_alike(&cluster, &[by_two]);
     cluster.compact(THREE);
-    cluster.ids().into_iter().for_each(|server| {
+    cluster.ids().for_each(|server| {
         cluster.restart(server);
     });
     cluster.elect(ONE);
@@ -295,7 +295,7 @@ fn a_stranger_who_guesses_the_number_of_a_session_can_neither_use_it_nor_its_num
     cluster.propose(ONE, [command]);
     cluster.settle();
     let ended = Output::Ended { origin: forged };
-    assert_eq!(cluster.server(ONE).told.last(), Some(&ended));
+    assert_eq!(cluster.outputs_of(ONE).last(), Some(&ended));
     cluster.propose(ONE, [numbered(session, 1, 7)]);
     cluster.settle();
     assert_eq!(answers(&cluster, session, 1), [replied(session, 1, 7)]);

@@ -9,7 +9,7 @@ fn answered(ticket: u64, reply: u8) -> Output {
 }
 
 fn answers(cluster: &Cluster) -> Vec<Output> {
-    let told = cluster.servers.iter().flat_map(|server| &server.told);
+    let told = cluster.outputs.iter().map(|(_, output)| output);
     let told = told.filter(|output| matches!(output, Output::Answered { .. }));
     told.cloned().collect()
 }
@@ -22,7 +22,7 @@ fn a_read_is_answered_when_a_majority_has_answered_a_message_that_was_sent_after
         cluster.settle();
         let effects = cluster.read(ONE, 5);
         assert_eq!(told(&effects), []);
-        let others = cluster.ids().into_iter().skip(1);
+        let others = cluster.ids().skip(1);
         for (answers, follower) in (2..).zip(others) {
             cluster.deliver(ONE, follower);
             let effects = cluster.deliver(follower, ONE);
@@ -71,7 +71,7 @@ fn an_answer_counts_for_all_reads_that_were_asked_before() {
 fn reads_that_come_together_are_one_round() {
     let mut cluster = Cluster::led(3);
     cluster.submit(ONE, Request::Read(vec![(1, ()), (2, ()), (3, ())]));
-    assert_eq!(cluster.network.len(), 2);
+    assert_eq!(cluster.in_flight.len(), 2);
     cluster.settle();
     assert_eq!(answers(&cluster).len(), 3);
 }
@@ -158,16 +158,14 @@ fn a_deposed_leader_answers_no_read() {
     let request = Request::Read(vec![(5, ())]);
     let why = Refusal::NotLeader { leader: None };
     let refused = Output::Refused { request, why };
-    assert!(cluster.server(ONE).told.contains(&refused));
+    assert!(cluster.outputs_of(ONE).contains(&refused));
 }
 
 #[test]
 fn a_read_writes_nothing() {
     let mut cluster = Cluster::led(3);
-    let written = |cluster: &Cluster| -> usize {
-        let servers = cluster.servers.iter();
-        servers.map(|server| server.written.len()).sum()
-    };
+    let written =
+        |cluster: &Cluster| -> usize { cluster.ids().map(|id| cluster.written(id).len()).sum() };
     let before = written(&cluster);
     cluster.read(ONE, 5);
     cluster.settle();

@@ -50,7 +50,7 @@ fn it_campaigns_once_a_majority_would_vote_for_it_and_no_sooner() {
     for servers in 1..=9 {
         let mut cluster = on(vec![Durable::default(); servers]);
         cluster.campaign(ONE);
-        let voters = cluster.ids().into_iter().skip(1);
+        let voters = cluster.ids().skip(1);
         for (votes, voter) in (2..).zip(voters) {
             let term = cluster.state(ONE).term;
             assert_eq!(term, u64::from(2 * (votes - 1) > servers));

@@ -1,10 +1,10 @@
 //! What happened in a cluster, line by line: who did what, what was written, sent and told, and how terms, roles and
 //! logs changed.
 
-use quorate::protocol::{Effect, ProcessId};
-use quorate::raft::{Raft, Register, Role};
+use quorate::protocol::{ProcessId, Release};
+use quorate::raft::Role;
 
-use super::cluster::{Cluster, Message, Output, Record, State, name};
+use super::cluster::{Cluster, Effect, Servers, State, name};
 
 /// The lines so far, if anybody reads them.
 pub struct Transcript {
@@ -45,8 +45,45 @@ impl Transcript {
         self.line(|| format!("{number:>3}. {}", what()));
     }
 
+    /// Describes one input or one flush of a server whose disk is slow. The observer does not see
+    /// when effects are released, so they are replayed on a copy of the hold-back queue.
+    pub fn record(&mut self, servers: &mut Servers, me: ProcessId, act: impl FnOnce(&mut Servers)) {
+        if self.lines.is_none() {
+            return act(servers);
+        }
+        let queue = servers.driver(me).map(|driver| driver.hold_back.clone());
+        let mut queue = queue.unwrap_or_default();
+        let (records, steps) = (servers.disk(me).len(), servers.transitions(me).len());
+        let (sent, outputs) = (servers.in_flight.len(), servers.outputs.len());
+        act(servers);
+        let mut sent = servers.in_flight.range(sent..);
+        let mut outputs = servers.outputs[outputs..].iter();
+        // The copy gives only the order. The contents come from the cluster.
+        let mut describe = |release: Release<_>| match release {
+            Release::Send { .. } => sent
+                .next()
+                .map(|it| format!("sends {:?} to {}", it.message, name(it.to))),
+            Release::Emit(_) => outputs.next().map(|(_, it)| format!("outputs {it:?}")),
+            Release::Durable(_) => None,
+        };
+        for pending in queue.durable(servers.disk(me).len() - records) {
+            self.line(|| format!("       {} has {:?} on disk", name(me), pending.record));
+            self.released(me, pending.releases.into_iter().filter_map(&mut describe));
+        }
+        for step in &servers.transitions(me)[steps..] {
+            let mut releases = Vec::new();
+            for effect in &step.effects {
+                self.wrote(me, effect);
+                queue.push(effect.clone(), &mut releases);
+            }
+            self.changed(me, &step.before, &step.after);
+            self.released(me, releases.into_iter().filter_map(&mut describe));
+        }
+        assert_eq!((sent.next(), outputs.next()), (None, None), "not replayed");
+    }
+
     /// A server writes something, if that is what this effect is.
-    pub fn wrote(&mut self, me: ProcessId, effect: &Effect<Raft<Register>>) {
+    fn wrote(&mut self, me: ProcessId, effect: &Effect) {
         match effect {
             Effect::Persist(record) => {
                 self.line(|| format!("       {} force-writes {record:?}", name(me)));
@@ -58,23 +95,12 @@ impl Transcript {
         }
     }
 
-    /// A record is durable.
-    pub fn durable(&mut self, me: ProcessId, record: &Record) {
-        self.line(|| format!("       {} has {record:?} on disk", name(me)));
-    }
-
-    /// A message is sent, which waited for a record, or for none.
-    pub fn sent(&mut self, me: ProcessId, to: ProcessId, message: &Message) {
-        self.line(|| format!("       {} sends {message:?} to {}", name(me), name(to)));
-    }
-
-    /// An output is released, which waited for a record, or for none.
-    pub fn told(&mut self, me: ProcessId, output: &Output) {
-        self.line(|| format!("       {} outputs {output:?}", name(me)));
+    fn released(&mut self, me: ProcessId, releases: impl Iterator<Item = String>) {
+        releases.for_each(|release| self.line(|| format!("       {} {release}", name(me))));
     }
 
     /// A step has changed a server's state, if it has.
-    pub fn changed(&mut self, me: ProcessId, before: &State, after: &State) {
+    fn changed(&mut self, me: ProcessId, before: &State, after: &State) {
         let stands = |state: &State| {
             let installing = state.installing.as_ref();
             let installing = installing.map(|installing| format!(", {installing:?}"));
@@ -107,17 +133,16 @@ impl Cluster {
         let mut lines = self.transcript.lines.clone().unwrap_or_default();
         lines.push("at the end:".to_owned());
         for id in self.ids() {
-            let server = self.server(id);
-            lines.push(match server.state() {
+            lines.push(match (**self).state(id) {
                 Some(state) => format!(
                     "     {}  {state:?}, holds {:?}",
                     name(id),
                     state.applied.machine.0
                 ),
-                None => format!("     {}  down; on disk: {:?}", name(id), server.durable),
+                None => format!("     {}  down; on disk: {:?}", name(id), self.durable(id)),
             });
         }
-        for envelope in &self.network {
+        for envelope in &self.in_flight {
             let (from, to) = (name(envelope.from), name(envelope.to));
             lines.push(format!("     from {from} to {to}: {:?}", envelope.message));
         }
