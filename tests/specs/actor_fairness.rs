@@ -1,4 +1,4 @@
-//! The default fairness of an `ActorModel`, compared with TLC on `specs/ActorFairness.tla`.
+//! The default fairness of an `ActorModel`, compared with TLC on `ActorFairness.tla`.
 //!
 //! Each instance's property holds under the default fairness. Each control weakens one assumption,
 //! and both checkers must then find the property violated.
@@ -12,7 +12,7 @@ use quorate_checker::stateright::actor::{
 };
 use quorate_checker::{Condition, Fairness, ModelCheck, Property};
 
-use super::instance::specs;
+use super::instance::folder;
 use super::{Availability, Scratch, tlc};
 
 const SPEC: &str = "ActorFairness";
@@ -176,7 +176,7 @@ fn controls() -> [Control; 6] {
 
 fn both_find_that_it_holds(instance: &str, states: usize) -> Result<(), Failed> {
     let report = model(instance).assert_properties();
-    let run = tlc::run(&specs().join(format!("{SPEC}.{instance}.cfg")), None)?;
+    let run = tlc::run(&folder(SPEC).join(format!("{SPEC}.{instance}.cfg")), None)?;
     assert_eq!((report.states.unique, run.distinct), (states, states));
     Ok(())
 }
@@ -185,7 +185,7 @@ fn both_find_a_violation(control: Control) -> Result<(), Failed> {
     let (instance, (old, new)) = (control.instance, control.edit);
     let report = model(instance).fairness(control.fairness).check();
     assert_eq!(report.properties[0].holds, Some(false));
-    let read = |file: String| fs::read_to_string(specs().join(file));
+    let read = |file: String| fs::read_to_string(folder(SPEC).join(file));
     let configuration = read(format!("{SPEC}.{instance}.cfg"))?.replace(old, new);
     let spec = read(format!("{SPEC}.tla"))?;
     let scratch = Scratch::of_module(SPEC, instance, &spec, &configuration)?;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::spec::Spec;
 use super::value::Value;
 
-/// A `.cfg` file beside the specs.
+/// A `.cfg` file beside its spec.
 #[derive(Clone, Debug)]
 pub struct Instance {
     /// Its name: the part of the file's name between the spec's name and `.cfg`.
@@ -42,6 +42,14 @@ pub fn specs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("specs")
 }
 
+/// The folder of a TLA+ module and its instances.
+pub fn folder(module: &str) -> PathBuf {
+    let entries = fs::read_dir(specs()).expect("the specs can be read");
+    let mut folders = entries.flatten().map(|entry| entry.path());
+    let found = folders.find(|folder| folder.join(format!("{module}.tla")).is_file());
+    found.unwrap_or_else(|| panic!("no folder of specs/ has {module}.tla"))
+}
+
 /// Every instance of this spec, in the order of their names.
 ///
 /// # Errors
@@ -49,7 +57,7 @@ pub fn specs() -> PathBuf {
 /// If a `.cfg` cannot be read.
 pub fn instances<S: Spec>() -> Result<Vec<Instance>, String> {
     let of_steps: Vec<&str> = S::steps().into_iter().map(|claim| claim.name).collect();
-    let directory = fs::read_dir(specs()).map_err(|error| format!("specs/: {error}"))?;
+    let directory = fs::read_dir(folder(S::NAME)).map_err(|error| format!("specs/: {error}"))?;
     let mut instances = Vec::new();
     for entry in directory {
         let path = entry.map_err(|error| format!("specs/: {error}"))?.path();
@@ -118,6 +126,16 @@ impl Instance {
     /// Whether TLC takes states for one that differ.
     pub fn has_view(&self) -> bool {
         self.text.lines().any(|line| line.starts_with(VIEW))
+    }
+
+    /// Whether the spec has this constant. TLC rejects a `.cfg` that omits one.
+    pub fn sets(&self, name: &str) -> bool {
+        self.constants.contains_key(name)
+    }
+
+    /// Panics if the model has rejected the instance's parameters.
+    pub fn assert_valid(&self, validation: Result<(), String>) {
+        assert_eq!(validation, Ok(()), "{}", self.path.display());
     }
 
     /// A constant of any type.

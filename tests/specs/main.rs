@@ -1,6 +1,6 @@
 //! The specs and the models, two languages and two checkers, have one state space.
 //!
-//! TLC checks each instance beside the specs; its distinct states are the model's unique states, and on
+//! TLC checks each instance of the specs; its distinct states are the model's unique states, and on
 //! instances that are small enough its steps are the model's steps. Without any one of its actions, the
 //! spec is another. TLC's verdicts on temporal properties are the expected ones, and not without the fairness
 //! that the spec assumes.
@@ -21,6 +21,8 @@ use quorate_models::system::explore;
 
 mod actor_fairness;
 mod atomic_commit;
+mod environment;
+mod fairness;
 mod graph;
 mod instance;
 mod liveness;
@@ -29,14 +31,16 @@ mod paxos;
 mod quorum_registers;
 mod raft;
 mod removal;
+mod script;
 mod spec;
 mod three_phase_commit;
 mod tlc;
+mod translator;
 mod two_phase_commit;
 mod value;
 
 use graph::{Graph, States, difference};
-use instance::{Instance, instances, specs};
+use instance::{Instance, folder, instances, specs};
 use membership::MembershipSpec;
 use paxos::PaxosSpec;
 use quorum_registers::QuorumRegistersSpec;
@@ -90,6 +94,7 @@ fn main() -> ExitCode {
         true,
         two_workers_find_the_states_that_one_finds,
     ));
+    trials.extend(script::trials(&tlc));
     trials.extend(trials_of::<TwoPhaseCommitSpec>(&tlc));
     trials.extend(trials_of::<ThreePhaseCommitSpec>(&tlc));
     trials.extend(trials_of::<PaxosSpec>(&tlc));
@@ -354,7 +359,7 @@ fn spec_and_model_agree<S: Spec>(instance: &Instance) -> Result<(), Failed> {
 }
 
 fn two_workers_find_the_states_that_one_finds() -> Result<(), Failed> {
-    let instance = specs().join("TwoPhaseCommit.three.cfg");
+    let instance = folder("TwoPhaseCommit").join("TwoPhaseCommit.three.cfg");
     let [alone, together] = [
         tlc::run(&instance, None)?.distinct,
         tlc::run_distributed(&instance, 2)?.distinct,
@@ -458,11 +463,11 @@ fn values_are_read() -> Result<(), Failed> {
 
 fn spec_text<S: Spec>() -> Result<String, Failed> {
     Ok(fs::read_to_string(
-        specs().join(format!("{}.tla", S::NAME)),
+        folder(S::NAME).join(format!("{}.tla", S::NAME)),
     )?)
 }
 
-/// A directory for one run of TLC, gone after it: a spec, those beside it, which it may refine, and a `.cfg`.
+/// A directory for one run of TLC, gone after it: a spec and a `.cfg`.
 struct Scratch {
     directory: PathBuf,
     configuration: PathBuf,
@@ -488,12 +493,6 @@ impl Scratch {
             configuration: directory.join(format!("{module}.{instance}.cfg")),
             directory,
         };
-        for module in fs::read_dir(specs())? {
-            let module = module?;
-            if module.path().extension().is_some_and(|kind| kind == "tla") {
-                fs::copy(module.path(), scratch.directory.join(module.file_name()))?;
-            }
-        }
         fs::write(scratch.directory.join(format!("{module}.tla")), spec)?;
         fs::write(&scratch.configuration, configuration)?;
         Ok(scratch)

@@ -12,8 +12,9 @@ use quorate_models::membership::{Machine, Model, ModelState, MutatedRaft, model}
 use quorate_models::raft::properties::{
     ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADER_COMPLETENESS, LOG_MATCHING, STATE_MACHINE_SAFETY,
 };
-use quorate_models::system::{NetworkKind, Process};
+use quorate_models::system::Process;
 
+use super::environment::{environment, with_environment};
 use super::instance::Instance;
 use super::raft::{candidate, committed, server, servers};
 use super::spec::{self, Changed, Named, Spec};
@@ -84,24 +85,13 @@ impl Spec for MembershipSpec {
         parameters.goals = goals.join("/").parse().expect("sets of servers");
         parameters.terms = instance.number("TermsMax").into();
         parameters.forgets_spent = false;
-        parameters.environment.network = NetworkKind::Fifo;
-        parameters.environment.link_max = instance.number("LinkMax");
-        parameters.environment.crashes = instance.number("CrashesMax");
-        assert_eq!(parameters.validate(), Ok(()));
+        parameters.environment = environment(instance);
+        instance.assert_valid(parameters.validate());
         assert_eq!(parameters.servers(), usize::from(instance.count("Servers")));
         model(&parameters, None).model
     }
 
     fn render(instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
-        let ids = || state.processes().map(|(id, _)| id);
-        let link = |from, to| {
-            let on_link = state
-                .network
-                .in_flight()
-                .filter(|it| it.link() == (from, to));
-            Value::sequence(on_link.map(|envelope| message(&envelope.message)))
-        };
-        let links = ids().map(|from| Value::sequence(ids().map(|to| link(from, to))));
         let terms = 1..=Term::from(instance.number("TermsMax"));
         let elected = terms.map(|term| state.view.leaders.get(&term).copied().unwrap_or_default());
         let variables = [
@@ -109,19 +99,20 @@ impl Spec for MembershipSpec {
                 "server",
                 Value::sequence(state.processes().map(|(_, it)| process(it))),
             ),
-            ("up", Value::set(state.live().map(|(id, _)| server(id)))),
-            ("links", Value::sequence(links)),
             (
                 "accepted",
                 Value::set(state.view.changes().map(configuration)),
             ),
             ("elected", Value::sequence(elected.map(servers))),
             ("committed", committed(&state.view.committed)),
-            ("crashes", u64::from(state.crashes).into()),
         ];
-        variables
-            .map(|(name, value)| (name.to_owned(), value))
-            .into()
+        with_environment(
+            instance,
+            state,
+            server,
+            |it| message(&it.message),
+            variables,
+        )
     }
 
     fn invariants() -> Vec<Named<Property<Model>>> {
@@ -286,10 +277,5 @@ fn message(message: &Message<Machine>) -> Value {
         other => panic!("the spec has no {other:?}"),
     };
     let common = [("type", kind.into()), ("term", message.term().into())];
-    Value::function(
-        common
-            .into_iter()
-            .chain(fields)
-            .map(|(name, value)| (name.into(), value)),
-    )
+    Value::record(common.into_iter().chain(fields))
 }

@@ -9,8 +9,8 @@ use quorate::paxos::{
     Acceptor, Ballot, Durable, Learner, Message, Output, Progress, Proposer, Record, State, Timer,
     Vote,
 };
-use quorate::protocol::{Pending, ProcessId, ProcessSet, Release};
-use quorate_checker::{Condition, Fairness, Property};
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate_checker::{Condition, Fairness, Property, Strength};
 use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::paxos::application::{self, Clients};
 use quorate_models::paxos::bounded_liveness::{self, ALL_LEARN, BALLOT_DECIDES};
@@ -21,13 +21,14 @@ use quorate_models::paxos::properties::{
     ONE_VALUE_A_BALLOT, RECOVERY_READS_BACK, VALIDITY, chosen, properties,
 };
 use quorate_models::paxos::{self, model};
-use quorate_models::system::{
-    Action, Disk, Envelope, Environment, NetworkKind, System, SystemState,
-};
+use quorate_models::system::{Envelope, System, SystemState};
 
+use super::environment::environment;
+use super::fairness::{Per, fair, timers};
 use super::instance::Instance;
 use super::spec::{self, Changed, Named, Spec};
-use super::value::{Value, process_id};
+use super::translator::Translator;
+use super::value::{Fields, Value, process_id};
 
 type Protocol = MutatedPaxos;
 
@@ -163,7 +164,7 @@ impl Spec for PaxosSpec {
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
-        Rendering::of(instance).state(state)
+        Rendering::of(instance).state(instance, state)
     }
 
     fn invariants() -> Vec<Named<Property<Model>>> {
@@ -202,31 +203,15 @@ impl Spec for PaxosSpec {
     }
 
     fn fairness() -> Vec<Named<Fairness<Model>>> {
-        type Class = fn(&Model, &Action<Protocol>) -> Option<u64>;
-        let fair = |name, of_model| Named { name, of_model };
-        let weak = |name, class: Class| fair(name, Fairness::weak(name, class));
+        let weak = |name, selects| fair(name, timers(Strength::Weak, Per::Timer, selects));
         vec![
             fair("Receive", System::deliveries()),
-            weak("Campaign", |model, action| {
-                timer(model, action, Timer::Campaign)
-            }),
-            weak("Resend", |model, action| {
-                timer(model, action, Timer::Resend)
-            }),
-            weak("Inquire", |model, action| {
-                timer(model, action, Timer::Inquire)
-            }),
+            weak("Campaign", |it| *it == Timer::Campaign),
+            weak("Resend", |it| *it == Timer::Resend),
+            weak("Inquire", |it| *it == Timer::Inquire),
             fair("Flush", System::flushes()),
             fair("Recover", System::recoveries()),
         ]
-    }
-}
-
-/// The class of an action that is the firing of this timer.
-fn timer(model: &Model, action: &Action<Protocol>, timer: Timer) -> Option<u64> {
-    match action {
-        Action::Timeout(_, fired) if **fired == timer => (System::timers().class)(model, action),
-        _ => None,
     }
 }
 
@@ -245,26 +230,9 @@ fn parameters(instance: &Instance) -> Parameters {
         reads: 0,
         requests: RequestOrder::Orderly,
         symmetry: false,
-        environment: Environment {
-            network: match instance.flag("Duplicates") {
-                true => NetworkKind::Set,
-                false => NetworkKind::Bag,
-            },
-            drops: instance.number("DropsMax"),
-            crashes: instance.number("CrashesMax"),
-            down_max: instance.number("DownMax"),
-            recovery: instance.flag("Recovery"),
-            disk: match instance.flag("Buffered") {
-                true => Disk::Buffered,
-                false => Disk::Atomic,
-            },
-            pending_max: instance.number("PendingMax"),
-            ..Environment::default()
-        },
+        environment: environment(instance),
     };
-    if let Err(why) = parameters.validate() {
-        panic!("{}: {why}", instance.path.display());
-    }
+    instance.assert_valid(parameters.validate());
     parameters
 }
 
@@ -286,8 +254,7 @@ impl Rendering {
         }
     }
 
-    fn state(&self, state: &ModelState) -> BTreeMap<String, Value> {
-        assert!(!state.stable && state.campaigned.is_none() && state.cut.is_empty());
+    fn state(&self, instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
         // What a process that is down knows is what it knew before it first started.
         let knows = |id: ProcessId| state.processes[id.index()].state().cloned();
         let proposer = |id| match knows(id) {
@@ -327,15 +294,7 @@ impl Rendering {
                     .map(|(_, told)| value(*told)),
             )
         };
-        let processes = || state.processes().map(|(id, _)| id);
-        let process = |id: ProcessId| &state.processes[id.index()];
-        let pending = |id| {
-            let entries = process(id).pending();
-            Value::sequence(entries.map(|entry| self.pending(id, entry)))
-        };
-        let in_flight = state.network.in_flight();
         let variables = [
-            ("up", Value::set(state.live().map(|(id, _)| process_id(id)))),
             (
                 "lastTried",
                 each(proposers(), |id| self.last_tried(id, proposer(id).campaign)),
@@ -361,19 +320,9 @@ impl Rendering {
                 "outcome",
                 each(informed(), |id| outcome(id).map_or(NOTHING, value)),
             ),
-            (
-                "disk",
-                each(processes(), |id| self.disk(id, &process(id).durable)),
-            ),
-            ("pending", each(processes(), pending)),
-            ("messages", Value::set(in_flight.map(|e| self.message(&e)))),
             ("told", each(informed(), told)),
-            ("crashes", u64::from(state.crashes).into()),
-            ("drops", u64::from(state.drops).into()),
         ];
-        variables
-            .map(|(variable, value)| (variable.to_owned(), value))
-            .into()
+        self.variables(instance, state, variables)
     }
 
     /// A ballot's number.
@@ -444,6 +393,10 @@ impl Rendering {
             Learner::Learned(_) => None,
         })
     }
+}
+
+impl Translator<Protocol> for Rendering {
+    const HAS_LAZY_RECORDS: bool = false;
 
     fn disk(&self, of: ProcessId, durable: &Durable<application::Value>) -> Value {
         let (max_v_bal, max_val) = self.vote(durable.accepted);
@@ -455,26 +408,14 @@ impl Rendering {
         ])
     }
 
-    fn pending(&self, of: ProcessId, entry: &Pending<Protocol>) -> Value {
-        assert!(entry.forced, "all records are");
-        let waiting = entry.releases.iter().map(|release| match release {
-            Release::Send { to, message } => self.message(&Envelope {
-                from: of,
-                to: *to,
-                message: message.clone(),
-            }),
-            Release::Emit(Output::Chosen(chosen)) => Value::record([
-                ("type", "Output".into()),
-                ("from", process_id(of)),
-                ("val", value(*chosen)),
-            ]),
-            Release::Emit(Output::Refused(_)) | Release::Durable(_) => {
-                panic!("nothing is refused, and Paxos asks for no report: {release:?}")
-            }
-        });
+    fn output(&self, of: ProcessId, output: &Output<application::Value>) -> Value {
+        let Output::Chosen(chosen) = output else {
+            panic!("the spec has no {output:?}");
+        };
         Value::record([
-            ("record", self.record(of, &entry.record)),
-            ("waiting", Value::sequence(waiting)),
+            ("type", "Output".into()),
+            ("from", process_id(of)),
+            ("val", value(*chosen)),
         ])
     }
 
@@ -499,9 +440,9 @@ impl Rendering {
         }
     }
 
-    fn message(&self, envelope: &Envelope<Message<application::Value>>) -> Value {
+    fn message(&self, envelope: &Envelope<Message<application::Value>>) -> (&'static str, Fields) {
         let ballot = |ballot: &Ballot| self.ballot(Some(*ballot));
-        let (kind, more) = match &envelope.message {
+        match &envelope.message {
             Message::Prepare { ballot: asked } => ("Prepare", vec![("bal", ballot(asked))]),
             Message::Promise {
                 ballot: promised,
@@ -536,14 +477,7 @@ impl Rendering {
             ),
             Message::Decision { value: chosen } => ("Decision", vec![("val", value(*chosen))]),
             Message::Inquire => ("Inquire", vec![]),
-        };
-        let fields = [
-            ("type", kind.into()),
-            ("from", process_id(envelope.from)),
-            ("to", process_id(envelope.to)),
-        ];
-        let fields = fields.into_iter().chain(more);
-        Value::function(fields.map(|(field, value)| (field.into(), value)))
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate::consistency::{RegisterRequest, RegisterResponse};
-use quorate::protocol::{Pending, ProcessId, ProcessSet, Release};
+use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
 use quorate::replication::Response;
 use quorate::replication::quorum::{Message, Phase, Published, State, Version};
 use quorate_checker::{Fairness, Property};
@@ -17,13 +17,14 @@ use quorate_models::replication::quorum::AnyQuorumRegisters;
 use quorate_models::replication::quorum::parameters::{Parameters, ReadRepair, TagsFrom};
 use quorate_models::replication::scenario::Scenario;
 use quorate_models::replication::{self, Key};
-use quorate_models::system::{
-    Disk, Envelope, Environment, NetworkKind, Process, System, SystemState,
-};
+use quorate_models::system::{Envelope, Process, System, SystemState};
 
+use super::environment::environment;
+use super::fairness::fair;
 use super::instance::Instance;
 use super::spec::{self, Changed, Named, Spec};
-use super::value::{Value, process_id};
+use super::translator::Translator;
+use super::value::{Fields, Value, process_id};
 
 type Model = claims::Model<AnyQuorumRegisters>;
 
@@ -101,7 +102,7 @@ impl Spec for QuorumRegistersSpec {
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
         let writers = members(instance, "Writers");
         let clients = clients(instance);
-        Rendering { writers, clients }.state(state)
+        Rendering { writers, clients }.state(instance, state)
     }
 
     fn invariants() -> Vec<Named<Property<Model>>> {
@@ -118,7 +119,6 @@ impl Spec for QuorumRegistersSpec {
     }
 
     fn fairness() -> Vec<Named<Fairness<Model>>> {
-        let fair = |name, of_model| Named { name, of_model };
         vec![
             fair("Receive", System::deliveries()),
             fair("Resend", System::timers()),
@@ -182,27 +182,10 @@ fn parameters(instance: &Instance) -> Parameters {
             forgets_spent: false,
             terms: 0,
             terms_left: 0,
-            environment: Environment {
-                network: match instance.flag("Duplicates") {
-                    true => NetworkKind::Set,
-                    false => NetworkKind::Bag,
-                },
-                drops: instance.number("DropsMax"),
-                crashes: instance.number("CrashesMax"),
-                down_max: instance.number("DownMax"),
-                recovery: instance.flag("Recovery"),
-                disk: match instance.flag("Buffered") {
-                    true => Disk::Buffered,
-                    false => Disk::Atomic,
-                },
-                pending_max: instance.number("PendingMax"),
-                ..Environment::default()
-            },
+            environment: environment(instance),
         },
     };
-    if let Err(why) = parameters.validate() {
-        panic!("{}: {why}", instance.path.display());
-    }
+    instance.assert_valid(parameters.validate());
     parameters
 }
 
@@ -213,19 +196,12 @@ struct Rendering {
 }
 
 impl Rendering {
-    fn state(&self, state: &ModelState) -> BTreeMap<String, Value> {
-        assert!(!state.stable && state.campaigned.is_none() && state.cut.is_empty());
+    fn state(&self, instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
         let each = |value: &dyn Fn(&Process<AnyQuorumRegisters>) -> Value| {
             let processes = state.processes();
             Value::function(processes.map(|(id, process)| (process_id(id), value(process))))
         };
-        let pending = |process: &Process<AnyQuorumRegisters>| {
-            let entries = process.pending();
-            Value::sequence(entries.map(|entry| self.pending(process.id, entry)))
-        };
-        let in_flight = state.network.in_flight();
         let variables = [
-            ("up", Value::set(state.live().map(|(id, _)| process_id(id)))),
             (
                 "store",
                 each(&|process| {
@@ -234,19 +210,9 @@ impl Rendering {
                 }),
             ),
             ("op", each(&|process| operation(process.state()))),
-            (
-                "disk",
-                each(&|process| version(process.durable.0.get(&KEY))),
-            ),
-            ("pending", each(&pending)),
-            ("messages", Value::set(in_flight.map(|e| message(&e)))),
             ("history", self.history(&state.view)),
-            ("crashes", u64::from(state.crashes).into()),
-            ("drops", u64::from(state.drops).into()),
         ];
-        variables
-            .map(|(variable, value)| (variable.to_owned(), value))
-            .into()
+        self.variables(instance, state, variables)
     }
 
     /// The value that the client of a process writes.
@@ -284,32 +250,51 @@ impl Rendering {
             ("closed", returned.any(|returned| returned == moment).into()),
         ])
     }
+}
 
-    fn pending(&self, of: ProcessId, entry: &Pending<AnyQuorumRegisters>) -> Value {
-        assert!(entry.forced, "all records are");
-        let waiting = entry.releases.iter().map(|release| match release {
-            Release::Send { to, message: sent } => message(&Envelope {
-                from: of,
-                to: *to,
-                message: sent.clone(),
-            }),
-            Release::Emit(output) => Value::record([
-                ("type", "Respond".into()),
-                ("from", process_id(of)),
-                (
-                    "val",
-                    match output.response {
-                        Response::Written => self.written(of),
-                        Response::Value(value) => value.map_or(NOTHING, value_of),
-                    },
-                ),
-            ]),
-            Release::Durable(_) => panic!("these registers ask for no report"),
-        });
+impl Translator<AnyQuorumRegisters> for Rendering {
+    const HAS_LAZY_RECORDS: bool = false;
+
+    fn disk(&self, _: ProcessId, durable: &<AnyQuorumRegisters as Protocol>::Durable) -> Value {
+        version(durable.0.get(&KEY))
+    }
+
+    fn record(&self, _: ProcessId, record: &RecordOf<AnyQuorumRegisters>) -> Value {
+        version(Some(&record.version))
+    }
+
+    fn output(&self, of: ProcessId, output: &<AnyQuorumRegisters as Protocol>::Output) -> Value {
+        let val = match output.response {
+            Response::Written => self.written(of),
+            Response::Value(value) => value.map_or(NOTHING, value_of),
+        };
         Value::record([
-            ("record", version(Some(&entry.record.version))),
-            ("waiting", Value::sequence(waiting)),
+            ("type", "Respond".into()),
+            ("from", process_id(of)),
+            ("val", val),
         ])
+    }
+
+    fn message(
+        &self,
+        envelope: &Envelope<Message<Key, replication::Value>>,
+    ) -> (&'static str, Fields) {
+        let (kind, ticket, carried) = match &envelope.message {
+            Message::Query { ticket, .. } => ("Query", ticket, None),
+            Message::Latest {
+                ticket,
+                version: held,
+            } => ("Latest", ticket, Some(version(held.as_ref()))),
+            Message::Store {
+                ticket,
+                version: sent,
+                ..
+            } => ("Store", ticket, Some(version(Some(sent)))),
+            Message::Stored { ticket } => ("Stored", ticket, None),
+        };
+        let carried = carried.map(|version| ("version", version));
+        let ticket = ("ticket", (*ticket).into());
+        (kind, carried.into_iter().chain([ticket]).collect())
     }
 }
 
@@ -378,30 +363,4 @@ fn operation(state: Option<&State<Key, replication::Value>>) -> Value {
         ("holders", set(holders)),
         ("reads", reads.into()),
     ])
-}
-
-fn message(envelope: &Envelope<Message<Key, replication::Value>>) -> Value {
-    let (kind, ticket, carried) = match &envelope.message {
-        Message::Query { ticket, .. } => ("Query", ticket, None),
-        Message::Latest {
-            ticket,
-            version: held,
-        } => ("Latest", ticket, Some(version(held.as_ref()))),
-        Message::Store {
-            ticket,
-            version: sent,
-            ..
-        } => ("Store", ticket, Some(version(Some(sent)))),
-        Message::Stored { ticket } => ("Stored", ticket, None),
-    };
-    let fields = [
-        ("type", kind.into()),
-        ("from", process_id(envelope.from)),
-        ("to", process_id(envelope.to)),
-        ("ticket", (*ticket).into()),
-    ];
-    let fields = fields
-        .into_iter()
-        .chain(carried.map(|version| ("version", version)));
-    Value::function(fields.map(|(field, value)| (field.into(), value)))
 }

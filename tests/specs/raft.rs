@@ -6,13 +6,13 @@
 
 use std::collections::BTreeMap;
 
-use quorate::protocol::{Pending, ProcessId, ProcessSet, Release};
+use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{
     Applied, Durable, ENTRY_BYTES, Entries, Entry, Follower, Index, Leader, Log, Message, Output,
     Position, Progress, Proposal, Record, Refusal, Register, Request, Role, Sending, Sessions,
     State, Term, Timer, Transfer,
 };
-use quorate_checker::{Fairness, Property};
+use quorate_checker::{Fairness, Property, Strength};
 use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::raft::application::{Clients, View};
 use quorate_models::raft::bounded_liveness::{self, CATCHES_UP, COMMITS, LEADS_FOR_GOOD};
@@ -24,13 +24,14 @@ use quorate_models::raft::properties::{
     TERMS_GROW, properties,
 };
 use quorate_models::raft::{self, model};
-use quorate_models::system::{
-    Action, Disk, Envelope, Environment, NetworkKind, System, SystemState, Timers,
-};
+use quorate_models::system::{Envelope, Environment, System, SystemState};
 
+use super::environment::environment;
+use super::fairness::{Per, each_link, fair, timers};
 use super::instance::Instance;
 use super::spec::{self, Changed, Named, Spec};
-use super::value::Value;
+use super::translator::Translator;
+use super::value::{Fields, Value};
 
 type Protocol = MutatedRaft;
 
@@ -199,7 +200,7 @@ impl Spec for RaftSpec {
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
-        Rendering::of(instance).state(state)
+        Rendering::of(instance).state(instance, state)
     }
 
     fn invariants() -> Vec<Named<Property<Model>>> {
@@ -249,45 +250,17 @@ impl Spec for RaftSpec {
     }
 
     fn fairness() -> Vec<Named<Fairness<Model>>> {
+        let weak = |name, per, selects| fair(name, timers(Strength::Weak, per, selects));
         vec![
-            Named {
-                name: "Receive",
-                of_model: Fairness::weak("each link", |_, action| match action {
-                    Action::Deliver(envelope) => Some(numbered(envelope.link())),
-                    _ => None,
-                }),
-            },
-            Named {
-                name: "SomebodyCampaigns",
-                of_model: Fairness::weak("campaigns", |_, action| match action {
-                    Action::Timeout(_, timer) if **timer == Timer::Election => Some(0),
-                    _ => None,
-                }),
-            },
-            Named {
-                name: "Heartbeat",
-                of_model: Fairness::weak("each leader's heartbeats", |_, action| match action {
-                    Action::Timeout(id, timer) if **timer == Timer::Heartbeat => {
-                        Some(u64::from(id.0))
-                    }
-                    _ => None,
-                }),
-            },
-            Named {
-                name: "Flush",
-                of_model: System::flushes(),
-            },
-            Named {
-                name: "Recover",
-                of_model: System::recoveries(),
-            },
+            fair("Receive", each_link()),
+            weak("SomebodyCampaigns", Per::System, |it| {
+                *it == Timer::Election
+            }),
+            weak("Heartbeat", Per::Process, |it| *it == Timer::Heartbeat),
+            fair("Flush", System::flushes()),
+            fair("Recover", System::recoveries()),
         ]
     }
-}
-
-/// A number for a link.
-fn numbered((from, to): (ProcessId, ProcessId)) -> u64 {
-    u64::from(from.0) << 16 | u64::from(to.0)
 }
 
 /// The same instance of the model.
@@ -323,36 +296,9 @@ fn parameters(instance: &Instance) -> Parameters {
         replicates: instance.flag("Replicates"),
         entries_max: instance.number("EntriesMax"),
         in_flight_max: instance.number("InFlightMax"),
-        environment: Environment {
-            network: match instance.text("Network") {
-                "set" => NetworkKind::Set,
-                "bag" => NetworkKind::Bag,
-                "fifo" => NetworkKind::Fifo,
-                other => panic!("{}: no network {other}", instance.path.display()),
-            },
-            link_max: instance.number("LinkMax"),
-            drops: instance.number("DropsMax"),
-            crashes: instance.number("CrashesMax"),
-            down_max: instance.number("DownMax"),
-            recovery: instance.flag("Recovery"),
-            disk: match instance.flag("Buffered") {
-                true => Disk::Buffered,
-                false => Disk::Atomic,
-            },
-            timers: match instance.text("Timers") {
-                "asynchronous" => Timers::Asynchronous,
-                "campaigns" => Timers::CampaignsAsynchronous,
-                "accurate" => Timers::Accurate,
-                other => panic!("{}: no timers {other}", instance.path.display()),
-            },
-            stabilises: instance.flag("Stabilises"),
-            pending_max: instance.number("PendingMax"),
-            ..Environment::default()
-        },
+        environment: environment(instance),
     };
-    if let Err(why) = parameters.validate() {
-        panic!("{}: {why}", instance.path.display());
-    }
+    instance.assert_valid(parameters.validate());
     parameters
 }
 
@@ -361,7 +307,6 @@ struct Rendering {
     servers: u16,
     terms: Term,
     commands: u8,
-    is_ordered: bool,
 }
 
 impl Rendering {
@@ -371,42 +316,26 @@ impl Rendering {
             terms: Term::from(instance.number("TermsMax"))
                 + Term::from(instance.number("TermsLeft")),
             commands: instance.number("CommandsMax"),
-            is_ordered: instance.text("Network") == "fifo",
         }
     }
 
-    fn state(&self, state: &ModelState) -> BTreeMap<String, Value> {
-        assert!(state.cut.is_empty());
+    fn state(&self, instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
         let process = |id: ProcessId| &state.processes[id.index()];
         // What a server that is down knows is what it knew before it first started.
         let knows = |id: ProcessId| process(id).state().cloned().unwrap_or_else(nothing);
-        let pending = |id| {
-            let entries = process(id).pending();
-            Value::sequence(entries.map(|entry| pending(id, entry)))
-        };
         state.live().for_each(|(_, knows)| assert_applied(knows));
         let variables = [
-            ("up", Value::set(state.live().map(|(id, _)| server(id)))),
             ("currentTerm", self.each(|id| knows(id).term.into())),
             ("votedFor", self.each(|id| candidate(knows(id).voted_for))),
             ("log", self.each(|id| log(&knows(id).log))),
             ("commitIndex", self.each(|id| knows(id).commit.into())),
             ("role", self.each(|id| self.role(id, &knows(id)))),
-            ("disk", self.each(|id| disk(&process(id).durable))),
-            ("pending", self.each(pending)),
-            ("links", self.links(state)),
             ("elected", self.elected(&state.view)),
             ("committed", committed(&state.view.committed)),
             ("proposed", self.proposed(&state.view)),
             ("transfers", u64::from(state.view.transfers).into()),
-            ("stable", state.stable.into()),
-            ("campaigned", candidate(state.campaigned)),
-            ("crashes", u64::from(state.crashes).into()),
-            ("drops", u64::from(state.drops).into()),
         ];
-        variables
-            .map(|(variable, value)| (variable.to_owned(), value))
-            .into()
+        self.variables(instance, state, variables)
     }
 
     fn servers(&self) -> impl Iterator<Item = ProcessId> {
@@ -468,19 +397,6 @@ impl Rendering {
             ("unanswered", u64::from(leader.unanswered).into()),
             ("transfer", transfer(leader.transfer)),
         ])
-    }
-
-    fn links(&self, state: &ModelState) -> Value {
-        let on_link = |from, to| {
-            let messages = state.network.in_flight();
-            let messages = messages.filter(|envelope| envelope.link() == (from, to));
-            let messages = messages.map(|envelope| message(&envelope));
-            match self.is_ordered {
-                true => Value::sequence(messages),
-                false => Value::set(messages),
-            }
-        };
-        self.each(|from| self.each(|to| on_link(from, to)))
     }
 
     fn elected(&self, view: &View) -> Value {
@@ -570,170 +486,150 @@ pub fn committed(committed: &BTreeMap<Index, BTreeMap<Term, Term>>) -> Value {
     Value::set(told)
 }
 
-fn disk(durable: &Durable<Register>) -> Value {
-    assert_eq!(durable.snapshot, None);
-    Value::record([
-        ("currentTerm", durable.term.into()),
-        ("votedFor", candidate(durable.voted_for)),
-        ("log", log(&durable.log)),
-    ])
-}
+impl Translator<Protocol> for Rendering {
+    const HAS_LAZY_RECORDS: bool = true;
+    const ID: fn(ProcessId) -> Value = server;
 
-fn pending(of: ProcessId, entry: &Pending<Protocol>) -> Value {
-    let mut releases = entry.releases.as_slice();
-    if !entry.forced {
-        // What a leader has taken: it asks when it is durable, and nothing waits.
-        let Record::Append { after, entries } = &entry.record else {
-            panic!("lazy is what a leader takes: {:?}", entry.record);
+    /// Only a leader's own entries are lazy, and it requests a report of their last index.
+    fn report(lazy: &Record<Register>) -> Option<u64> {
+        let Record::Append { after, entries } = lazy else {
+            panic!("{lazy:?} must be forced");
         };
-        let last = after + entries.len() as Index;
-        assert_eq!(releases, [Release::Durable(last)]);
-        releases = &[];
+        Some(after + entries.len() as Index)
     }
-    let waiting = releases.iter().map(|release| match release {
-        Release::Send { to, message: sent } => message(&Envelope {
-            from: of,
-            to: *to,
-            message: sent.clone(),
-        }),
-        Release::Emit(told) => output(told),
-        Release::Durable(_) => panic!("a follower asks for no report"),
-    });
-    Value::record([
-        ("record", record(&entry.record)),
-        ("forced", entry.forced.into()),
-        ("waiting", Value::sequence(waiting)),
-    ])
-}
 
-fn record(record: &Record<Register>) -> Value {
-    match record {
-        Record::Term { term, voted_for } => Value::record([
-            ("type", "Term".into()),
-            ("term", (*term).into()),
-            ("votedFor", candidate(*voted_for)),
-        ]),
-        Record::Append { after, entries: of } => Value::record([
-            ("type", "Append".into()),
-            ("after", (*after).into()),
-            ("entries", entries(of)),
-        ]),
-        Record::Snapshot { .. } | Record::Committed { .. } => {
-            panic!("there are no snapshots, and nothing is marked as committed")
-        }
+    fn disk(&self, _: ProcessId, durable: &Durable<Register>) -> Value {
+        assert_eq!(durable.snapshot, None);
+        Value::record([
+            ("currentTerm", durable.term.into()),
+            ("votedFor", candidate(durable.voted_for)),
+            ("log", log(&durable.log)),
+        ])
     }
-}
 
-fn output(output: &Output<Register>) -> Value {
-    match output {
-        Output::Leads { term } => {
-            Value::record([("type", "Leads".into()), ("term", (*term).into())])
-        }
-        Output::Committed {
-            by,
-            term,
-            first,
-            last,
-        } => {
-            assert_eq!(first, last, "entries are taken one by one");
-            Value::record([
-                ("type", "Committed".into()),
-                ("by", (*by).into()),
-                ("index", (*first).into()),
+    fn record(&self, _: ProcessId, record: &Record<Register>) -> Value {
+        match record {
+            Record::Term { term, voted_for } => Value::record([
+                ("type", "Term".into()),
                 ("term", (*term).into()),
-            ])
+                ("votedFor", candidate(*voted_for)),
+            ]),
+            Record::Append { after, entries: of } => Value::record([
+                ("type", "Append".into()),
+                ("after", (*after).into()),
+                ("entries", entries(of)),
+            ]),
+            Record::Snapshot { .. } | Record::Committed { .. } => {
+                panic!("there are no snapshots, and nothing is marked as committed")
+            }
         }
-        Output::Refused {
-            request: Request::Propose(refused),
-            why: Refusal::NotLeader { leader },
-        } => {
-            let [refused] = refused.as_slice() else {
-                panic!("commands are proposed one by one");
-            };
-            Value::record([
-                ("type", "Refused".into()),
-                ("val", u64::from(refused_value(refused)).into()),
-                ("leader", candidate(*leader)),
-            ])
-        }
-        other => panic!("the spec has no {other:?}"),
     }
-}
 
-fn message(envelope: &Envelope<Message<Register>>) -> Value {
-    let message = &envelope.message;
-    let (kind, more) = match message {
-        Message::RequestVote { last, .. }
-        | Message::RequestPreVote { last, .. }
-        | Message::RequestVoteInTransfer { last, .. } => (
-            match message {
-                Message::RequestVote { .. } => "RequestVote",
-                Message::RequestPreVote { .. } => "RequestPreVote",
-                _ => "RequestVoteInTransfer",
-            },
-            vec![
-                ("lastLogTerm", last.term.into()),
-                ("lastLogIndex", last.index.into()),
-            ],
-        ),
-        Message::TimeoutNow { .. } => ("TimeoutNow", Vec::new()),
-        Message::StaleTerm { .. } => ("StaleTerm", Vec::new()),
-        Message::Vote { granted, .. } => ("Vote", vec![("granted", (*granted).into())]),
-        Message::PreVote { granted, .. } => ("PreVote", vec![("granted", (*granted).into())]),
-        Message::AppendEntries {
-            previous: Position { term, index },
-            entries: sent,
-            commit,
-            round: 0,
-            ..
-        } => (
-            "AppendEntries",
-            vec![
-                ("prevLogIndex", (*index).into()),
-                ("prevLogTerm", (*term).into()),
-                ("entries", entries(sent)),
-                ("leaderCommit", (*commit).into()),
-            ],
-        ),
-        Message::Commit {
-            last: Position { term, index },
-            commit,
-            ..
-        } => (
-            "Commit",
-            vec![
-                ("lastLogIndex", (*index).into()),
-                ("lastLogTerm", (*term).into()),
-                ("leaderCommit", (*commit).into()),
-            ],
-        ),
-        Message::Appended {
-            matched, round: 0, ..
-        } => ("Appended", vec![("matched", (*matched).into())]),
-        Message::NotAppended {
-            rejected,
-            conflict,
-            first,
-            round: 0,
-            ..
-        } => (
-            "NotAppended",
-            vec![
-                ("rejected", (*rejected).into()),
-                ("conflict", conflict.unwrap_or(0).into()),
-                ("first", (*first).into()),
-            ],
-        ),
-        other => panic!("the spec has no {other:?}"),
-    };
-    let fields = [
-        ("type", kind.into()),
-        ("from", server(envelope.from)),
-        ("to", server(envelope.to)),
-        ("term", message.term().into()),
-    ];
-    let fields = fields.into_iter().chain(more);
-    Value::function(fields.map(|(field, value)| (field.into(), value)))
+    fn output(&self, _: ProcessId, output: &Output<Register>) -> Value {
+        match output {
+            Output::Leads { term } => {
+                Value::record([("type", "Leads".into()), ("term", (*term).into())])
+            }
+            Output::Committed {
+                by,
+                term,
+                first,
+                last,
+            } => {
+                assert_eq!(first, last, "entries are taken one by one");
+                Value::record([
+                    ("type", "Committed".into()),
+                    ("by", (*by).into()),
+                    ("index", (*first).into()),
+                    ("term", (*term).into()),
+                ])
+            }
+            Output::Refused {
+                request: Request::Propose(refused),
+                why: Refusal::NotLeader { leader },
+            } => {
+                let [refused] = refused.as_slice() else {
+                    panic!("commands are proposed one by one");
+                };
+                Value::record([
+                    ("type", "Refused".into()),
+                    ("val", u64::from(refused_value(refused)).into()),
+                    ("leader", candidate(*leader)),
+                ])
+            }
+            other => panic!("the spec has no {other:?}"),
+        }
+    }
+
+    fn message(&self, envelope: &Envelope<Message<Register>>) -> (&'static str, Fields) {
+        let message = &envelope.message;
+        let (kind, mut fields) = match message {
+            Message::RequestVote { last, .. }
+            | Message::RequestPreVote { last, .. }
+            | Message::RequestVoteInTransfer { last, .. } => (
+                match message {
+                    Message::RequestVote { .. } => "RequestVote",
+                    Message::RequestPreVote { .. } => "RequestPreVote",
+                    _ => "RequestVoteInTransfer",
+                },
+                vec![
+                    ("lastLogTerm", last.term.into()),
+                    ("lastLogIndex", last.index.into()),
+                ],
+            ),
+            Message::TimeoutNow { .. } => ("TimeoutNow", Vec::new()),
+            Message::StaleTerm { .. } => ("StaleTerm", Vec::new()),
+            Message::Vote { granted, .. } => ("Vote", vec![("granted", (*granted).into())]),
+            Message::PreVote { granted, .. } => ("PreVote", vec![("granted", (*granted).into())]),
+            Message::AppendEntries {
+                previous: Position { term, index },
+                entries: sent,
+                commit,
+                round: 0,
+                ..
+            } => (
+                "AppendEntries",
+                vec![
+                    ("prevLogIndex", (*index).into()),
+                    ("prevLogTerm", (*term).into()),
+                    ("entries", entries(sent)),
+                    ("leaderCommit", (*commit).into()),
+                ],
+            ),
+            Message::Commit {
+                last: Position { term, index },
+                commit,
+                ..
+            } => (
+                "Commit",
+                vec![
+                    ("lastLogIndex", (*index).into()),
+                    ("lastLogTerm", (*term).into()),
+                    ("leaderCommit", (*commit).into()),
+                ],
+            ),
+            Message::Appended {
+                matched, round: 0, ..
+            } => ("Appended", vec![("matched", (*matched).into())]),
+            Message::NotAppended {
+                rejected,
+                conflict,
+                first,
+                round: 0,
+                ..
+            } => (
+                "NotAppended",
+                vec![
+                    ("rejected", (*rejected).into()),
+                    ("conflict", conflict.unwrap_or(0).into()),
+                    ("first", (*first).into()),
+                ],
+            ),
+            other => panic!("the spec has no {other:?}"),
+        };
+        fields.push(("term", message.term().into()));
+        (kind, fields)
+    }
 }
 
 /// What stands for an entry that does nothing.

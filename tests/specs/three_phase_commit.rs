@@ -5,19 +5,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::protocol::{Pending, ProcessId, Release};
+use quorate::atomic_commit::Output;
+use quorate::protocol::ProcessId;
 use quorate::three_phase_commit::{
     COORDINATOR, Durable, Message, Progress, Published, Record, Remembered, Round, Rules, Standing,
     State, Timer, TransactionId, Undecided,
 };
-use quorate_checker::{Condition, Fairness, Property};
+use quorate_checker::{Condition, Fairness, Property, Strength};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::atomic_commit::application::{Clients, Told};
 use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::mutant::Mutated;
-use quorate_models::system::{
-    Action, Disk, Envelope, Environment, NetworkKind, System, SystemState, Timers,
-};
+use quorate_models::system::{Envelope, System, SystemState};
 use quorate_models::three_phase_commit::mutants::{MutatedThreePhaseCommit, TimeoutsAlone};
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
 use quorate_models::three_phase_commit::properties::{
@@ -28,9 +27,12 @@ use quorate_models::three_phase_commit::{self, model, protocol};
 use super::atomic_commit::{
     each, facts, invariants, name, output, participants as participants_of, process_ids,
 };
+use super::environment::environment;
+use super::fairness::{Per, fair, timers};
 use super::instance::Instance;
 use super::spec::{self, Named, Spec};
-use super::value::{Value, process_id};
+use super::translator::Translator;
+use super::value::{Fields, Value, process_id};
 
 type Protocol = MutatedThreePhaseCommit;
 
@@ -113,34 +115,18 @@ impl Spec for ThreePhaseCommitSpec {
     }
 
     fn fairness() -> Vec<Named<Fairness<Model>>> {
-        type Class = fn(&Model, &Action<Protocol>) -> Option<u64>;
-        let fair = |name, of_model| Named { name, of_model };
-        let strong = |name, class: Class| fair(name, Fairness::strong(name, class));
+        let strong = |name, selects| fair(name, timers(Strength::Strong, Per::Process, selects));
         vec![
             fair("Receive", System::deliveries()),
-            strong("StopWaiting", |_, action| {
-                timer_at(action, |timer| {
-                    matches!(timer, Timer::Deadline { .. } | Timer::Suspect { .. })
-                })
+            strong("StopWaiting", |it| {
+                matches!(it, Timer::Deadline { .. } | Timer::Suspect { .. })
             }),
-            strong("SayAgain", |_, action| {
-                timer_at(action, |timer| matches!(timer, Timer::Resend { .. }))
-            }),
-            strong("InquireAgain", |_, action| {
-                timer_at(action, |timer| matches!(timer, Timer::Inquire { .. }))
-            }),
+            strong("SayAgain", |it| matches!(it, Timer::Resend { .. })),
+            strong("InquireAgain", |it| matches!(it, Timer::Inquire { .. })),
             fair("Flush", System::flushes()),
             fair("Recover", System::recoveries()),
             fair("Heal", System::heals()),
         ]
-    }
-}
-
-/// Where one of these timers fires, if that is what the action is.
-fn timer_at(action: &Action<Protocol>, is_one: fn(&Timer) -> bool) -> Option<u64> {
-    match action {
-        Action::Timeout(process, timer) if is_one(timer) => Some(process.0.into()),
-        _ => None,
     }
 }
 
@@ -156,40 +142,14 @@ fn parameters(instance: &Instance) -> Parameters {
         },
         aborts: instance.flag("Aborts"),
         requests: RequestOrder::Orderly,
-        environment: Environment {
-            network: match instance.flag("Duplicates") {
-                true => NetworkKind::Set,
-                false => NetworkKind::Bag,
-            },
-            drops: instance.number("DropsMax"),
-            crashes: instance.number("CrashesMax"),
-            down_max: instance.number("DownMax"),
-            recovery: instance.flag("Recovery"),
-            partitions: instance.number("PartitionsMax"),
-            heals: instance.flag("Heals"),
-            disk: match instance.flag("Buffered") {
-                true => Disk::Buffered,
-                false => Disk::Atomic,
-            },
-            pending_max: instance.number("PendingMax"),
-            timers: match instance.text("Timers") {
-                "never" => Timers::Never,
-                "asynchronous" => Timers::Asynchronous,
-                "accurate" => Timers::Accurate,
-                other => panic!("no timers are {other}"),
-            },
-            ..Environment::default()
-        },
+        environment: environment(instance),
     };
-    if let Err(why) = parameters.validate() {
-        panic!("{}: {why}", instance.path.display());
-    }
+    instance.assert_valid(parameters.validate());
     parameters
 }
 
 fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeMap<String, Value> {
     assert!(!state.view.name_reused, "the spec never reuses a name");
-    assert!(!state.stable && state.campaigned.is_none());
     let spec = Rendering { instance };
     // What a process that is down knows is what it knew before it first started.
     let nothing = State::default();
@@ -205,23 +165,10 @@ fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeM
         let each = each(instance, &knows.transactions, unknown, |p| spec.progress(p));
         (process_id(id), each)
     });
-    let disks = state.processes();
-    let disks = disks.map(|(id, process)| (process_id(id), spec.disk(id, &process.durable)));
-    let pending = state.processes().map(|(id, process)| {
-        let entries = process.pending();
-        let entries = entries.map(|entry| spec.pending(id, entry));
-        (process_id(id), Value::sequence(entries))
-    });
-    let in_flight = state.network.in_flight();
     let variables = [
-        ("up", Value::set(state.live().map(|(id, _)| process_id(id)))),
         ("epoch", coordinator.epoch.into()),
         ("begun", coordinator.begun.into()),
         ("knows", Value::function(knows)),
-        ("disk", Value::function(disks)),
-        ("pending", Value::function(pending)),
-        ("messages", Value::set(in_flight.map(|e| spec.message(&e)))),
-        ("cut", Value::set(state.cut.iter().map(process_id))),
         ("begins", u64::from(state.view.begins).into()),
         (
             "told",
@@ -232,13 +179,8 @@ fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeM
                 facts,
             ),
         ),
-        ("crashes", u64::from(state.crashes).into()),
-        ("drops", u64::from(state.drops).into()),
-        ("partitions", u64::from(state.partitions).into()),
     ];
-    variables
-        .map(|(variable, value)| (variable.to_owned(), value))
-        .into()
+    spec.variables(instance, state, variables)
 }
 
 struct Rendering<'a> {
@@ -266,6 +208,10 @@ impl Rendering<'_> {
             Progress::Aborted => stands("aborted"),
         }
     }
+}
+
+impl Translator<Protocol> for Rendering<'_> {
+    const HAS_LAZY_RECORDS: bool = true;
 
     fn disk(&self, of: ProcessId, durable: &Durable) -> Value {
         let Durable {
@@ -290,24 +236,11 @@ impl Rendering<'_> {
         ])
     }
 
-    fn pending(&self, of: ProcessId, entry: &Pending<Protocol>) -> Value {
-        let waiting = entry.releases.iter().map(|release| match release {
-            Release::Send { to, message } => self.message(&Envelope {
-                from: of,
-                to: *to,
-                message: message.clone(),
-            }),
-            Release::Emit(told) => output(of, told),
-            Release::Durable(_) => panic!("three-phase commit asks for no report"),
-        });
-        Value::record([
-            ("record", self.record(&entry.record)),
-            ("forced", entry.forced.into()),
-            ("waiting", Value::sequence(waiting)),
-        ])
+    fn output(&self, of: ProcessId, told: &Output) -> Value {
+        output(of, told)
     }
 
-    fn record(&self, record: &Record) -> Value {
+    fn record(&self, _: ProcessId, record: &Record) -> Value {
         let about = |kind: &str, transaction: TransactionId| {
             Value::record([("type", kind.into()), ("transaction", name(transaction))])
         };
@@ -327,7 +260,7 @@ impl Rendering<'_> {
         }
     }
 
-    fn message(&self, envelope: &Envelope<Message>) -> Value {
+    fn message(&self, envelope: &Envelope<Message>) -> (&'static str, Fields) {
         let (kind, more) = match &envelope.message {
             Message::Prepare { participants, .. } => {
                 self.check_participants(participants);
@@ -349,14 +282,8 @@ impl Rendering<'_> {
             }
             Message::Inquire { .. } => ("Inquire", None),
         };
-        let fields = [
-            ("type", kind.into()),
-            ("from", process_id(envelope.from)),
-            ("to", process_id(envelope.to)),
-            ("transaction", name(envelope.message.transaction())),
-        ];
-        let fields = fields.into_iter().chain(more);
-        Value::function(fields.map(|(field, value)| (field.into(), value)))
+        let transaction = ("transaction", name(envelope.message.transaction()));
+        (kind, more.into_iter().chain([transaction]).collect())
     }
 }
 

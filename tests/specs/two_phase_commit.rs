@@ -5,18 +5,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::protocol::{Pending, ProcessId, Release};
+use quorate::atomic_commit::Output;
+use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{
     COORDINATOR, Coordinator, Durable, Message, Participant, Progress, Record, State, Status,
     Timer, TransactionId,
 };
-use quorate_checker::{Fairness, Property};
+use quorate_checker::{Fairness, Property, Strength};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::atomic_commit::application::{Clients, Told};
 use quorate_models::framework::{Framework, RequestOrder};
-use quorate_models::system::{
-    Action, Disk, Envelope, Environment, NetworkKind, System, SystemState, Timers,
-};
+use quorate_models::system::{Envelope, System, SystemState};
 use quorate_models::two_phase_commit::liveness::{
     self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };
@@ -27,9 +26,12 @@ use quorate_models::two_phase_commit::{self, model};
 use super::atomic_commit::{
     each, facts, invariants, name, output, participants as participants_of, process_ids,
 };
+use super::environment::environment;
+use super::fairness::{Per, fair, recoveries, timers};
 use super::instance::Instance;
 use super::spec::{self, Named, Spec};
-use super::value::{Value, process_id};
+use super::translator::Translator;
+use super::value::{Fields, Value};
 
 type Protocol = MutatedTwoPhaseCommit;
 
@@ -111,40 +113,16 @@ impl Spec for TwoPhaseCommitSpec {
     }
 
     fn fairness() -> Vec<Named<Fairness<Model>>> {
-        type Class = fn(&Model, &Action<Protocol>) -> Option<u64>;
-        let fair = |name, of_model| Named { name, of_model };
-        let weak = |name, class: Class| fair(name, Fairness::weak(name, class));
+        let weak = |name, selects| fair(name, timers(Strength::Weak, Per::Timer, selects));
         vec![
             fair("Receive", System::deliveries()),
-            weak("Deadline", |model, action| {
-                timer(model, action, |timer| matches!(timer, Timer::Deadline(_)))
-            }),
-            weak("Resend", |model, action| {
-                timer(model, action, |timer| matches!(timer, Timer::Resend(_)))
-            }),
-            weak("AskAround", |model, action| {
-                timer(model, action, |timer| matches!(timer, Timer::Inquire(_)))
-            }),
+            weak("Deadline", |it| matches!(it, Timer::Deadline(_))),
+            weak("Resend", |it| matches!(it, Timer::Resend(_))),
+            weak("AskAround", |it| matches!(it, Timer::Inquire(_))),
             fair("Flush", System::flushes()),
-            weak("RecoverCoordinator", |model, action| match action {
-                Action::Recover(COORDINATOR) => (System::recoveries().class)(model, action),
-                _ => None,
-            }),
-            weak("RecoverParticipant", |model, action| match action {
-                Action::Recover(process) if *process != COORDINATOR => {
-                    (System::recoveries().class)(model, action)
-                }
-                _ => None,
-            }),
+            fair("RecoverCoordinator", recoveries(|id| id == COORDINATOR)),
+            fair("RecoverParticipant", recoveries(|id| id != COORDINATOR)),
         ]
-    }
-}
-
-/// The class of an action that is the firing of one of these timers.
-fn timer(model: &Model, action: &Action<Protocol>, is_one: fn(&Timer) -> bool) -> Option<u64> {
-    match action {
-        Action::Timeout(_, timer) if is_one(timer) => (System::timers().class)(model, action),
-        _ => None,
     }
 }
 
@@ -158,29 +136,9 @@ fn parameters(instance: &Instance) -> Parameters {
         aborts: instance.flag("Aborts"),
         requests: RequestOrder::Orderly,
         symmetry: false,
-        environment: Environment {
-            network: NetworkKind::Set,
-            drops: instance.number("DropsMax"),
-            crashes: instance.number("CrashesMax"),
-            down_max: instance.number("DownMax"),
-            recovery: instance.flag("Recovery"),
-            partitions: 0,
-            heals: true,
-            disk: match instance.flag("Buffered") {
-                true => Disk::Buffered,
-                false => Disk::Atomic,
-            },
-            pending_max: instance.number("PendingMax"),
-            timers: match instance.flag("Timeouts") {
-                true => Timers::Asynchronous,
-                false => Timers::Never,
-            },
-            ..Environment::default()
-        },
+        environment: environment(instance),
     };
-    if let Err(why) = parameters.validate() {
-        panic!("{}: {why}", instance.path.display());
-    }
+    instance.assert_valid(parameters.validate());
     parameters
 }
 
@@ -200,16 +158,7 @@ fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeM
     let progress = &coordinator.transactions;
     let statuses = (1..).map(ProcessId).zip(&participants);
     let statuses = statuses.map(|(id, participant)| spec.statuses(id, &participant.statuses));
-    let disks = state.processes();
-    let disks = disks.map(|(id, process)| (process_id(id), spec.disk(id, &process.durable)));
-    let pending = state.processes().map(|(id, process)| {
-        let entries = process.pending();
-        let entries = entries.map(|entry| spec.pending(id, entry));
-        (process_id(id), Value::sequence(entries))
-    });
-    let in_flight = state.network.in_flight();
     let variables = [
-        ("up", Value::set(state.live().map(|(id, _)| process_id(id)))),
         ("epoch", coordinator.epoch.into()),
         ("begun", coordinator.begun.into()),
         ("phase", spec.each(progress, "unknown".into(), phase)),
@@ -223,20 +172,13 @@ fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeM
             "watermark",
             Value::sequence(participants.iter().map(|p| name(p.watermark))),
         ),
-        ("disk", Value::function(disks)),
-        ("pending", Value::function(pending)),
-        ("messages", Value::set(in_flight.map(|e| spec.message(&e)))),
         ("begins", u64::from(state.view.begins).into()),
         (
             "told",
             spec.each(&state.view.transactions, facts(&Told::default()), facts),
         ),
-        ("crashes", u64::from(state.crashes).into()),
-        ("drops", u64::from(state.drops).into()),
     ];
-    variables
-        .map(|(variable, value)| (variable.to_owned(), value))
-        .into()
+    spec.variables(instance, state, variables)
 }
 
 struct Rendering<'a> {
@@ -304,6 +246,10 @@ impl Rendering<'_> {
             Status::Aborted => "aborted".into(),
         })
     }
+}
+
+impl Translator<Protocol> for Rendering<'_> {
+    const HAS_LAZY_RECORDS: bool = true;
 
     fn disk(&self, of: ProcessId, durable: &Durable) -> Value {
         let Durable {
@@ -330,21 +276,8 @@ impl Rendering<'_> {
         ])
     }
 
-    fn pending(&self, of: ProcessId, entry: &Pending<Protocol>) -> Value {
-        let waiting = entry.releases.iter().map(|release| match release {
-            Release::Send { to, message } => self.message(&Envelope {
-                from: of,
-                to: *to,
-                message: message.clone(),
-            }),
-            Release::Emit(told) => output(of, told),
-            Release::Durable(_) => panic!("two-phase commit asks for no report"),
-        });
-        Value::record([
-            ("record", self.record(of, &entry.record)),
-            ("forced", entry.forced.into()),
-            ("waiting", Value::sequence(waiting)),
-        ])
+    fn output(&self, of: ProcessId, told: &Output) -> Value {
+        output(of, told)
     }
 
     fn record(&self, of: ProcessId, record: &Record) -> Value {
@@ -375,40 +308,28 @@ impl Rendering<'_> {
         }
     }
 
-    fn message(&self, envelope: &Envelope<Message>) -> Value {
-        let mut fields = vec![
-            ("from", process_id(envelope.from)),
-            ("to", process_id(envelope.to)),
-            ("transaction", name(envelope.message.transaction())),
-        ];
-        fields.extend(match &envelope.message {
+    fn message(&self, envelope: &Envelope<Message>) -> (&'static str, Fields) {
+        let (kind, more) = match &envelope.message {
             Message::Prepare {
                 peers,
                 retired_below,
                 ..
             } => {
                 self.check_peers(envelope.to, peers);
-                let below = name(*retired_below);
-                vec![("type", "Prepare".into()), ("retiredBelow", below)]
+                ("Prepare", Some(("retiredBelow", name(*retired_below))))
             }
             Message::Vote { vote, .. } => {
-                vec![
-                    ("type", "Vote".into()),
-                    ("vote", Value::Text(format!("{vote:?}"))),
-                ]
+                ("Vote", Some(("vote", Value::Text(format!("{vote:?}")))))
             }
-            Message::Decision { decision, .. } => vec![
-                ("type", "Decision".into()),
-                ("decision", Value::Text(format!("{decision:?}"))),
-            ],
-            Message::Acknowledge { .. } => vec![("type", "Acknowledge".into())],
-            Message::Inquire { .. } => vec![("type", "Inquire".into())],
-        });
-        Value::function(
-            fields
-                .into_iter()
-                .map(|(field, value)| (field.into(), value)),
-        )
+            Message::Decision { decision, .. } => {
+                let decision = Value::Text(format!("{decision:?}"));
+                ("Decision", Some(("decision", decision)))
+            }
+            Message::Acknowledge { .. } => ("Acknowledge", None),
+            Message::Inquire { .. } => ("Inquire", None),
+        };
+        let transaction = ("transaction", name(envelope.message.transaction()));
+        (kind, more.into_iter().chain([transaction]).collect())
     }
 }
 

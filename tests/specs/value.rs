@@ -38,6 +38,9 @@ impl From<&str> for Value {
     }
 }
 
+/// The fields of a record, or the variables of a state.
+pub type Fields = Vec<(&'static str, Value)>;
+
 /// A process.
 pub fn process_id(process: ProcessId) -> Value {
     u64::from(process.0).into()
@@ -55,7 +58,8 @@ impl Value {
     }
 
     /// A record, from its fields.
-    pub fn record<const N: usize>(fields: [(&str, Value); N]) -> Self {
+    pub fn record<'a>(fields: impl IntoIterator<Item = (&'a str, Value)>) -> Self {
+        let fields = fields.into_iter();
         Value::function(fields.map(|(field, value)| (Value::from(field), value)))
     }
 
