@@ -1,12 +1,9 @@
-//! The searches of a user's `ActorModel`. `benches/memory.rs` measures the same ones.
+//! The searches of a user's `ActorModel`. `memory.rs` measures the same ones.
 
 use quorate_checker::{ModelCheck, actors};
 use stateright::{Checker, Model};
 
-#[path = "paxos_register.rs"]
-mod paxos_register;
-
-use paxos_register::{RegisterModel, model};
+use crate::paxos_register::{RegisterModel, model};
 
 const THREADS: usize = 2;
 

@@ -47,7 +47,7 @@ use stateright::Model as StaterightModel;
 
 mod actors;
 mod gray_lamport;
-#[path = "../selection.rs"]
+mod paxos_register;
 mod selection;
 
 use gray_lamport::TwoPhase;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate_actors::catalogue::Model;
+use quorate_test_support::Running;
 use serde_json::Value;
 
 use crate::{report, run};
@@ -307,26 +308,10 @@ fn a_part_of_a_name_selects_a_property_and_overrides_that_of_a_mutant() {
 #[cfg(unix)]
 #[test]
 fn an_interrupted_check_reports_and_is_undecided() {
-    use std::io::{BufRead, BufReader, Read};
-    use std::process::{Command, Stdio};
-
-    let mut check = crate::command("check raft --terms 9");
-    check.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = check.spawn().unwrap();
-    let (mut output, mut text) = (BufReader::new(child.stdout.take().unwrap()), String::new());
+    let mut check = Running::watch_both(crate::command("check raft --terms 9"));
     // The heading is printed after the handler is installed.
-    output.read_line(&mut text).unwrap();
-    let kill = format!("kill -INT {}", child.id());
-    assert!(
-        Command::new("sh")
-            .args(["-c", &kill])
-            .status()
-            .unwrap()
-            .success()
-    );
-    output.read_to_string(&mut text).unwrap();
-    let end = child.wait_with_output().unwrap();
-    text += &String::from_utf8_lossy(&end.stderr);
-    assert_eq!(end.status.code(), Some(3), "{text}");
+    check.line();
+    let (status, text) = check.interrupt();
+    assert_eq!(status.code(), Some(3), "{text}");
     assert!(text.contains("Interrupted: 0 of 1 model decided"), "{text}");
 }

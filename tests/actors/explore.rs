@@ -1,26 +1,16 @@
 //! The responses behind Stateright's page. The suite `explorer` opens the page in a browser.
 
-use std::io::{Read, Write};
-use std::net::TcpStream;
-
+use quorate_test_support::http;
 use serde_json::Value;
 
-use crate::Running;
-
-fn get(url: &str, path: &str) -> String {
-    let address = url.trim_start_matches("http://").trim_end_matches('/');
-    let (mut connection, mut response) = (TcpStream::connect(address).unwrap(), String::new());
-    write!(connection, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
-    connection.read_to_string(&mut response).unwrap();
-    response.split_once("\r\n\r\n").unwrap().1.to_owned()
-}
+use crate::start;
 
 /// The status once the search has ended.
 fn final_status(arguments: &str) -> Value {
-    let mut server = Running::start(&format!("explore {arguments} --address 127.0.0.1:0"));
-    let url = server.line();
+    let mut server = start(&format!("explore {arguments} --address 127.0.0.1:0"));
+    let host = server.announced_host();
     loop {
-        let status: Value = serde_json::from_str(&get(&url, "/.status")).unwrap();
+        let status: Value = serde_json::from_str(&http::get(&host, "/.status")).unwrap();
         if status["is_running"] == false {
             return status;
         }
@@ -68,8 +58,10 @@ fn the_search_stops_at_the_time_limit() {
 
 #[test]
 fn the_list_of_actions_skips_two_numbers_for_the_entries_that_are_not_steps() {
-    let mut server = Running::start("explore 2pc --participants 1 --address 127.0.0.1:0");
-    let url = server.line();
-    assert!(get(&url, "/").contains(r#"<ol class="path-list""#));
-    assert!(get(&url, "/app.js").contains(r#"("ol.path-list")?.setAttribute("start", "-1")"#));
+    let mut server = start("explore 2pc --participants 1 --address 127.0.0.1:0");
+    let host = server.announced_host();
+    assert!(http::get(&host, "/").contains(r#"<ol class="path-list""#));
+    assert!(
+        http::get(&host, "/app.js").contains(r#"("ol.path-list")?.setAttribute("start", "-1")"#)
+    );
 }

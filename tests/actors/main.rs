@@ -1,15 +1,11 @@
 //! The commands of `cargo actors`.
 
-use std::io::{BufRead, BufReader, Lines};
 use std::path::Path;
-use std::process::{Child, ChildStdout, Stdio};
 
+use quorate_test_support::{Running, documentation, status_and_text};
 use serde_json::Value;
 
 mod check;
-#[allow(dead_code, reason = "other suites use the rest")]
-#[path = "../commands/examples.rs"]
-mod examples;
 mod explore;
 mod spawn;
 
@@ -17,16 +13,14 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-actors");
 const SCRATCH: &str = env!("CARGO_TARGET_TMPDIR");
 
 fn command(arguments: &str) -> std::process::Command {
-    let mut command = examples::in_directory(PROGRAM, arguments, Path::new(SCRATCH));
+    let mut command = documentation::in_directory(PROGRAM, arguments, Path::new(SCRATCH));
     command.env("TMPDIR", SCRATCH).env("COLUMNS", "80");
     command
 }
 
 /// The exit status, and the standard output followed by the standard error.
 fn run(arguments: &str) -> (i32, String) {
-    let output = command(arguments).output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    (output.status.code().expect("it exits"), text)
+    status_and_text(&mut command(arguments))
 }
 
 /// The exit status and the report of a check.
@@ -36,38 +30,17 @@ fn report(arguments: &str) -> (i32, Value) {
     (status, report.unwrap_or_else(|_| panic!("{text}")))
 }
 
-/// A server that is killed when it is dropped.
-struct Running(Child, Lines<BufReader<ChildStdout>>);
-
-impl Running {
-    fn start(arguments: &str) -> Self {
-        let mut command = command(arguments);
-        let mut child = command
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        let lines = BufReader::new(child.stdout.take().unwrap()).lines();
-        Self(child, lines)
-    }
-
-    fn line(&mut self) -> String {
-        self.1.next().expect("it keeps running").unwrap()
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        // It may have exited.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+fn start(arguments: &str) -> Running {
+    Running::watch_stdout(command(arguments))
 }
 
 #[test]
 fn the_documented_commands_work() {
     let mut count = 0;
-    for example in examples::pages().iter().flat_map(|(_, examples)| examples) {
+    for example in documentation::pages()
+        .iter()
+        .flat_map(|(_, examples)| examples)
+    {
         let Some(arguments) = example.arguments_of(&["cargo actors"]) else {
             continue;
         };
@@ -80,7 +53,7 @@ fn the_documented_commands_work() {
                 } else {
                     "--address 127.0.0.1:0"
                 };
-                let line = Running::start(&format!("{arguments} {anywhere}")).line();
+                let line = start(&format!("{arguments} {anywhere}")).line();
                 assert!(line.contains("127.0.0.1:"), "{example:?}");
             }
         }

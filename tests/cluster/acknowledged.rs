@@ -10,11 +10,11 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_command::load::free_ports;
 use quorate_node::key_value::{Client, PROTOCOL};
 use quorate_node::runtime::{NodeSettings, Readiness};
 use quorate_node::storage::Store;
 use quorate_node::transport::CallError;
+use quorate_test_support::Cluster;
 use redb::StorageBackend;
 use redb::backends::InMemoryBackend;
 use tokio::task::LocalSet;
@@ -150,10 +150,8 @@ async fn with_nodes(
     backlog_max: usize,
     clients: impl AsyncFnOnce(&[SocketAddr], &[Watched]) -> Result<u64, Failure>,
 ) -> Result<u64, Failure> {
-    let first = free_ports(NODES);
-    let addresses: Vec<_> = (first..first + NODES)
-        .map(|port| SocketAddr::from(([127, 0, 0, 1], port)))
-        .collect();
+    let site = Cluster::new();
+    let addresses = site.addresses();
     let disks = [(); NODES as usize].map(|()| Watched::default());
     let stop = CancellationToken::new();
     let mut nodes = Vec::new();

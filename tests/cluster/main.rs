@@ -14,11 +14,9 @@ mod membership;
 mod node;
 mod objects;
 mod output;
+mod partition;
 mod place;
 mod processes;
-#[path = "../commands/programs.rs"]
-#[expect(dead_code, reason = "the tests of commands use the rest")]
-mod programs;
 mod promises;
 mod python;
 mod simulated;
@@ -258,6 +256,21 @@ fn main() {
             Ok(())
         },
     ));
+    for (name, network) in [
+        (
+            "a cut network shows of each kind what the atlas promises and who is served",
+            &[][..],
+        ),
+        (
+            "a network that proxies cut shows the same",
+            &["--network", "proxies"],
+        ),
+    ] {
+        trials.push(Trial::test(name, move || {
+            partition::assert_cut_is_as_promised(network);
+            Ok(())
+        }));
+    }
     for (name, bug, kinds) in objects::BUGS {
         let trial = Trial::test(*name, move || {
             for kind in *kinds {

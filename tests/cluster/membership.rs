@@ -3,18 +3,16 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::net::{Ipv4Addr, SocketAddr};
-use std::path::{Path, PathBuf};
-use std::process::Child;
+use std::net::SocketAddr;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::Stage;
-use quorate_command::load::free_ports;
 use quorate_node::key_value::{Change, Client};
-use tempfile::TempDir;
+use quorate_test_support::{Cluster, PATIENCE, Process, quorate};
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -22,7 +20,6 @@ use crate::clients::Clients;
 use crate::failure::Failure;
 use crate::gate::Gate;
 use crate::place::CLUSTER;
-use crate::programs::{PATIENCE, quorate, serve};
 
 /// The number of nodes in the cluster file.
 const FIRST: u16 = 3;
@@ -32,21 +29,10 @@ const IDS: u16 = 8;
 const FAULTS_MAX: usize = 2;
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Kills its process when it is dropped.
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // A removed node exits by itself.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-struct Cluster {
+struct Members {
     /// The members that have been started. A killed one has no process.
     members: BTreeMap<u16, Option<Process>>,
-    directory: TempDir,
+    site: Cluster,
     /// The gate in front of each node. Peers and clients know only its address.
     gates: Vec<Gate>,
     isolated: watch::Sender<Option<u16>>,
@@ -56,38 +42,29 @@ struct Cluster {
     faults: usize,
 }
 
-impl Cluster {
+impl Members {
     async fn start() -> Self {
         let isolated = watch::Sender::new(None);
-        let mut gates = Vec::new();
-        for (node, port) in (0..IDS).zip(free_ports(IDS)..) {
-            let target = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-            gates.push(Gate::to(node, target, isolated.subscribe()).await);
+        let (site, mut gates) = (Cluster::new(), Vec::new());
+        for node in 0..IDS {
+            gates.push(Gate::to(node, site.address(node), isolated.subscribe()).await);
         }
         let first = gates.iter().take(FIRST.into()).map(|gate| gate.address);
         let operator = Client::new(CLUSTER, first.clone(), Duration::from_secs(2));
+        let settings = "room-bytes = 0\n[raft]\nheartbeat-milliseconds = 30\n\
+                        election-milliseconds = 250\nsnapshot-bytes = 20000";
+        site.describe(CLUSTER, &Vec::from_iter(first), settings);
         let mut cluster = Self {
             members: BTreeMap::new(),
-            directory: tempfile::tempdir().unwrap(),
+            site,
             operator: Arc::new(operator),
             isolated,
             added: None,
             faults: 0,
-            gates: Vec::new(),
+            gates,
         };
-        let nodes = Vec::from_iter(first.map(|address| address.to_string()));
-        let settings = format!(
-            "name = '{CLUSTER}'\nnodes = {nodes:?}\nroom-bytes = 0\n[raft]\n\
-             heartbeat-milliseconds = 30\nelection-milliseconds = 250\nsnapshot-bytes = 20000\n"
-        );
-        fs::write(cluster.path("cluster.toml"), settings).unwrap();
-        cluster.gates = gates;
         (0..FIRST).for_each(|node| cluster.run(node));
         cluster
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.directory.path().join(name)
     }
 
     fn addresses(&self) -> Vec<SocketAddr> {
@@ -96,8 +73,8 @@ impl Cluster {
     }
 
     fn run(&mut self, node: u16) {
-        let data = self.path(&format!("node-{node}"));
-        let mut command = serve(&self.path("cluster.toml"), node.into(), &data);
+        let data = self.site.node(node.into());
+        let mut command = self.site.serve(node.into());
         let listen = self.gates[usize::from(node)].target.to_string();
         command.args(["--listen", &listen]);
         command.args((node < FIRST && !data.exists()).then_some("--new"));
@@ -106,10 +83,10 @@ impl Cluster {
         command.stderr(
             log.create(true)
                 .append(true)
-                .open(self.path("log"))
+                .open(self.site.path("log"))
                 .unwrap(),
         );
-        let process = Process(command.spawn().unwrap());
+        let process = Process::start(&mut command);
         self.members.insert(node, Some(process));
     }
 
@@ -192,7 +169,7 @@ impl Cluster {
         for (turn, (change, voters)) in (0..).zip(changes) {
             if turn == lost {
                 self.members.insert(lost, None);
-                fs::remove_dir_all(self.path(&format!("node-{lost}"))).unwrap();
+                fs::remove_dir_all(self.site.node(lost.into())).unwrap();
             }
             self.change(change, voters).await?;
             are_served(clients).await?;
@@ -243,16 +220,16 @@ async fn are_served(clients: &Clients) -> Result<(), String> {
 
 /// One round. It ends with a read of every key, so a lost write makes the history nonlinearizable.
 pub async fn changes_under_faults() -> Result<(), Failure> {
-    let mut cluster = Cluster::start().await;
+    let mut cluster = Members::start().await;
     let kept = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let clients = Clients::start(&cluster.addresses(), None, &kept.join("membership.ndjson"));
     let changed = cluster.change_all(&clients).await;
     let log = kept.join("membership.log");
-    fs::copy(cluster.path("log"), &log).unwrap();
+    fs::copy(cluster.site.path("log"), &log).unwrap();
     changed.map_err(|why| format!("{why}; see {}", log.display()))?;
     let totals = clients.finish(&cluster.addresses()).await.check()?;
     let mut check = quorate(["check", "--timeout", "60", "--config"]);
-    check.arg(cluster.path("cluster.toml"));
+    check.arg(cluster.site.file());
     let output = tokio::process::Command::from(check).output().await.unwrap();
     if !output.status.success() {
         return Err(format!("the members do not agree: {output:?}").into());

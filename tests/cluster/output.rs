@@ -1,23 +1,14 @@
 //! The output of `quorate`, as a terminal and Prometheus's `promtool` receive it.
 
-use std::io::{Read, Write};
-use std::net::TcpStream;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::path::PathBuf;
+use std::process::Command;
 
-use quorate_command::load::free_ports;
+use quorate_test_support::{
+    Cluster, Running, current_program, http, output_with_input, quorate, succeeds, words,
+};
 
-use crate::programs::{CURRENT, Running, quorate};
-
-/// Runs a cluster of two nodes in `directory/quorate-data`. Returns node 0's port for metrics.
-fn run(directory: &Path, flags: &str) -> (Running, u16) {
-    let port = free_ports(4);
-    let flags = format!("cluster --nodes 2 --room-bytes 0 --metrics --port {port} {flags}");
-    let mut command = quorate(flags.split(' '));
-    command.current_dir(directory);
-    let mut running = Running::start(command);
-    running.says("nodes serve clients");
-    (running, port + 2)
+fn run(flags: &str) -> (Cluster, Running) {
+    Cluster::running(&words(&format!("--nodes 2 {flags}")))
 }
 
 /// The `promtool` that `tools/install` has unpacked, or the one on the `PATH`.
@@ -32,24 +23,12 @@ pub fn promtool() -> Option<PathBuf> {
 
 pub fn promtool_accepts_the_metrics() {
     for protocol in ["raft", "two-phase-commit", "paxos", "crdt"] {
-        let directory = tempfile::tempdir().unwrap();
-        let (mut running, port) = run(directory.path(), &format!("--protocol {protocol}"));
-        let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
-        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        let (_, metrics) = answer.split_once("\r\n\r\n").unwrap();
-        assert!(metrics.contains("quorate_turns_total"), "{answer}");
+        let (cluster, mut running) = run(&format!("--protocol {protocol}"));
+        let metrics = http::get(cluster.address(2), "/metrics");
+        assert!(metrics.contains("quorate_turns_total"), "{metrics}");
         let mut check = Command::new(promtool().expect("tools/install installs promtool"));
-        check.args(["check", "metrics"]).stdin(Stdio::piped());
-        let mut check = check.spawn().unwrap();
-        check
-            .stdin
-            .take()
-            .unwrap()
-            .write_all(metrics.as_bytes())
-            .unwrap();
-        assert!(check.wait().unwrap().success(), "{protocol}");
+        let output = output_with_input(check.args(["check", "metrics"]), metrics);
+        assert!(output.status.success(), "{protocol}: {output:?}");
         running.stop();
     }
 }
@@ -78,13 +57,8 @@ pub fn control_characters_are_escaped_on_a_terminal_and_not_in_a_pipe() {
         ),
     ];
     for (flags, write, read) in services {
-        let directory = tempfile::tempdir().unwrap();
-        let (mut running, _) = run(directory.path(), flags);
-        let printed = |mut command: Command| {
-            let output = command.current_dir(&directory).output().unwrap();
-            assert!(output.status.success(), "{output:?}");
-            String::from_utf8(output.stdout).unwrap()
-        };
+        let (cluster, mut running) = run(flags);
+        let printed = |mut command: Command| succeeds(command.arg("--config").arg(cluster.file()));
         printed(quorate(write));
         let (piped, shown) = match read.contains(&"--format=json") {
             true => (JSON.replace(r"\u009b", "\u{9b}"), JSON),
@@ -93,7 +67,8 @@ pub fn control_characters_are_escaped_on_a_terminal_and_not_in_a_pipe() {
         assert_eq!(printed(quorate(read)).trim_end_matches('\n'), piped);
         let mut terminal = Command::new("python3");
         terminal
-            .args(["-c", "import pty, sys; pty.spawn(sys.argv[1:])", CURRENT])
+            .args(["-c", "import pty, sys; pty.spawn(sys.argv[1:])"])
+            .arg(current_program())
             .args(read);
         assert_eq!(printed(terminal).trim_end(), shown);
         running.stop();

@@ -5,26 +5,24 @@ use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate_command::links::{Condition, Link};
-use quorate_command::load::free_ports;
 use quorate_command::namespaces::{Entrance, Namespaces};
 use quorate_node::key_value::{Client, Role};
 use quorate_node::tls::{Files, Tls};
-use rustix::process::{Pid, Signal, kill_process};
+use quorate_test_support::{Cluster, Process, mesh};
+use rustix::process::Signal;
 use serde_json::Value;
-use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
 use crate::Program;
 use crate::failure::{Failure, Violation};
 use crate::place::{CLUSTER, Place};
-use crate::programs::quorate;
 
 /// How long to wait for what must come about.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -34,10 +32,10 @@ pub type Nodes = Box<dyn Fn(Place) -> Program + Send + Sync>;
 
 /// A cluster of processes on this machine.
 pub struct Processes {
-    directory: TempDir,
+    site: Cluster,
     pub addresses: Vec<SocketAddr>,
-    links: BTreeMap<(u16, u16), Link>,
-    running: BTreeMap<u16, Child>,
+    links: BTreeMap<(usize, usize), Link>,
+    running: BTreeMap<u16, Process>,
     nodes: Nodes,
     /// The way to the last node's side of a network, if it is alone there.
     to_last: Option<Entrance>,
@@ -61,9 +59,9 @@ impl Processes {
 
     /// A cluster on loopback, not started yet.
     pub async fn local(count: u16, nodes: Nodes) -> Self {
-        let first = free_ports(count);
-        let addresses = (first..first + count).map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
-        let processes = Self::at(addresses.collect(), nodes, None);
+        let site = Cluster::new();
+        let addresses = (0..count).map(|node| site.address(node)).collect();
+        let processes = Self::at(site, addresses, nodes, None);
         processes.with_links(Ipv4Addr::LOCALHOST).await
     }
 
@@ -73,12 +71,23 @@ impl Processes {
         let [first, second] = Namespaces::ADDRESSES;
         let addresses = [first, first, second].into_iter().zip(4100..);
         let addresses = addresses.map(SocketAddr::from).collect();
-        Self::at(addresses, nodes, Some(namespaces.entrance(1)))
+        Self::at(
+            Cluster::new(),
+            addresses,
+            nodes,
+            Some(namespaces.entrance(1)),
+        )
     }
 
-    fn at(addresses: Vec<SocketAddr>, nodes: Nodes, to_last: Option<Entrance>) -> Self {
+    fn at(
+        site: Cluster,
+        addresses: Vec<SocketAddr>,
+        nodes: Nodes,
+        to_last: Option<Entrance>,
+    ) -> Self {
+        site.describe(CLUSTER, &addresses, "");
         Self {
-            directory: tempfile::tempdir().unwrap(),
+            site,
             addresses,
             links: BTreeMap::new(),
             running: BTreeMap::new(),
@@ -91,22 +100,15 @@ impl Processes {
 
     /// Connects the nodes through proxies that listen on `host`.
     pub async fn with_links(mut self, host: Ipv4Addr) -> Self {
-        for from in self.all() {
-            for to in self.all().filter(|to| *to != from) {
-                let link = Link::at(host, self.addresses[usize::from(to)]).await;
-                self.links.insert((from, to), link.unwrap());
-            }
-        }
+        self.links = mesh(&self.addresses, |to| Link::at(host, to)).await;
         self
     }
 
     /// Makes the nodes require TLS, with certificates from `quorate certificate`.
     pub fn with_tls(mut self) -> Self {
-        let file = self.cluster_file("[tls]");
+        self.cluster_file("[tls]");
         for arguments in ["authority", "node", "client admin --role admin"] {
-            let mut command = quorate(["certificate"].into_iter().chain(arguments.split(' ')));
-            let output = command.arg("--config").arg(&file).output().unwrap();
-            assert!(output.status.success(), "{output:?}");
+            self.site.does(&format!("certificate {arguments}"));
         }
         let files = Files::of_client(&self.certificates(), "admin");
         self.tls = Some(Tls::for_client(files, CLUSTER).unwrap());
@@ -122,18 +124,12 @@ impl Processes {
 
     /// Writes a cluster file that ends with these lines, and returns its path.
     pub fn cluster_file(&self, lines: &str) -> PathBuf {
-        let nodes = Vec::from_iter(self.addresses.iter().map(ToString::to_string));
-        let file = self.directory.path().join("cluster.toml");
-        fs::write(
-            &file,
-            format!("name = {CLUSTER:?}\nnodes = {nodes:?}\n{lines}\n"),
-        )
-        .unwrap();
-        file
+        self.site.describe(CLUSTER, &self.addresses, lines);
+        self.site.file()
     }
 
     fn certificates(&self) -> PathBuf {
-        self.directory.path().join("tls")
+        self.site.data().join("tls")
     }
 
     /// A client of the key-value store.
@@ -147,11 +143,11 @@ impl Processes {
     }
 
     fn data(&self, node: u16) -> PathBuf {
-        self.directory.path().join(format!("node-{node}"))
+        self.site.node(node.into())
     }
 
     fn trace(&self, node: u16) -> PathBuf {
-        self.directory.path().join(format!("trace-{node}"))
+        self.site.path(&format!("trace-{node}"))
     }
 
     /// Starts a node that is down.
@@ -162,7 +158,7 @@ impl Processes {
             address: self.addresses[usize::from(node)],
             peers: others
                 .map(|other| {
-                    let link = self.links.get(&(node, other));
+                    let link = self.links.get(&(node.into(), other.into()));
                     let address =
                         link.map_or(self.addresses[usize::from(other)], |link| link.address);
                     (other, address)
@@ -181,21 +177,18 @@ impl Processes {
             Some(entrance) if node + 1 == self.all().end => thread::scope(|scope| {
                 let there = scope.spawn(|| {
                     entrance.enter().unwrap();
-                    command.spawn()
+                    Process::start(&mut command)
                 });
                 there.join().unwrap()
             }),
-            _ => command.spawn(),
+            _ => Process::start(&mut command),
         };
-        self.running.insert(node, child.unwrap());
+        self.running.insert(node, child);
     }
 
     /// kill -9.
     pub fn kill(&mut self, node: u16) {
-        if let Some(mut child) = self.running.remove(&node) {
-            child.kill().unwrap();
-            child.wait().unwrap();
-        }
+        self.running.remove(&node);
     }
 
     /// All at once, as when the power fails.
@@ -203,9 +196,7 @@ impl Processes {
         for child in self.running.values_mut() {
             child.kill().unwrap();
         }
-        for (_, mut child) in std::mem::take(&mut self.running) {
-            child.wait().unwrap();
-        }
+        self.running.clear();
     }
 
     /// Replaces the disk of a node that is down by an empty one, or puts the first one back.
@@ -226,13 +217,12 @@ impl Processes {
             true => Signal::STOP,
             false => Signal::CONT,
         };
-        let child = Pid::from_child(&self.running[&node]);
-        kill_process(child, signal).unwrap();
+        self.running[&node].signal(signal);
     }
 
     /// Changes the link from one node to another: what the one sends.
     pub fn link_to(&self, from: u16, to: u16, condition: Condition) {
-        self.links[&(from, to)].set(condition);
+        self.links[&(from.into(), to.into())].set(condition);
     }
 
     /// Changes the link between two nodes, in both directions.

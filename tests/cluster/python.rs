@@ -3,10 +3,11 @@
 use std::path::Path;
 use std::process::Command;
 
+use quorate_test_support::quorate;
+
 use crate::faults::NODES;
 use crate::node::Bug;
 use crate::processes::Processes;
-use crate::programs::quorate;
 use crate::steadiness::nodes;
 
 const CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/client.py");

@@ -5,51 +5,54 @@ use std::process::Command;
 use std::{fs, thread};
 
 use quorate::protocol::ProcessId;
-use quorate_command::load::free_ports;
 use quorate_node::key_value::{Change, Client};
 use quorate_node::storage::{FILE_NAME, LOG_FILE_NAME};
+use quorate_test_support::{
+    Cluster, PATIENCE, Running, eventually, fails, free_address, free_addresses, quorate, serve,
+};
 
-use crate::cluster::Cluster;
 use crate::data_loss::refusal;
-use crate::members::{block_on, free_address};
-use crate::programs::{PATIENCE, Running, eventually, fails, quorate, serve};
+use crate::members::block_on;
 
-impl Cluster {
-    /// The members' addresses in the order of their ids, as the leader lists them.
-    fn member_addresses(&self) -> Vec<String> {
-        let rows = self.rows("member list");
-        let addresses = rows.iter().map(|row| row["address"].as_str().unwrap());
-        addresses.map(str::to_owned).collect()
-    }
+/// The members' addresses in the order of their ids, as the leader lists them.
+fn member_addresses(cluster: &Cluster) -> Vec<String> {
+    let rows = cluster.rows("member list");
+    let addresses = rows.iter().map(|row| row["address"].as_str().unwrap());
+    addresses.map(str::to_owned).collect()
+}
 
-    /// Replaces the first entries of `nodes` in the cluster file.
-    fn edit_nodes(&self, addresses: &[String]) {
-        for (old, new) in self.addresses().iter().zip(addresses) {
-            self.edit(&old.to_string(), new);
-        }
+/// Replaces the first entries of `nodes` in the cluster file.
+fn edit_nodes(cluster: &Cluster, addresses: &[String]) {
+    for (old, new) in cluster.addresses().iter().zip(addresses) {
+        cluster.edit(&old.to_string(), new);
     }
+}
 
-    /// Repeats `set-address` until the leader has heard from enough members to accept it.
-    fn set_address(&self, node: usize, address: &str) {
-        let line = format!("member set-address {node} {address}");
-        eventually(|| self.ask(line.split(' ')).status.success());
-    }
+/// Repeats `set-address` until the leader has heard from enough members to accept it.
+fn set_address(cluster: &Cluster, node: usize, address: &str) {
+    let line = format!("member set-address {node} {address}");
+    eventually(|| cluster.ask(line.split(' ')).status.success());
+}
 
-    fn relocate(&self, node: usize, added: &str) -> Command {
-        let mut command = quorate(["member", "relocate", "--config"]);
-        command.arg(self.file()).args(["--node", &node.to_string()]);
-        command.arg("--directory").arg(self.node(node)).arg(added);
-        command
-    }
+fn relocate(cluster: &Cluster, node: usize, added: &str) -> Command {
+    let mut command = quorate(["member", "relocate", "--config"]);
+    command
+        .arg(cluster.file())
+        .args(["--node", &node.to_string()]);
+    command
+        .arg("--directory")
+        .arg(cluster.node(node))
+        .arg(added);
+    command
+}
 
-    /// Starts a node without the roster file, and checks that it listens on this address.
-    fn start_without_roster(&self, node: usize, address: &str) -> Running {
-        let command = serve(&self.file_without_roster(), node, &self.node(node));
-        let mut running = Running::start(command);
-        running.says("serving");
-        TcpStream::connect(address).unwrap();
-        running
-    }
+/// Starts a node without the roster file, and checks that it listens on this address.
+fn start_without_roster(cluster: &Cluster, node: usize, address: &str) -> Running {
+    let command = serve(&cluster.file_without_roster(), node, &cluster.node(node));
+    let mut running = Running::start(command);
+    running.says("serving");
+    TcpStream::connect(address).unwrap();
+    running
 }
 
 /// A running cluster of three founders and the added node 3.
@@ -60,11 +63,6 @@ fn with_added_member() -> (Cluster, Vec<Running>) {
     nodes.push(cluster.enlist(&format!("member add {}", free_address()), 3));
     cluster.converges();
     (cluster, nodes)
-}
-
-fn free_addresses(count: u16) -> Vec<String> {
-    let first = free_ports(count);
-    Vec::from_iter((first..first + count).map(|port| format!("127.0.0.1:{port}")))
 }
 
 fn stop_all(nodes: Vec<Running>) {
@@ -89,10 +87,10 @@ fn survives_moves(moves: impl FnOnce(&Cluster, &[String; 2])) {
     let start = |node| Running::start(cluster.serve(node));
     let mut nodes = Vec::from_iter((0..3).map(start));
     cluster.rows("put key value");
-    let addresses = cluster.member_addresses();
+    let addresses = member_addresses(&cluster);
     if let Some(moved) = addresses.iter().position(|it| busy.contains(it)) {
         drop(nodes.remove(moved));
-        cluster.set_address(moved, &free_address());
+        set_address(&cluster, moved, &free_address());
         nodes.push(cluster.start(moved));
     }
     cluster.converges();
@@ -125,7 +123,7 @@ fn a_leader_that_has_just_moved_to_a_busy_port_does_not_let_a_follower_move() {
             for client in &clients {
                 client.overview().await.unwrap();
             }
-            cluster.set_address(0, &busy[0]);
+            set_address(cluster, 0, &busy[0]);
             for client in &clients {
                 let (node, address) = (ProcessId(1), busy[1].parse().unwrap());
                 let moved = client.change(Change::SetAddress { node, address }).await;
@@ -140,12 +138,12 @@ fn a_moved_node_takes_its_address_from_its_store() {
     let cluster = Cluster::made(&[]);
     let mut nodes = cluster.serve_all();
     let address = free_address();
-    cluster.set_address(1, &address);
+    set_address(&cluster, 1, &address);
     nodes[1].says("listening on the new address");
     cluster.converges();
     stop_all(nodes);
     let _busy = TcpListener::bind(cluster.addresses()[1]).unwrap();
-    let _moved = cluster.start_without_roster(1, &address);
+    let _moved = start_without_roster(&cluster, 1, &address);
     let _peer = cluster.start(0);
     cluster.rows("put key value");
 }
@@ -157,9 +155,9 @@ fn a_node_that_was_moved_while_it_was_down_learns_its_address_from_its_peers() {
     let mut nodes = cluster.serve_all();
     let address = free_address();
     drop(nodes.pop());
-    cluster.set_address(2, &address);
+    set_address(&cluster, 2, &address);
     let _busy = TcpListener::bind(cluster.addresses()[2]).unwrap();
-    let _moved = cluster.start_without_roster(2, &address);
+    let _moved = start_without_roster(&cluster, 2, &address);
     drop(nodes.pop());
     cluster.rows("put key value");
 }
@@ -170,7 +168,7 @@ fn a_node_that_was_moved_while_it_was_down_starts_although_its_peers_have_no_lea
     let mut nodes = cluster.serve_all();
     let address = free_address();
     drop(nodes.pop());
-    cluster.set_address(2, &address);
+    set_address(&cluster, 2, &address);
     // After these commits, node 0 has stored the new address.
     cluster.rows("put key old");
     cluster.rows("put key older");
@@ -178,8 +176,8 @@ fn a_node_that_was_moved_while_it_was_down_starts_although_its_peers_have_no_lea
     let _busy = TcpListener::bind(cluster.addresses()[2]).unwrap();
     let error = refusal(&cluster, &cluster.file_without_roster(), 2);
     assert!(error.contains("If the node was moved, copy"), "{error}");
-    let _peer = cluster.start_without_roster(0, &cluster.addresses()[0].to_string());
-    let _moved = cluster.start_without_roster(2, &address);
+    let _peer = start_without_roster(&cluster, 0, &cluster.addresses()[0].to_string());
+    let _moved = start_without_roster(&cluster, 2, &address);
     cluster.rows("put key value");
 }
 
@@ -193,7 +191,7 @@ fn a_node_whose_roster_file_has_moved_it_tells_peers_that_have_missed_the_move()
         fs::copy(cluster.node(1).join(name), unaware.join(name)).unwrap();
     }
     let (nodes, address) = (vec![cluster.start(0), cluster.start(1)], free_address());
-    cluster.set_address(2, &address);
+    set_address(&cluster, 2, &address);
     stop_all(nodes);
     let mut peer = Running::start(serve(&cluster.file_without_roster(), 1, &unaware));
     let _moved = cluster.start(2);
@@ -206,7 +204,7 @@ fn clients_and_new_nodes_with_outdated_files_find_members_that_have_exchanged_th
     let mut nodes = cluster.serve_all();
     let listed = cluster.addresses();
     let mut move_to = |node: usize, address: &str| {
-        cluster.set_address(node, address);
+        set_address(&cluster, node, address);
         nodes[node].says("listening on the new address");
         cluster.converges();
     };
@@ -235,7 +233,7 @@ fn clients_and_new_nodes_with_outdated_files_find_members_that_have_exchanged_th
 #[test]
 fn a_client_refuses_addresses_that_were_edited_after_a_change() {
     let (cluster, _nodes) = with_added_member();
-    cluster.edit_nodes(&free_addresses(3));
+    edit_nodes(&cluster, &free_addresses(3));
     let get = cluster.ask(["get", "key"]);
     let error = String::from_utf8_lossy(&get.stderr);
     assert!(!get.status.success(), "{get:?}");
@@ -245,7 +243,7 @@ fn a_client_refuses_addresses_that_were_edited_after_a_change() {
 #[test]
 fn a_node_refuses_addresses_that_were_edited_after_a_change() {
     let (cluster, nodes) = with_added_member();
-    cluster.edit_nodes(&free_addresses(3));
+    edit_nodes(&cluster, &free_addresses(3));
     stop_all(nodes);
     for file in [cluster.file(), cluster.file_without_roster()] {
         for node in [0, 3] {
@@ -260,9 +258,9 @@ fn an_entry_of_nodes_may_be_edited_to_the_current_address_of_its_member() {
     let cluster = Cluster::made(&[]);
     let nodes = cluster.serve_all();
     let address = free_address();
-    cluster.set_address(0, &address);
+    set_address(&cluster, 0, &address);
     cluster.converges();
-    cluster.edit_nodes(&[address]);
+    edit_nodes(&cluster, &[address]);
     cluster.rows("put key value");
     stop_all(nodes);
     fs::remove_file(cluster.roster_file()).unwrap();
@@ -275,25 +273,25 @@ fn relocate_moves_all_members_of_a_stopped_cluster_and_does_not_undo_a_later_mov
     let (cluster, nodes) = with_added_member();
     let mut addresses = free_addresses(4);
     stop_all(nodes);
-    cluster.edit_nodes(&addresses);
+    edit_nodes(&cluster, &addresses);
     for node in 0..4 {
-        let mut relocate = cluster.relocate(node, &format!("3={}", addresses[3]));
+        let mut relocate = relocate(&cluster, node, &format!("3={}", addresses[3]));
         let output = relocate.output().unwrap();
         assert!(output.status.success(), "{output:?}");
     }
     let start_all = || Vec::from_iter((0..4).map(|node| cluster.start(node)));
     let nodes = start_all();
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
-    eventually(|| cluster.member_addresses() == addresses);
+    eventually(|| member_addresses(&cluster) == addresses);
 
     addresses[1] = cluster.addresses()[1].to_string();
-    cluster.set_address(1, &addresses[1]);
+    set_address(&cluster, 1, &addresses[1]);
     cluster.converges();
     stop_all(nodes);
     let _nodes = start_all();
     cluster.rows("put key later");
     cluster.converges();
-    assert_eq!(cluster.member_addresses(), addresses);
+    assert_eq!(member_addresses(&cluster,), addresses);
     TcpStream::connect(&addresses[1]).unwrap();
 }
 
@@ -301,12 +299,15 @@ fn relocate_moves_all_members_of_a_stopped_cluster_and_does_not_undo_a_later_mov
 fn relocate_refuses_a_running_node_an_unknown_id_and_an_unusable_address() {
     let (cluster, nodes) = with_added_member();
     let address = free_address();
-    fails(cluster.relocate(0, &format!("3={address}")), "running");
+    fails(relocate(&cluster, 0, &format!("3={address}")), "running");
     stop_all(nodes);
-    fails(cluster.relocate(0, &format!("9={address}")), "not a member");
+    fails(
+        relocate(&cluster, 0, &format!("9={address}")),
+        "not a member",
+    );
     let taken = format!("3={}", cluster.addresses()[1]);
-    fails(cluster.relocate(0, &taken), "is the address of node 1");
-    fails(cluster.relocate(0, "3=127.0.0.1:0"), "has port 0");
+    fails(relocate(&cluster, 0, &taken), "is the address of node 1");
+    fails(relocate(&cluster, 0, "3=127.0.0.1:0"), "has port 0");
     assert!(!cluster.node(0).join("relocation.json").exists());
 }
 
@@ -320,12 +321,12 @@ fn version_1_of_the_relocation_file_moves_a_node_and_version_2_of_the_roster_fil
     };
     let relocation = fill(include_str!("../fixtures/relocation-1.json"));
     fs::write(cluster.node(0).join("relocation.json"), relocation).unwrap();
-    let mut node = cluster.start_without_roster(0, &new);
+    let mut node = start_without_roster(&cluster, 0, &new);
     node.says("the new addresses are committed");
     let roster = fill(include_str!("../fixtures/members-2.json"));
     fs::write(cluster.roster_file(), roster).unwrap();
     cluster.rows("put key value");
-    cluster.edit_nodes(&[free_address()]);
+    edit_nodes(&cluster, &[free_address()]);
     let get = cluster.ask(["get", "key"]);
     assert!(String::from_utf8_lossy(&get.stderr).contains("member relocate"));
 }

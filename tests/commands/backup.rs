@@ -12,12 +12,10 @@ use std::time::Duration;
 use quorate::protocol::ProcessId;
 use quorate_node::key_value::{Backup, Client, PROTOCOL};
 use quorate_node::storage::{Identity, Store};
+use quorate_test_support::{Cluster, Running, fails, quorate, serve, succeeds};
 use serde_json::Value;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-
-use crate::cluster::Cluster;
-use crate::programs::{Running, fails, quorate, serve, succeeds};
 
 fn restore(backup: &Path, directory: &Path) -> Command {
     let mut command = quorate(["restore", "--room-bytes", "0", "--port", "0", "--from"]);

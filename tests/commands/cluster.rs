@@ -2,151 +2,22 @@
 
 use std::fs;
 use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::TcpStream;
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
-use std::process::{Command, Output};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::programs::{PATIENCE, Running, fails, in_shell, quorate, serve};
 use quorate::consistency::{Budget, Consistency};
-use quorate_command::load::free_ports;
 use quorate_histories::files::FileError;
 use quorate_histories::{Finding, Reading};
 use quorate_node::key_value::Client;
 use quorate_node::transport::CallError;
+use quorate_test_support::{Cluster, PATIENCE, Running, fails, in_shell, quorate, serve};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
-use tempfile::TempDir;
-
-/// A cluster of three that was made, and does not run.
-pub struct Cluster {
-    directory: TempDir,
-    port: u16,
-}
-
-impl Cluster {
-    pub fn new() -> Self {
-        Self {
-            directory: tempfile::tempdir().unwrap(),
-            port: free_ports(6),
-        }
-    }
-
-    pub fn data(&self) -> PathBuf {
-        self.directory.path().join("data")
-    }
-
-    pub fn file(&self) -> PathBuf {
-        self.data().join("cluster.toml")
-    }
-
-    /// The cluster's name, which is drawn when it is made.
-    pub fn name(&self) -> String {
-        let text = fs::read_to_string(self.file()).unwrap();
-        let mut names = text.lines().filter_map(|line| line.strip_prefix("name = "));
-        names.next().unwrap().trim_matches('"').to_owned()
-    }
-
-    pub fn addresses(&self) -> Vec<SocketAddr> {
-        let ports = self.port..self.port + 3;
-        ports
-            .map(|port| SocketAddr::from(([127, 0, 0, 1], port)))
-            .collect()
-    }
-
-    /// `quorate cluster`.
-    pub fn command(&self) -> Command {
-        let mut command = quorate(["cluster", "--metrics", "--directory"]);
-        command.arg(self.data());
-        command.args(["--port", &self.port.to_string()]);
-        command
-    }
-
-    /// The same, once it serves.
-    pub fn run(&self) -> Running {
-        self.run_with(&[])
-    }
-
-    pub fn run_with(&self, arguments: &[&str]) -> Running {
-        let mut command = self.command();
-        command.args(arguments);
-        let mut running = Running::start(command);
-        running.says("3 nodes serve");
-        running
-    }
-
-    /// Makes a cluster with these flags and no preallocated space, and stops it.
-    pub fn made(flags: &[&str]) -> Self {
-        let cluster = Self::new();
-        let mut command = cluster.command();
-        command.args(flags).args(["--room-bytes", "0"]);
-        let mut running = Running::start(command);
-        running.says("nodes serve clients");
-        running.stop();
-        cluster
-    }
-
-    /// Replaces text in the cluster's file.
-    pub fn edit(&self, from: &str, to: &str) {
-        let text = fs::read_to_string(self.file()).unwrap();
-        assert!(text.contains(from), "{text}");
-        fs::write(self.file(), text.replace(from, to)).unwrap();
-    }
-
-    /// The directory of a node.
-    pub fn node(&self, node: usize) -> PathBuf {
-        self.data().join(format!("node-{node}"))
-    }
-
-    /// Starts a node, and waits until it serves.
-    pub fn start(&self, node: usize) -> Running {
-        let mut running = Running::start(self.serve(node));
-        running.says("serving");
-        running
-    }
-
-    /// A command that starts one of its nodes.
-    pub fn serve(&self, node: usize) -> Command {
-        serve(&self.file(), node, &self.node(node))
-    }
-
-    /// All nodes, each started by itself.
-    pub fn serve_all(&self) -> Vec<Running> {
-        (0..3).map(|node| self.start(node)).collect()
-    }
-
-    /// A node's answer to Prometheus.
-    pub fn prometheus(&self, node: u16, path: &str) -> String {
-        self.prometheus_at(3 + node, path)
-    }
-
-    /// The same, at this offset from the cluster's first port.
-    pub fn prometheus_at(&self, offset: u16, path: &str) -> String {
-        let mut stream = TcpStream::connect(("127.0.0.1", self.port + offset)).unwrap();
-        let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
-        stream.write_all(request.as_bytes()).unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        answer
-    }
-
-    /// What a client is told.
-    pub fn ask<'a>(&self, arguments: impl IntoIterator<Item = &'a str>) -> Output {
-        let mut command = quorate(arguments);
-        command.arg("--config").arg(self.file()).output().unwrap()
-    }
-
-    /// What a client prints, which must come out so.
-    pub fn prints<'a>(&self, status: i32, arguments: impl IntoIterator<Item = &'a str>) -> String {
-        let output = self.ask(arguments);
-        assert_eq!(output.status.code(), Some(status), "{output:?}");
-        String::from_utf8(output.stdout).unwrap()
-    }
-}
 
 #[test]
 fn a_cluster_starts_with_one_command_serves_and_keeps_what_it_has_over_a_stop() {
@@ -324,7 +195,7 @@ fn a_value_of_any_bytes_a_shell_can_give_comes_back_as_it_was() {
 fn metrics_are_told_though_others_connect_there_and_ask_nothing() {
     let cluster = Cluster::new();
     let _running = cluster.run();
-    let address = ("127.0.0.1", cluster.port + 3);
+    let address = cluster.address(3);
     let _silent: Vec<_> = (0..20)
         .map(|_| TcpStream::connect(address).unwrap())
         .collect();
@@ -408,7 +279,7 @@ fn what_was_acknowledged_is_there_when_all_nodes_were_killed_and_started_by_them
         }
         cluster.prints(0, ["put", "key", &round.to_string()]);
         for node in &running {
-            node.signal(Signal::KILL);
+            node.child.signal(Signal::KILL);
         }
         for node in &mut running {
             node.child.wait().unwrap();
@@ -443,13 +314,17 @@ async fn a_write_that_was_asked_for_and_not_answered_has_an_unknown_outcome() {
     let client = Arc::new(client.with_turn(Duration::from_millis(500)));
     let mut session = client.session().await.unwrap();
     session.put("key".into(), "before".into()).await.unwrap();
-    running.iter().for_each(|node| node.signal(Signal::STOP));
+    running
+        .iter()
+        .for_each(|node| node.child.signal(Signal::STOP));
     let outcome = session.put("key".into(), "after".into()).await;
     assert!(
         matches!(outcome, Err(CallError::Unknown { .. })),
         "{outcome:?}"
     );
-    running.iter().for_each(|node| node.signal(Signal::CONT));
+    running
+        .iter()
+        .for_each(|node| node.child.signal(Signal::CONT));
     let value = client.get("key".into()).await.unwrap().unwrap();
     assert!(value == "before" || value == "after", "{value:?}");
 }
@@ -475,7 +350,7 @@ fn only_their_owner_can_read_the_data_of_nodes() {
 fn a_trace_has_each_step_as_a_line_of_json() {
     let cluster = Cluster::new();
     cluster.run().stop();
-    let trace = cluster.directory.path().join("trace");
+    let trace = cluster.path("trace");
     let _others = [1, 2].map(|node| Running::start(cluster.serve(node)));
     // A restart adds to the trace.
     for value in ["value", "other"] {
@@ -603,7 +478,7 @@ fn a_node_is_not_started_on_what_is_not_its_own() {
     let cluster = Cluster::new();
     cluster.run().stop();
     let (file, data) = (cluster.file(), cluster.data());
-    let empty = cluster.directory.path().join("empty");
+    let empty = cluster.path("empty");
     fs::create_dir(&empty).unwrap();
     fails(serve(&file, 7, &empty), "there is no node 7");
     fails(serve(&file, 0, &empty), "the directory has no store");
@@ -623,7 +498,7 @@ fn a_node_is_not_started_on_what_is_not_its_own() {
     running.stop();
     // Another cluster's, at the same addresses.
     let text = fs::read_to_string(&file).unwrap();
-    let other = cluster.directory.path().join("other.toml");
+    let other = cluster.path("other.toml");
     let name = cluster.name();
     fs::write(&other, text.replace(&name, "other")).unwrap();
     fails(
@@ -694,16 +569,16 @@ fn a_node_is_not_started_on_a_disk_that_replaces_its_own() {
         (5, "lists different `disks` than when this node first ran"),
     ] {
         let disk = disks.split('"').nth(place).unwrap();
-        let altered = cluster.directory.path().join("altered.toml");
+        let altered = cluster.path("altered.toml");
         fs::write(&altered, text.replace(disk, "0")).unwrap();
         fails(serve(&altered, 0, &own), why);
     }
 
     // A new disk, by a file without names: the other nodes refuse it, so that it elects no leader.
     let lines = text.lines().filter(|line| !line.starts_with("disks = "));
-    let nameless = cluster.directory.path().join("nameless.toml");
+    let nameless = cluster.path("nameless.toml");
     fs::write(&nameless, lines.collect::<Vec<_>>().join("\n")).unwrap();
-    let mut wiped = serve(&nameless, 0, &cluster.directory.path().join("wiped"));
+    let mut wiped = serve(&nameless, 0, &cluster.path("wiped"));
     wiped.arg("--new");
     let mut wiped = Running::start(wiped);
     let _second = Running::start(cluster.serve(1));
@@ -718,14 +593,7 @@ fn a_node_is_not_started_on_a_disk_that_replaces_its_own() {
 #[test]
 fn new_nodes_run_once_all_are_up_and_no_disk_is_replaced_afterwards() {
     let cluster = Cluster::new();
-    fs::create_dir(cluster.data()).unwrap();
-    let nodes: Vec<_> = cluster
-        .addresses()
-        .iter()
-        .map(SocketAddr::to_string)
-        .collect();
-    let text = format!("name = \"quorate\"\nnodes = {nodes:?}\nroom-bytes = 0\n");
-    fs::write(cluster.file(), text).unwrap();
+    cluster.describe("quorate", &cluster.addresses(), "room-bytes = 0");
     let new = |node| {
         let mut command = cluster.serve(node);
         command.arg("--new");

@@ -9,7 +9,6 @@ mod data;
 mod data_loss;
 mod disk;
 mod documentation;
-mod examples;
 #[cfg(target_os = "linux")]
 mod failed_syncs;
 mod fixtures;
@@ -26,9 +25,6 @@ mod output;
 mod overload;
 mod ownership;
 mod peer_settings;
-mod programs;
-#[path = "../cluster/promises.rs"]
-mod promises;
 mod promotion;
 mod recover;
 mod reelection;

@@ -11,6 +11,7 @@ use quorate_node::environment::sleep;
 use quorate_node::storage::{Batch, Store};
 use quorate_simulation::harness::{self, Cluster, Defects};
 use quorate_simulation::{Plan, Protocol};
+use quorate_test_support::quorate;
 
 const ME: ProcessId = ProcessId(0);
 
@@ -73,9 +74,9 @@ fn a_power_cut_at_any_point_of_either_conversion_loses_no_record() {
 #[ignore = "needs root: .ci/nightly runs it"]
 fn the_files_that_root_adds_to_a_store_belong_to_its_owner() {
     use std::os::unix::fs::{MetadataExt, chown};
-    let cluster = crate::cluster::Cluster::made(&["--nodes", "1"]);
+    let cluster = quorate_test_support::Cluster::made(&["--nodes", "1"]);
     let convert = |flag| {
-        let mut command = crate::programs::quorate(["convert", flag, "--directory"]);
+        let mut command = quorate(["convert", flag, "--directory"]);
         assert!(
             command
                 .arg(cluster.node(0))

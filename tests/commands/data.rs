@@ -1,12 +1,7 @@
 //! Keys and values of any bytes, from arguments, standard input and files, and results for programs.
 
-use std::io::Write;
-use std::process::Stdio;
-
+use quorate_test_support::{Cluster, output_with_input, quorate};
 use serde_json::{Value, json};
-
-use crate::cluster::Cluster;
-use crate::programs::quorate;
 
 /// Each byte once.
 fn all_bytes() -> Vec<u8> {
@@ -19,10 +14,8 @@ fn any_bytes_come_back_from_standard_input_from_files_and_as_arguments_with_esca
     let _running = cluster.run();
     let bytes = all_bytes();
     let mut put = quorate(["put", "piped", "--from", "-", "--config"]);
-    let put = put.arg(cluster.file()).stdin(Stdio::piped()).spawn();
-    let mut put = put.unwrap();
-    put.stdin.take().unwrap().write_all(&bytes).unwrap();
-    assert!(put.wait().unwrap().success());
+    let output = output_with_input(put.arg(cluster.file()), &bytes);
+    assert!(output.status.success(), "{output:?}");
     assert_eq!(cluster.ask(["get", "piped", "--to", "-"]).stdout, bytes);
     let file = cluster.data().join("value");
     let path = file.to_str().unwrap();

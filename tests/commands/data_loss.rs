@@ -5,8 +5,7 @@ use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use crate::cluster::Cluster;
-use crate::programs::{Running, quorate, serve};
+use quorate_test_support::{Cluster, Running, quorate, serve};
 
 /// Flips one bit in every copy of this text in a node's store.
 fn flip(directory: &Path, text: &str) {
@@ -33,22 +32,7 @@ pub fn refusal(cluster: &Cluster, file: &Path, node: usize) -> String {
 
 /// Writes a cluster's file by hand, without `disks`.
 pub fn write_file(cluster: &Cluster, addresses: &[SocketAddr], settings: &str) {
-    let nodes: Vec<_> = addresses.iter().map(SocketAddr::to_string).collect();
-    let text = format!("name = 'by hand'\nnodes = {nodes:?}\nroom-bytes = 0\n{settings}\n");
-    fs::create_dir_all(cluster.data()).unwrap();
-    fs::write(cluster.file(), text).unwrap();
-}
-
-/// Runs three new nodes until all serve, and kills them.
-fn run_once(cluster: &Cluster) {
-    let mut nodes = [0, 1, 2].map(|node| {
-        let mut command = cluster.serve(node);
-        command.arg("--new");
-        Running::start(command)
-    });
-    for node in &mut nodes {
-        node.says("serving");
-    }
+    cluster.describe("by hand", addresses, &format!("room-bytes = 0\n{settings}"));
 }
 
 #[test]
@@ -70,8 +54,8 @@ fn a_node_refuses_a_list_with_fewer_or_more_nodes_under_every_protocol() {
         let settings = format!("protocol = '{protocol}'\ncommit.assume-synchronous = true");
         let mut addresses = cluster.addresses();
         write_file(&cluster, &addresses, &settings);
-        run_once(&cluster);
-        addresses.push(Cluster::new().addresses()[0]);
+        drop(cluster.serve_new());
+        addresses.push(cluster.address(3));
         let fewest = if protocol.ends_with("commit") { 2 } else { 1 };
         for nodes in [fewest, 4] {
             write_file(&cluster, &addresses[..nodes], &settings);
@@ -117,7 +101,7 @@ fn a_node_refuses_other_quorums_reads_or_replication() {
     for (before, after, expected) in changes {
         let cluster = Cluster::new();
         write_file(&cluster, &cluster.addresses(), before);
-        run_once(&cluster);
+        drop(cluster.serve_new());
         write_file(&cluster, &cluster.addresses(), &after);
         let error = refusal(&cluster, &cluster.file(), 1);
         assert!(error.contains(expected), "{error}");
@@ -128,7 +112,7 @@ fn a_node_refuses_other_quorums_reads_or_replication() {
 fn addresses_and_timeouts_may_change() {
     let cluster = Cluster::new();
     write_file(&cluster, &cluster.addresses(), "");
-    run_once(&cluster);
+    drop(cluster.serve_new());
     let moved = Cluster::new().addresses();
     write_file(&cluster, &moved, "raft.election-milliseconds = 400");
     let _nodes = cluster.serve_all();

@@ -3,8 +3,7 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
-use crate::cluster::Cluster;
-use crate::programs::{Running, eventually, fails, quorate};
+use quorate_test_support::{Cluster, Running, eventually, fails, quorate};
 
 /// From the next start on, the disks of a cluster are nearly full. Returns the text of its file as it was.
 fn fill_disks(cluster: &Cluster) -> String {
@@ -94,7 +93,7 @@ fn a_follower_with_a_nearly_full_disk_helps_to_commit_while_the_other_is_frozen(
                 .prints(0, ["status"])
                 .contains("node 2 lacks disk space")
         );
-        nodes[1].signal(rustix::process::Signal::STOP);
+        nodes[1].child.signal(rustix::process::Signal::STOP);
         cluster.prints(0, ["delete", "a", "--timeout", "60"]);
         cluster.prints(4, ["put", "b", "1"]);
         cluster.prints(4, ["status"]);

@@ -3,10 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use quorate_command::load::free_ports;
-
-use crate::examples::{Example, QUORATE, in_directory, pages};
-use crate::programs::{CURRENT, Running};
+use quorate_test_support::documentation::{Example, QUORATE, in_directory, pages};
+use quorate_test_support::{Running, current_program, free_ports};
 
 /// Damages a node's data, if the example does so, and waits until the node has exited.
 fn inject_fault(example: &Example, directory: &Path, cluster: &mut Running) {
@@ -54,7 +52,11 @@ fn the_documented_commands_of_quorate_work_in_their_order() {
                 }
             }
             if !example.is_server() || example.is_skipped() {
-                example.assert_works(CURRENT, &with_ports(arguments, ports), directory.path());
+                example.assert_works(
+                    current_program(),
+                    &with_ports(arguments, ports),
+                    directory.path(),
+                );
                 continue;
             }
             let mut words = arguments.split_whitespace();
@@ -64,7 +66,11 @@ fn the_documented_commands_of_quorate_work_in_their_order() {
                 earlier.stop();
             }
             let arguments = format!("{} --port 0", arguments.replace("--port 0", ""));
-            let mut cluster = Running::start(in_directory(CURRENT, &arguments, directory.path()));
+            let mut cluster = Running::start(in_directory(
+                current_program(),
+                &arguments,
+                directory.path(),
+            ));
             cluster.says("serve clients on ports");
             clusters.push((data, cluster));
         }

@@ -5,9 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::cluster::Cluster;
-use crate::members::free_address;
-use crate::programs::{Running, eventually, fails, quorate};
+use quorate_test_support::{Cluster, Running, eventually, fails, free_address, quorate};
 
 /// Compiles a library of this directory for `LD_PRELOAD`.
 fn compile(cluster: &Cluster, name: &str) -> PathBuf {

@@ -11,14 +11,14 @@ use std::time::Duration;
 use quorate::protocol::ProcessId;
 use quorate::raft::StateMachine;
 use quorate_command::links::{Condition, Link};
-use quorate_command::load::free_ports;
 use quorate_node::key_value::{self, Map, PROTOCOL, Survivor};
 use quorate_node::storage::{self, Identity, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
+use quorate_test_support::{
+    Running, command_of, current_program, eventually, free_address, free_ports, serve_with,
+};
 use toml::{Table, Value};
 
-use crate::members::free_address;
-use crate::programs::{CURRENT, Running, command_of, eventually, serve_with};
 use crate::upgrade::{convert, old_program};
 
 /// Each released commit, with the version of its records and its latest store format.
@@ -317,7 +317,7 @@ async fn write_sample(site: &Site<'_>, sample: &Sample) {
 
 /// Runs the current program on the samples of a release, twice, and restores their backup.
 fn open_samples(directory: &Path, commit: &str, version: u8, format: u8) {
-    let program = Path::new(CURRENT);
+    let program = current_program();
     // Before any node has run, and so before any migration.
     for sample in samples(commit).filter(|sample| sample.writes == KEYS.writes) {
         let survivor = Survivor::read(&directory.join(sample.name).join("node-0")).unwrap();
@@ -383,7 +383,7 @@ fn the_stores_files_and_backups_of_every_release_open_whole() {
 fn the_upgrade_of_a_cluster_with_a_lost_node_is_refused_with_the_way_out() {
     let directory = tempfile::tempdir().unwrap();
     tar("-xzf", &archive("a58f207"), directory.path(), &["./raft"]);
-    let (program, directory) = (Path::new(CURRENT), directory.path().join("raft"));
+    let (program, directory) = (current_program(), directory.path().join("raft"));
     let site = Site { program, directory };
     site.move_ports();
     fs::remove_dir_all(site.directory.join("node-2")).unwrap();
@@ -422,7 +422,7 @@ fn a_store_of_format_3_with_membership_changes_opens_whole() {
 fn a_store_of_format_4_with_recycled_segments_opens_whole() {
     let archive = archive("format-4");
     if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive.exists() {
-        let program = Path::new(CURRENT);
+        let program = current_program();
         let source = tempfile::tempdir().unwrap();
         let directory = source.path().to_owned();
         write_changed_cluster(&Site { program, directory });
@@ -450,7 +450,7 @@ async fn the_stores_of_multi_paxos_open_whole() {
         ..KEYS
     };
     let (archive, root) = (archive("multi-paxos-1"), tempfile::tempdir().unwrap());
-    let (program, directory) = (Path::new(CURRENT), root.path().to_owned());
+    let (program, directory) = (current_program(), root.path().to_owned());
     let site = Site { program, directory };
     if std::env::var_os("UPDATE_GOLDEN").is_some() && !archive.exists() {
         write_sample(&site, &sample).await;
@@ -482,7 +482,7 @@ async fn the_stores_of_multi_paxos_open_whole() {
 /// Extracts a cluster of [`write_changed_cluster`], prepares its node's directory, and runs it.
 fn open_changed_cluster(name: &str, prepare: impl Fn(&Path)) {
     let root = tempfile::tempdir().unwrap();
-    let (program, directory) = (Path::new(CURRENT), root.path().to_owned());
+    let (program, directory) = (current_program(), root.path().to_owned());
     let site = Site { program, directory };
     tar("-xzf", &archive(name), root.path(), &[]);
     prepare(&site.node(0));
@@ -567,7 +567,7 @@ fn has_both_writes(node: &Path) -> bool {
 fn open_replaced(root: &Path) {
     for (name, size, _) in REPLACED {
         println!("{name}");
-        let (program, directory) = (Path::new(CURRENT), root.join(name));
+        let (program, directory) = (current_program(), root.join(name));
         let site = Site { program, directory };
         let roster = site.roster();
         let voters = Vec::from_iter(roster.membership.voters.iter().map(|node| node.0));
@@ -662,7 +662,7 @@ fn write_relocated(site: &Site<'_>) {
 /// Uses each of the [`SIDE_FILES`] of [`write_relocated`] as the only source of its contents.
 fn open_relocated(root: &Path) {
     let site = |name: &str| Site {
-        program: Path::new(CURRENT),
+        program: current_program(),
         directory: root.join(name),
     };
     let (old, recovered) = (site("relocated"), site("recovered"));

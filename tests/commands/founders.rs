@@ -4,10 +4,9 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
 
-use crate::cluster::Cluster;
+use quorate_test_support::{Cluster, Running, eventually, fails, free_address, quorate, serve};
+
 use crate::data_loss::{refusal, write_file};
-use crate::members::free_address;
-use crate::programs::{Running, eventually, fails, quorate, serve};
 
 const CONTRADICTED: &str = "node 0 has a different store";
 

@@ -4,10 +4,7 @@ use std::net::TcpListener;
 
 use quorate_node::key_value::PROTOCOL;
 use quorate_node::storage::{Identity, Store};
-
-use crate::cluster::Cluster;
-use crate::members::free_address;
-use crate::programs::fails;
+use quorate_test_support::{Cluster, fails, free_address};
 
 #[test]
 fn a_node_that_has_joined_and_failed_to_listen_starts_without_the_flag_and_without_a_leader() {

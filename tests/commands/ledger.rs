@@ -3,58 +3,48 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::programs::{Running, fails, quorate, serve};
-use itertools::iproduct;
 use quorate::ledger::Change;
 use quorate::protocol::ProcessId;
 use quorate_command::links::{Condition, Link};
-use quorate_command::load::free_ports;
 use quorate_node::ledger::Client;
 use quorate_node::transport::CallError;
-use tempfile::TempDir;
+use quorate_test_support::{Cluster, PATIENCE, Running, cluster_file, fails, mesh, quorate, serve};
 use tokio::time::{Instant, sleep};
 
 /// A coordinator and two shards.
 const NODES: u16 = 3;
-/// How long what must come about may take.
-const PATIENCE: Duration = Duration::from_secs(120);
 /// How long what is slow is on its way: whatever is awaited meanwhile takes less.
 const SLOW: Duration = Duration::from_millis(1500);
 
+fn settings(protocol: &str) -> String {
+    format!(
+        "protocol = '{protocol}'\n[commit]\ndeadline-milliseconds = 8000\n\
+         resend-milliseconds = 100\nsuspect-milliseconds = 16000\nassume-synchronous = true"
+    )
+}
+
 /// Nodes of a ledger, with links between them that can be cut.
 struct Nodes {
-    directory: TempDir,
-    protocol: &'static str,
-    addresses: Vec<SocketAddr>,
-    links: BTreeMap<(u16, u16), Link>,
     running: BTreeMap<u16, Running>,
+    links: BTreeMap<(usize, usize), Link>,
+    protocol: &'static str,
+    cluster: Cluster,
 }
 
 impl Nodes {
     async fn start(protocol: &'static str) -> Self {
-        let first = free_ports(NODES);
-        let addresses: Vec<SocketAddr> = (first..first + NODES)
-            .map(|port| ([127, 0, 0, 1], port).into())
-            .collect();
-        let mut links = BTreeMap::new();
-        for (from, to) in iproduct!(0..NODES, 0..NODES).filter(|(from, to)| from != to) {
-            links.insert(
-                (from, to),
-                Link::to(addresses[usize::from(to)]).await.unwrap(),
-            );
-        }
+        let cluster = Cluster::new();
+        cluster.describe("money", &cluster.addresses(), &settings(protocol));
         let mut nodes = Self {
-            directory: tempfile::tempdir().unwrap(),
-            protocol,
-            addresses,
-            links,
             running: BTreeMap::new(),
+            links: mesh(&cluster.addresses(), Link::to).await,
+            protocol,
+            cluster,
         };
         // New nodes wait for each other.
         nodes.running = (0..NODES).map(|node| (node, nodes.spawn(node))).collect();
@@ -66,21 +56,17 @@ impl Nodes {
     }
 
     fn path(&self, name: &str, node: u16) -> PathBuf {
-        self.directory.path().join(format!("{name}-{node}"))
+        self.cluster.path(&format!("{name}-{node}"))
     }
 
     /// A node's file: others are reached by links.
     fn file(&self, node: u16) -> PathBuf {
         let address = |other| match other == node {
-            true => self.addresses[usize::from(other)],
-            false => self.links[&(node, other)].address,
+            true => self.cluster.address(other),
+            false => self.links[&(node.into(), other.into())].address,
         };
-        let addresses: Vec<_> = (0..NODES).map(|other| address(other).to_string()).collect();
-        let text = format!(
-            "name = \"money\"\nprotocol = \"{}\"\nnodes = {addresses:?}\n[commit]\ndeadline-milliseconds = 8000\n\
-             resend-milliseconds = 100\nsuspect-milliseconds = 16000\nassume-synchronous = true\n",
-            self.protocol
-        );
+        let addresses = Vec::from_iter((0..NODES).map(address));
+        let text = cluster_file("money", &addresses, &settings(self.protocol));
         let file = self.path("cluster", node);
         fs::write(&file, text).unwrap();
         file
@@ -110,7 +96,7 @@ impl Nodes {
 
     /// Changes what a node sends to another.
     fn link(&self, from: u16, to: u16, condition: Condition) {
-        self.links[&(from, to)].set(condition);
+        self.links[&(from.into(), to.into())].set(condition);
     }
 
     /// Changes all links of a node.
@@ -126,7 +112,7 @@ impl Nodes {
             "two-phase-commit" => "two-phase commit ledger",
             _ => "three-phase commit ledger",
         };
-        let addresses = self.addresses.clone();
+        let addresses = self.cluster.addresses();
         Arc::new(Client::new("money", name, addresses, patience))
     }
 
@@ -138,15 +124,7 @@ impl Nodes {
 
     /// What the command line says is in doubt, by a file with the nodes' own addresses.
     fn in_doubt(&self) -> (bool, String) {
-        let addresses: Vec<_> = self.addresses.iter().map(SocketAddr::to_string).collect();
-        let file = self.directory.path().join("cluster.toml");
-        let text = format!(
-            "name = \"money\"\nprotocol = \"{}\"\nnodes = {addresses:?}\n[commit]\nassume-synchronous = true\n",
-            self.protocol
-        );
-        fs::write(&file, text).unwrap();
-        let mut command = quorate(["in-doubt", "--timeout", "2", "--config"]);
-        let output = command.arg(file).output().unwrap();
+        let output = self.cluster.ask(["in-doubt", "--timeout", "2"]);
         let told = String::from_utf8(output.stdout).unwrap();
         (output.status.success(), told)
     }

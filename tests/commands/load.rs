@@ -6,9 +6,7 @@ use std::thread::{self, JoinHandle};
 
 use futures_util::future::join_all;
 use quorate_node::key_value::Client;
-
-use crate::cluster::Cluster;
-use crate::programs::PATIENCE;
+use quorate_test_support::{Cluster, PATIENCE};
 
 /// Four clients that write new keys until they are told to finish. Every write must succeed.
 pub struct Writers {

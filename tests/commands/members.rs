@@ -2,107 +2,20 @@
 
 use std::fs;
 use std::net::SocketAddr;
-use std::path::PathBuf;
-use std::process::Command;
+use std::path::Path;
 
-use itertools::Itertools;
 use quorate::protocol::ProcessId;
-use quorate_command::load::free_ports;
 use quorate_node::key_value::{Answer, Change, Client, Operation, PROTOCOL, Query, Refusal, Reply};
 use quorate_node::transport::Calls;
+use quorate_test_support::{
+    Cluster, PATIENCE, Running, command_of, current_program, eventually, fails, free_address,
+    json_rows, quorate, serve, serve_with,
+};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::cluster::Cluster;
 use crate::load::Writers;
-use crate::programs::{
-    CURRENT, PATIENCE, Running, command_of, eventually, fails, quorate, serve_with,
-};
 use crate::upgrade::old_program;
-
-pub fn free_address() -> String {
-    format!("127.0.0.1:{}", free_ports(1))
-}
-
-impl Cluster {
-    pub fn client(&self, line: &str) -> Command {
-        let mut command = quorate(line.split(' '));
-        command.args(["--timeout", "100", "--config"]);
-        command.arg(self.file());
-        command
-    }
-
-    /// Runs a command that must succeed, and returns the rows that it prints.
-    #[track_caller]
-    pub fn rows(&self, line: &str) -> Vec<Value> {
-        let output = self.client(line).args(["--format", "json"]).output();
-        let output = output.unwrap();
-        assert!(output.status.success(), "{line}: {output:?}");
-        parse(&output.stdout)
-    }
-
-    #[track_caller]
-    fn refuses(&self, line: &str, reason: &str) {
-        let output = self.client(line).output().unwrap();
-        let error = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(4), "{line}: {error}");
-        assert!(error.contains(reason), "{line}: {error}");
-    }
-
-    pub fn members(&self) -> Vec<u64> {
-        ids(&self.rows("member list"))
-    }
-
-    pub fn join(&self, node: usize) -> Command {
-        let mut command = self.serve(node);
-        command.arg("--join");
-        command
-    }
-
-    /// Runs `member add` or `member replace`, and starts the new node as it instructs.
-    pub fn enlist(&self, line: &str, node: usize) -> Running {
-        let mut change = Running::start(self.client(line));
-        change.says(&format!("quorate serve --join --node {node}"));
-        let running = Running::start(self.join(node));
-        let (status, error) = change.ends();
-        assert!(status.success(), "{line}: {error}");
-        running
-    }
-
-    pub fn roster_file(&self) -> PathBuf {
-        self.data().join("cluster.members.json")
-    }
-
-    /// Copies the cluster file to a directory that has no roster file. Returns the copy's path.
-    pub fn file_without_roster(&self) -> PathBuf {
-        // A new directory each time, because a node writes its roster file beside the copy.
-        let directory = tempfile::tempdir_in(self.data().parent().unwrap());
-        let copy = directory.unwrap().keep().join("cluster.toml");
-        fs::copy(self.file(), &copy).unwrap();
-        copy
-    }
-
-    /// Makes this node the leader.
-    pub fn elect(&self, node: usize) {
-        let node = node.to_string();
-        eventually(|| (self.ask(["transfer-leadership", "--to", &node]).status).success());
-    }
-
-    /// Waits until all members are up and have the same data.
-    pub fn converges(&self) {
-        eventually(|| {
-            let status = parse(&self.ask(["status", "--format", "json"]).stdout);
-            let mut commits = status.iter().map(|row| row["committed"].as_u64());
-            commits.all_equal_value().is_ok_and(|it| it > Some(0))
-        });
-        self.rows("check");
-    }
-}
-
-fn parse(lines: &[u8]) -> Vec<Value> {
-    let rows = serde_json::Deserializer::from_slice(lines).into_iter();
-    rows.map(Result::unwrap).collect()
-}
 
 fn ids(rows: &[Value]) -> Vec<u64> {
     Vec::from_iter(rows.iter().map(|row| row["node"].as_u64().unwrap()))
@@ -193,7 +106,11 @@ fn a_follower_that_missed_the_replacement_of_all_its_peers_catches_up_and_forwar
     });
 
     fs::remove_file(cluster.roster_file()).unwrap();
-    eventually(|| ids(&parse(&cluster.ask(["status", "--format", "json"]).stdout)) == [2, 3, 4]);
+    eventually(|| {
+        ids(&json_rows(
+            &cluster.ask(["status", "--format", "json"]).stdout,
+        )) == [2, 3, 4]
+    });
     drop(new);
     let _one_of_them = cluster.start(4);
     cluster.rows("put key later");
@@ -309,7 +226,7 @@ fn a_member_moves_to_its_new_address_whether_it_was_up_or_down() {
     let elsewhere = tempfile::tempdir().unwrap();
     let file = elsewhere.path().join("cluster.toml");
     fs::copy(cluster.file(), &file).unwrap();
-    let mut moved = Running::start(crate::programs::serve(&file, 2, &cluster.node(2)));
+    let mut moved = Running::start(serve(&file, 2, &cluster.node(2)));
     moved.says("listening on the new address");
     drop(nodes.remove(0));
     cluster.rows("put key value");
@@ -380,7 +297,7 @@ fn released_nodes_block_a_change_and_released_clients_survive_one() {
     nodes[0].says("node 2 was removed");
     let _fourth = cluster.enlist(&replace(1), 4);
     eventually(|| (cluster.ask(["transfer-leadership", "--to", "4"]).status).success());
-    let ask = |program, line: &str| {
+    let ask = |program: &Path, line: &str| {
         let mut command = command_of(program, line.split(' '));
         let output = command.arg("--config").arg(cluster.file()).output();
         let output = output.unwrap();
@@ -389,7 +306,7 @@ fn released_nodes_block_a_change_and_released_clients_survive_one() {
     };
     ask(&old, "put key new");
     assert_eq!(ask(&old, "range"), b"key\tnew\n");
-    assert_eq!(ask(CURRENT.as_ref(), "range"), b"key\tnew\n");
+    assert_eq!(ask(current_program(), "range"), b"key\tnew\n");
     nodes[0].stop();
     let (_, error) = start_old(0).ends();
     assert!(error.contains("format 3"), "{error}");

@@ -6,11 +6,13 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use quorate_node::key_value::Client;
+use quorate_test_support::{
+    Cluster, PATIENCE, Running, eventually, fails, quorate, serve, succeeds,
+};
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, objects_violated};
+use crate::cluster::objects_violated;
 use crate::load::Writers;
-use crate::programs::{PATIENCE, Running, eventually, fails, quorate, serve, succeeds};
 use crate::recover::recover;
 use crate::transfer::NEVER;
 

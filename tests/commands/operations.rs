@@ -2,26 +2,24 @@
 
 use std::collections::HashMap;
 use std::fs;
-use std::io::{Read, Write};
+use std::io::Read;
 use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::process::Command;
 
 use quorate_node::key_value::PROTOCOL;
 use quorate_node::storage::Disks;
 use quorate_node::transport::{Connection, Hello, Speaker, TransportSettings};
+use quorate_test_support::{
+    Cluster, Running, command_of, current_program, eventually, fails, http, quorate,
+};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::cluster::Cluster;
 use crate::load::Writers;
-use crate::programs::{CURRENT, Running, command_of, eventually, quorate};
 use crate::transfer::{NEVER, led_by_the_first};
 
 /// The status code of a GET request.
 fn http_status(address: SocketAddr, path: &str) -> u16 {
-    let mut stream = TcpStream::connect(address).unwrap();
-    write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
+    let answer = http::send(address, &format!("GET {path} HTTP/1.1\r\nHost: localhost"));
     answer.split(' ').nth(1).unwrap().parse().unwrap()
 }
 
@@ -70,7 +68,7 @@ fn listening_on_all_interfaces_needs_allow_remote() {
     for flag in ["--listen", "--listen-metrics"] {
         let mut command = cluster.serve(0);
         command.args([flag, "0.0.0.0:0", "--stop-at-end-of-input"]);
-        crate::programs::fails(command, "allow-remote = true");
+        fails(command, "allow-remote = true");
     }
 }
 
@@ -94,7 +92,7 @@ fn a_tcp_probe_logs_nothing_and_sighup_does_not_stop_the_node() {
     let mut probe = TcpStream::connect(cluster.addresses()[0]).unwrap();
     probe.shutdown(Shutdown::Write).unwrap();
     assert_eq!(probe.read(&mut [0]).unwrap(), 0);
-    node.signal(Signal::HUP);
+    node.child.signal(Signal::HUP);
     cluster.prints(0, ["put", "key", "value"]);
     let log = node.stop();
     assert!(!log.contains("WARN"), "{log}");
@@ -110,7 +108,7 @@ fn a_cluster_restarts_a_node_after_its_program_was_replaced() {
     let install = || {
         assert!(
             Command::new("cp")
-                .arg(CURRENT)
+                .arg(current_program())
                 .arg(&program)
                 .status()
                 .unwrap()

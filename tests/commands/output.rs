@@ -1,10 +1,9 @@
 //! The text that `quorate` prints: its help, its tables, and the output of benchmarks.
 
 use std::net::TcpListener;
-use std::process::{Command, Output};
+use std::process::Output;
 
-use crate::cluster::Cluster;
-use crate::programs::{CURRENT, quorate};
+use quorate_test_support::{Cluster, command_of, current_program, quorate};
 
 /// The standard output of a command that must succeed.
 fn printed(arguments: &[&str]) -> String {
@@ -62,7 +61,9 @@ fn bash_completes_commands_and_flags() {
         COMP_WORDS=(quorate in-doubt --ti) COMP_CWORD=2
         "$complete" quorate --ti in-doubt && echo "${COMPREPLY[*]}"
     "#;
-    let output = Command::new("bash").args(["-c", script, CURRENT]).output();
+    let output = command_of("bash", ["-c", script])
+        .arg(current_program())
+        .output();
     let output = output.unwrap();
     assert_eq!(output.stdout, b"cluster\n--timeout\n", "{output:?}");
 }

@@ -5,10 +5,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 use std::path::{Path, PathBuf};
 
 use quorate_node::storage::{FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME};
-
-use crate::cluster::Cluster;
-use crate::members::free_address;
-use crate::programs::{in_shell, quorate};
+use quorate_test_support::{Cluster, free_address, in_shell, quorate};
 
 /// The user and the group of the service.
 const SERVICE: (u32, u32) = (4242, 4343);

@@ -3,9 +3,9 @@
 
 use std::fs;
 
-use crate::cluster::Cluster;
+use quorate_test_support::{Cluster, Running, current_program, serve, serve_with};
+
 use crate::data_loss::write_file;
-use crate::programs::{CURRENT, Running, serve, serve_with};
 use crate::upgrade::old_program;
 
 const ABD: &str = "protocol = 'abd'";
@@ -122,7 +122,7 @@ fn nodes_whose_different_quorums_intersect_serve_and_log_the_difference() {
 #[ignore = "builds the released programs from git history: .ci/nightly runs it"]
 fn a_peer_of_an_older_release_is_introduced_and_served_without_a_comparison() {
     for release in ["9b648b5", "20210d0"] {
-        let programs = [CURRENT.into(), old_program(release)];
+        let programs = [current_program().into(), old_program(release)];
         // With two nodes, each write needs messages in both directions.
         for settings in [ABD, SYNCHRONOUS] {
             let cluster = Cluster::new();

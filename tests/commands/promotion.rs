@@ -2,9 +2,7 @@
 
 use std::{fs, thread};
 
-use crate::cluster::Cluster;
-use crate::members::free_address;
-use crate::programs::{Running, in_shell};
+use quorate_test_support::{Cluster, Running, free_address, in_shell};
 
 #[test]
 fn a_learner_whose_disk_cannot_hold_the_data_is_not_promoted() {

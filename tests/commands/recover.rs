@@ -12,10 +12,8 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{Batch, ClientId, Entry, Origin, Record};
 use quorate_node::key_value::{self, PROTOCOL, Protocol};
 use quorate_node::storage::{self, Identity, Store};
+use quorate_test_support::{Cluster, Running, fails, quorate, serve, succeeds};
 use serde_json::Value;
-
-use crate::cluster::Cluster;
-use crate::programs::{Running, fails, quorate, serve, succeeds};
 
 pub fn recover(from: &Path, to: &Path) -> Command {
     let mut command = quorate(["recover", "--room-bytes", "0", "--port", "0", "--from"]);

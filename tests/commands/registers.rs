@@ -1,171 +1,87 @@
 //! Registers on real processes: what is written first stays, whichever node is asked and whichever is killed.
 
-use std::fs;
-use std::net::SocketAddr;
-use std::path::PathBuf;
-use std::process::Output;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::programs::{Running, fails, quorate, serve};
-use quorate_command::load::free_ports;
 use quorate_models::register::{History, Operation, Register, Value};
 use quorate_node::registers::{Client, NAME_MAX};
-use tempfile::TempDir;
+use quorate_test_support::{Cluster, PATIENCE, Running, fails, quorate};
 use tokio::task::JoinSet;
 
-const NODES: u16 = 3;
-/// How long what must come about may take.
-const PATIENCE: Duration = Duration::from_secs(120);
+const NODES: usize = 3;
 
-/// A cluster of registers; nodes run as they are started.
-struct Cluster {
-    directory: TempDir,
-    addresses: Vec<SocketAddr>,
-    running: Vec<Option<Running>>,
+fn start() -> (Cluster, [Running; NODES]) {
+    let cluster = Cluster::new();
+    cluster.describe("registers", &cluster.addresses(), "protocol = 'paxos'");
+    let nodes = cluster.serve_new();
+    (cluster, nodes)
 }
 
-impl Cluster {
-    fn new() -> Self {
-        let first = free_ports(NODES);
-        let ports = first..first + NODES;
-        let addresses: Vec<SocketAddr> = ports.map(|port| ([127, 0, 0, 1], port).into()).collect();
-        let directory = tempfile::tempdir().unwrap();
-        let nodes: Vec<_> = addresses.iter().map(SocketAddr::to_string).collect();
-        let text = format!("name = \"registers\"\nprotocol = \"paxos\"\nnodes = {nodes:?}\n");
-        let running = (0..NODES).map(|_| None).collect();
-        let cluster = Self {
-            directory,
-            addresses,
-            running,
-        };
-        fs::write(cluster.file(), text).unwrap();
-        cluster
-    }
-
-    fn running() -> Self {
-        let mut cluster = Self::new();
-        // New nodes wait for each other.
-        cluster.running = (0..NODES).map(|node| Some(cluster.spawn(node))).collect();
-        let running = cluster.running.iter_mut().flatten();
-        for node in running {
-            node.says("serving");
-        }
-        cluster
-    }
-
-    fn file(&self) -> PathBuf {
-        self.directory.path().join("cluster.toml")
-    }
-
-    fn start(&mut self, node: u16) {
-        let mut running = self.spawn(node);
-        running.says("serving");
-        self.running[usize::from(node)] = Some(running);
-    }
-
-    fn spawn(&self, node: u16) -> Running {
-        let data = self.directory.path().join(format!("node-{node}"));
-        let mut command = serve(&self.file(), node.into(), &data);
-        if !data.exists() {
-            command.arg("--new");
-        }
-        Running::start(command)
-    }
-
-    /// kill -9.
-    fn kill(&mut self, node: u16) {
-        self.running[usize::from(node)] = None;
-    }
-
-    /// Tells it to stop, which it should.
-    fn stop(&mut self, node: u16) {
-        let running = self.running[usize::from(node)].take();
-        running.expect("it runs").stop();
-    }
-
-    fn ask(&self, arguments: &[&str]) -> Output {
-        let mut command = quorate(arguments);
-        command.arg("--config").arg(self.file()).output().unwrap()
-    }
-
-    /// What a client prints, which must come out so.
-    fn prints(&self, status: i32, arguments: &[&str]) -> String {
-        let output = self.ask(arguments);
-        assert_eq!(output.status.code(), Some(status), "{output:?}");
-        String::from_utf8(output.stdout).unwrap()
-    }
-
-    fn client(&self, patience: Duration) -> Client {
-        Client::new("registers", self.addresses.clone(), patience)
-    }
+fn connect(cluster: &Cluster) -> Client {
+    Client::new("registers", cluster.addresses(), PATIENCE)
 }
 
 #[test]
 fn what_is_written_first_stays_though_nodes_are_down_and_started_again() {
-    let mut cluster = Cluster::running();
-    cluster.prints(5, &["read", "greeting"]);
-    cluster.prints(0, &["write", "greeting", "hello"]);
+    let (cluster, mut nodes) = start();
+    cluster.prints(5, ["read", "greeting"]);
+    cluster.prints(0, ["write", "greeting", "hello"]);
     // Whoever says the same is right.
-    cluster.prints(0, &["write", "greeting", "hello"]);
-    let output = cluster.ask(&["write", "greeting", "good day"]);
+    cluster.prints(0, ["write", "greeting", "hello"]);
+    let output = cluster.ask(["write", "greeting", "good day"]);
     assert_eq!(output.status.code(), Some(6));
     let told = String::from_utf8(output.stderr).unwrap();
     assert!(
         told.contains("already holds another value: hello"),
         "{told}"
     );
-    assert_eq!(cluster.prints(0, &["read", "greeting"]), "hello\n");
-    let status = cluster.prints(0, &["status"]);
+    assert_eq!(cluster.prints(0, ["read", "greeting"]), "hello\n");
+    let status = cluster.prints(0, ["status"]);
     assert_eq!(status.matches("127.0.0.1").count(), 3, "{status}");
 
     // Two of three are enough.
-    cluster.kill(0);
-    cluster.prints(0, &["write", "other", "ü \n"]);
-    cluster.prints(6, &["write", "greeting", "good day"]);
-    cluster.prints(5, &["read", "nothing"]);
-    cluster.prints(4, &["status", "--timeout", "1"]);
+    nodes[0].kill();
+    cluster.prints(0, ["write", "other", "ü \n"]);
+    cluster.prints(6, ["write", "greeting", "good day"]);
+    cluster.prints(5, ["read", "nothing"]);
+    cluster.prints(4, ["status", "--timeout", "1"]);
     // One is not: what it knows it knows, and no more.
-    cluster.kill(1);
-    let output = cluster.ask(&["write", "late", "x", "--timeout", "1"]);
+    nodes[1].kill();
+    let output = cluster.ask(["write", "late", "x", "--timeout", "1"]);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
-    let output = cluster.ask(&["read", "nothing", "--timeout", "1"]);
+    let output = cluster.ask(["read", "nothing", "--timeout", "1"]);
     assert_eq!(output.status.code(), Some(4), "{output:?}");
     let told = String::from_utf8(output.stderr).unwrap();
     assert!(told.contains("has no effect"), "{told}");
 
-    cluster.start(0);
-    assert_eq!(cluster.prints(0, &["read", "other"]), "ü \n\n");
+    nodes[0] = cluster.start(0);
+    assert_eq!(cluster.prints(0, ["read", "other"]), "ü \n\n");
     // What was asked for in vain may be done later.
-    cluster.start(1);
-    cluster.prints(0, &["write", "late", "x"]);
-    (0..NODES).for_each(|node| cluster.stop(node));
-    (0..NODES).for_each(|node| cluster.start(node));
-    assert_eq!(cluster.prints(0, &["read", "greeting"]), "hello\n");
-    assert_eq!(cluster.prints(0, &["read", "late"]), "x\n");
+    nodes[1] = cluster.start(1);
+    cluster.prints(0, ["write", "late", "x"]);
+    for node in &mut nodes {
+        node.stop();
+    }
+    let _nodes = cluster.serve_all();
+    assert_eq!(cluster.prints(0, ["read", "greeting"]), "hello\n");
+    assert_eq!(cluster.prints(0, ["read", "late"]), "x\n");
 }
 
 #[test]
 fn what_is_too_long_or_asked_of_others_is_refused() {
-    let cluster = Cluster::running();
+    let (cluster, _nodes) = start();
     let long = "x".repeat(NAME_MAX + 1);
     for arguments in [vec!["read", &long], vec!["write", &long, "x"]] {
-        let output = cluster.ask(&arguments);
+        let output = cluster.ask(arguments);
         assert_eq!(output.status.code(), Some(4));
         let told = String::from_utf8(output.stderr).unwrap();
         assert!(told.contains("a name is limited to"), "{told}");
     }
-    let ask = |arguments: &[&str]| {
-        let mut command = quorate(arguments);
-        command.arg("--config").arg(cluster.file());
-        command
-    };
-    fails(ask(&["get", "a"]), "has registers and no keys");
-    fails(ask(&["balance", "a"]), "has registers and no accounts");
+    fails(cluster.client("get a"), "has registers and no keys");
+    fails(cluster.client("balance a"), "has registers and no accounts");
     let mut many = quorate(["cluster", "--protocol", "paxos", "--nodes", "17"]);
-    many.arg("--directory")
-        .arg(cluster.directory.path().join("17"));
+    many.arg("--directory").arg(cluster.path("17"));
     fails(many, "at most 16");
 }
 
@@ -175,7 +91,7 @@ fn what_is_too_long_or_asked_of_others_is_refused() {
 async fn each_register_is_linearizable_whichever_nodes_are_killed() {
     const CLIENTS: u16 = 6;
     const KILLS: usize = 6;
-    let mut cluster = Cluster::running();
+    let (cluster, mut nodes) = start();
     let once = Register {
         holds: 0,
         once: true,
@@ -184,7 +100,7 @@ async fn each_register_is_linearizable_whichever_nodes_are_killed() {
     let is_over = Arc::new(AtomicU64::new(0));
     let mut workers = JoinSet::new();
     for worker in 0..4 {
-        let all: Vec<_> = (0..CLIENTS).map(|_| cluster.client(PATIENCE)).collect();
+        let all: Vec<_> = (0..CLIENTS).map(|_| connect(&cluster)).collect();
         let all = Arc::new(all);
         let (in_flight, done) = (Arc::clone(&in_flight), Arc::clone(&done));
         let (is_over, once) = (Arc::clone(&is_over), once.clone());
@@ -235,17 +151,17 @@ async fn each_register_is_linearizable_whichever_nodes_are_killed() {
         until(|| done.load(Ordering::Relaxed) >= before + 10).await;
         until(|| in_flight.load(Ordering::Relaxed) > 0).await;
         faults_in_flight += in_flight.load(Ordering::Relaxed);
-        cluster.kill(victim);
+        nodes[victim].kill();
         // The others go on.
         let before = done.load(Ordering::Relaxed);
         until(|| done.load(Ordering::Relaxed) >= before + 10).await;
-        cluster.start(victim);
+        nodes[victim] = cluster.start(victim);
     }
     is_over.store(1, Ordering::Relaxed);
     assert!(faults_in_flight > 0);
     let histories = workers.join_all().await.concat();
     println!("{} registers", histories.len());
-    let reader = cluster.client(PATIENCE);
+    let reader = connect(&cluster);
     for (name, history) in &histories {
         history.lock().unwrap().invoke(CLIENTS, Operation::Read);
         let value = reader.read(name.clone()).await.unwrap();

@@ -11,10 +11,8 @@ use quorate_histories::{Finding, Reading};
 use quorate_node::environment::sleep;
 use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol, Violation, shrink};
-use rustix::process::Signal;
+use quorate_test_support::{Running, quorate};
 use serde_json::Value;
-
-use crate::programs::{Running, quorate};
 
 /// Checks the exit status, and returns standard output and standard error.
 fn simulate(status: i32, flags: &str) -> [String; 2] {
@@ -160,8 +158,7 @@ fn an_interrupted_search_reports_its_seeds_and_does_not_pass() {
     let command = quorate(["simulate", "--seconds", "1000", "--threads", "1"]);
     let mut search = Running::start_piped(command);
     search.says("0 failed");
-    search.signal(Signal::INT);
-    assert_eq!(search.ends().0.code(), Some(1));
+    assert_eq!(search.interrupt().0.code(), Some(1));
     let report = std::io::read_to_string(search.child.stdout.take().unwrap()).unwrap();
     assert!(report.contains("Interrupted: "), "{report}");
 }

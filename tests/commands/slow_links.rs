@@ -14,11 +14,9 @@ use quorate::protocol::ProcessId;
 use quorate_command::links::{Condition, Link};
 use quorate_node::key_value::{Client, Role, Session, Status, VALUE_MAX};
 use quorate_node::{registers, replication};
+use quorate_test_support::{Cluster, PATIENCE, Running, eventually, mesh, quorate, serve, words};
 use tokio::runtime::Runtime;
 use toml::{Table, Value};
-
-use crate::cluster::Cluster;
-use crate::programs::{PATIENCE, Running, eventually, quorate, serve};
 
 const MIB: u64 = 1 << 20;
 const LOGS: [&str; 2] = ["raft", "multi-paxos"];
@@ -36,21 +34,11 @@ struct Linked {
 impl Linked {
     /// Creates a cluster with these flags after `--protocol`. No node runs yet.
     fn new(flags: &str) -> Self {
-        let cluster = Cluster::new();
-        let mut command = quorate(["cluster", "--port", "0", "--room-bytes", "0", "--protocol"]);
-        command.args(flags.split(' '));
-        command.arg("--directory").arg(cluster.data());
-        let mut running = Running::start(command);
-        running.says("nodes serve clients");
-        running.stop();
+        let cluster = Cluster::made(&words(&format!("--protocol {flags}")));
         let settings: Table = fs::read_to_string(cluster.file()).unwrap().parse().unwrap();
         let addresses: Vec<SocketAddr> = settings["nodes"].clone().try_into().unwrap();
-        let (runtime, mut links) = (Runtime::new().unwrap(), BTreeMap::new());
-        for from in 0..addresses.len() {
-            for (to, address) in addresses.iter().enumerate().filter(|(to, _)| *to != from) {
-                links.insert((from, to), runtime.block_on(Link::to(*address)).unwrap());
-            }
-        }
+        let runtime = Runtime::new().unwrap();
+        let links = runtime.block_on(mesh(&addresses, Link::to));
         Self {
             nodes: addresses.iter().map(|_| None).collect(),
             links,

@@ -3,10 +3,9 @@
 use std::fs;
 use std::time::{Duration, Instant};
 
+use quorate_test_support::{Cluster, Running};
 use rustix::process::Signal;
 
-use crate::cluster::Cluster;
-use crate::programs::Running;
 use crate::transfer::{NEVER, led_by_the_first};
 
 /// The time within which the status must be true.
@@ -53,9 +52,9 @@ fn a_follower_whose_disk_is_an_older_copy_is_reported() {
     };
     let last = start();
     // Without node 0, node 2 must acknowledge this write.
-    nodes[0].signal(Signal::STOP);
+    nodes[0].child.signal(Signal::STOP);
     cluster.prints(0, ["put", "key", "later"]);
-    nodes[0].signal(Signal::CONT);
+    nodes[0].child.signal(Signal::CONT);
     drop(last);
     fs::remove_dir_all(&data).unwrap();
     fs::rename(&copy, &data).unwrap();

@@ -1,6 +1,6 @@
 //! Nodes among strangers, crowds of clients and scripts.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,13 +16,12 @@ use quorate_node::storage::Disks;
 use quorate_node::transport::{
     CallError, Calls, Connection, Error, Hello, Speaker, TransportSettings,
 };
+use quorate_test_support::{Cluster, Running, in_shell, quorate};
 use rustix::process::Signal;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
-use crate::cluster::Cluster;
 use crate::objects::measured;
-use crate::programs::{Running, in_shell, quorate};
 
 /// Longer than anything takes that is awaited.
 const LONG: Duration = Duration::from_secs(60);
@@ -79,8 +78,7 @@ async fn with_all_places_taken_nodes_restart_elect_and_replicate() {
     };
     let _crowd = crowd(&cluster, PROTOCOL).await;
     let (leader, index) = agree_behind(0).await;
-    nodes[leader].child.kill().unwrap();
-    nodes[leader].child.wait().unwrap();
+    nodes[leader].kill();
     nodes[leader] = with_few_files(&cluster, leader);
     let _more = crowd(&cluster, PROTOCOL).await;
     agree_behind(index).await;
@@ -230,9 +228,8 @@ async fn a_script_learns_the_ports_of_a_cluster_which_serves_no_client_of_anothe
     let mut command =
         quorate("cluster --port 0 --room-bytes 0 --format json --directory".split(' '));
     command.arg(directory.path());
-    let mut running = Running::start_piped(command);
-    let mut lines = BufReader::new(running.child.stdout.take().unwrap()).lines();
-    let told: Value = serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap();
+    let mut running = Running::watch_stdout(command);
+    let told: Value = serde_json::from_str(&running.line()).unwrap();
     let nodes: Vec<SocketAddr> = serde_json::from_value(told["nodes"].clone()).unwrap();
     let client = |name: &str| Client::new(name, nodes.clone(), LONG).with_turn(LONG);
     let own = client(told["cluster"].as_str().unwrap());
@@ -258,7 +255,7 @@ fn extreme_time_outs_and_keys_get_true_answers() {
     }
     // A client cannot know that there is no leader, only that none has answered.
     for node in &nodes[1..] {
-        node.signal(Signal::STOP);
+        node.child.signal(Signal::STOP);
     }
     let deadline = Instant::now() + LONG;
     while !String::from_utf8_lossy(&cluster.ask(["status"]).stdout).contains("no leader answered") {

@@ -14,9 +14,7 @@ use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL, Session};
 use quorate_node::storage::{DiskSpace, free_bytes};
 use quorate_simulation::harness::{self, CLUSTER, Defects};
 use quorate_simulation::{Event, Outcome, Plan, Protocol, Violation};
-
-use crate::cluster::Cluster;
-use crate::programs::{Running, eventually, quorate};
+use quorate_test_support::{Cluster, Running, eventually, quorate};
 
 fn key(number: u8) -> Bytes {
     vec![number].into()

@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate_node::key_value::Client;
+use quorate_test_support::{Cluster, Running, serve};
 use rustix::process::Signal;
 use tokio::sync::mpsc;
 
-use crate::cluster::Cluster;
 use crate::load::Writers;
-use crate::programs::{Running, serve};
 use crate::status::led_by_the_second;
 
 /// An election timeout of ten minutes, in milliseconds: without a transfer, no such node would campaign.
@@ -112,7 +111,7 @@ async fn a_leader_that_is_told_to_stop_hands_over_first_and_every_write_is_answe
     }
     let before = client.status(ProcessId(0)).await.unwrap();
     assert_eq!(before.leader, Some(ProcessId(0)));
-    nodes[0].signal(Signal::TERM);
+    nodes[0].child.signal(Signal::TERM);
     assert!(nodes[0].ends().0.success());
     // Another node led before the old leader's process ended.
     let after = client.status(ProcessId(1)).await.unwrap();

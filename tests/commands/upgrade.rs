@@ -7,11 +7,12 @@ use std::process::{Command, Stdio};
 
 use quorate_node::key_value::Client;
 use quorate_node::storage::LOG_FILE_NAME;
+use quorate_test_support::{
+    Cluster, PATIENCE, Running, command_of, current_program, fails, free_address, quorate,
+    serve_with,
+};
 
-use crate::cluster::Cluster;
 use crate::load::Writers;
-use crate::members::free_address;
-use crate::programs::{CURRENT, PATIENCE, Running, command_of, fails, quorate, serve_with};
 
 /// Builds the program of a commit, unless it is built already.
 pub fn old_program(commit: &str) -> PathBuf {
@@ -101,7 +102,7 @@ fn a_leader_of_multi_paxos_hands_over_only_to_an_upgraded_node() {
 }
 
 fn upgrade_and_downgrade(release: &str, protocol: &str, replaces_a_node: bool) {
-    let (old, new) = (old_program(release), Path::new(CURRENT));
+    let (old, new) = (old_program(release), current_program());
     let cluster = Cluster::new();
     let mut make = command_of(&old, ["cluster", "--room-bytes", "0", "--directory"]);
     make.arg(cluster.data())

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use fantoccini::actions::{InputSource, KeyAction, KeyActions};
@@ -13,6 +13,7 @@ use fantoccini::wd::WebDriverCompatibleCommand;
 use fantoccini::{Client, ClientBuilder, Locator};
 use http::Method;
 use hyper_util::client::legacy::connect::HttpConnector;
+use quorate_test_support::{Process, command_of};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use url::{ParseError, Url};
@@ -61,7 +62,7 @@ impl Tools {
 
 /// A running driver; it ends with the value.
 struct Driver {
-    process: Child,
+    _process: Process,
     url: String,
 }
 
@@ -79,14 +80,11 @@ impl Driver {
 
     /// A driver, or nothing if it has ended.
     fn try_start(program: &Path) -> Result<Option<Self>> {
-        let mut process = Command::new(program)
-            .arg("--port=0")
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()?;
+        let mut command = command_of(program, ["--port=0"]);
+        let mut process = Process::start(command.stdout(Stdio::piped()).stderr(Stdio::null()));
         let output = process.stdout.take().ok_or("the driver has an output")?;
         let mut driver = Self {
-            process,
+            _process: process,
             url: String::new(),
         };
         for line in BufReader::new(output).lines() {
@@ -96,14 +94,6 @@ impl Driver {
             }
         }
         Ok(None)
-    }
-}
-
-impl Drop for Driver {
-    fn drop(&mut self) {
-        // It may have ended by itself.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

@@ -1,12 +1,12 @@
 //! Runs the command `history` in a child process. The test binary acts as the command, so that
 //! these tests do not need a build of the models.
 
-use std::io::Write;
 use std::path::Path;
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::process::{Command, ExitCode, Output};
 
 use quorate_checker::cli::CommandLine;
 use quorate_histories::HistoryCommand;
+use quorate_test_support::{command_of, output_with_input};
 
 const VARIABLE: &str = "QUORATE_TEST_ACTS_AS_COMMAND";
 
@@ -31,8 +31,7 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn of(child: Child) -> Self {
-        let output = child.wait_with_output().expect("the command exits");
+    pub fn of(output: Output) -> Self {
         Self {
             status: output.status.code(),
             stdout: String::from_utf8(output.stdout).expect("the output is UTF-8"),
@@ -59,17 +58,10 @@ impl Run {
     }
 }
 
-pub fn spawn<'a>(directory: &Path, arguments: impl IntoIterator<Item = &'a str>) -> Child {
-    Command::new(std::env::current_exe().expect("the test binary has a path"))
-        .env(VARIABLE, "1")
-        .current_dir(directory)
-        .arg("history")
-        .args(arguments)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .expect("the command starts")
+pub fn history<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Command {
+    let mut command = command_of(std::env::current_exe().unwrap(), ["history"]);
+    command.args(arguments).env(VARIABLE, "1");
+    command
 }
 
 pub fn run_in<'a>(
@@ -77,12 +69,8 @@ pub fn run_in<'a>(
     arguments: impl IntoIterator<Item = &'a str>,
     input: &[u8],
 ) -> Run {
-    let mut child = spawn(directory, arguments);
-    let mut stdin = child.stdin.take().expect("it is piped");
-    // The command may refuse the input before it has read all of it.
-    stdin.write_all(input).ok();
-    drop(stdin);
-    Run::of(child)
+    let mut command = history(arguments);
+    Run::of(output_with_input(command.current_dir(directory), input))
 }
 
 /// Checks a history from standard input. Spaces separate the flags.

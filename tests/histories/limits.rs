@@ -1,13 +1,12 @@
 //! The limits on input, time and memory, and the output during long work.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::path::Path;
-use std::process::Child;
 
 use libtest_mimic::Trial;
 use quorate_histories::{Reading, read_live};
+use quorate_test_support::Running;
 
-use crate::command::{Run, check, edn, spawn};
+use crate::command::{check, edn, history};
 use crate::formats::gzip;
 
 pub fn trials() -> Vec<Trial> {
@@ -94,13 +93,13 @@ fn a_gzip_bomb_is_refused() {
 }
 
 fn long_work_shows_progress() {
-    let mut child: Child = spawn(Path::new("."), ["-"]);
-    let mut stderr = BufReader::new(child.stderr.take().expect("it is piped"));
-    let mut progress = String::new();
-    stderr.read_line(&mut progress).expect("a line");
+    let mut running = Running::start_piped(history(["-"]));
+    let progress = running.line();
     assert!(progress.starts_with("-: reading ("), "{progress}");
-    let stdin = child.stdin.as_mut().expect("it is piped");
-    let written = stdin.write_all(edn("0 do write 1").as_bytes());
-    written.expect("the command is reading");
-    Run::of(child).expect(0, "linearizable");
+    let (mut stdin, events) = (running.child.stdin.take().unwrap(), edn("0 do write 1"));
+    stdin.write_all(events.as_bytes()).unwrap();
+    drop(stdin);
+    assert!(running.ends().0.success());
+    let verdict = io::read_to_string(running.child.stdout.take().unwrap()).unwrap();
+    assert!(verdict.contains("linearizable"), "{verdict}");
 }

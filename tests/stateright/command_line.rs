@@ -1,13 +1,12 @@
 //! The command line that `quorate_checker::main` gives `examples/election.rs`.
 
-use std::process::Command;
-
 use quorate_actors::mutants::Code;
 use quorate_actors::paxos;
+use quorate_test_support::{Running, command_of, http, words};
 use serde_json::{Value, json};
 
 use crate::assert_contains;
-use crate::program::{Running, get, output_of_test, run, with_captured_output};
+use crate::program::{output_of_test, run, with_captured_output};
 
 const ELECTION: &str = env!("CARGO_BIN_EXE_election");
 
@@ -16,11 +15,10 @@ fn election(arguments: &str) -> (i32, String) {
 }
 
 fn explorer(arguments: &str) -> (Running, String) {
-    let mut command = Command::new(ELECTION);
-    command.args(arguments.split(' '));
-    let mut server = Running::start(command.args(["--address", "127.0.0.1:0"]));
-    let url = server.announced_url();
-    (server, url)
+    let arguments = format!("{arguments} --address 127.0.0.1:0");
+    let mut server = Running::watch_stdout(command_of(ELECTION, words(&arguments)));
+    let host = server.announced_host();
+    (server, host)
 }
 
 /// The rest of the line that contains `start`.
@@ -75,10 +73,10 @@ fn simulate_says_that_it_skips_liveness() {
 #[test]
 fn the_hints_of_a_counterexample_open_and_draw_it() {
     let (_, text) = election("check");
-    let (_server, url) = explorer(after(&text, &format!("Explore: {ELECTION} ")));
+    let (_server, host) = explorer(after(&text, &format!("Explore: {ELECTION} ")));
     let steps = after(&text, "/?model=election&instance=default#/steps/");
     let parts = ["node 0 receives Refuse from node 1", "in flight", "timers"];
-    assert_contains(&get(&format!("{url}/api/run/{steps}")), &parts);
+    assert_contains(&http::get(&host, &format!("/api/run/{steps}")), &parts);
 
     let (status, svg) = election(&format!("draw --run {steps}"));
     assert_eq!(status, 0);
@@ -110,12 +108,12 @@ fn a_users_model_gets_a_report_a_picture_and_a_trace() {
 
 #[test]
 fn staterights_explorer_shows_the_models_name_and_its_diagram() {
-    let (_server, url) = explorer("explore --stateright");
-    assert_contains(&get(&url), &["Stateright Explorer"]);
-    let status = get(&format!("{url}/.status"));
+    let (_server, host) = explorer("explore --stateright");
+    assert_contains(&http::get(&host, "/"), &["Stateright Explorer"]);
+    let status = http::get(&host, "/.status");
     assert_contains(&status, &["election (default)", "at most one leader"]);
     assert_contains(
-        &get(&format!("{url}/.states/0")),
+        &http::get(&host, "/.states/0"),
         &["node 0's timer Campaign fires", "<svg"],
     );
 }

@@ -2,17 +2,16 @@
 
 use std::fs::File;
 use std::io::Read;
-use std::net::{TcpListener, TcpStream, UdpSocket};
+use std::net::{TcpStream, UdpSocket};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use quorate_test_support::{PATIENCE, Running, command_of, eventually, free_address, http};
+
 use crate::assert_contains;
-use crate::program::{Running, get, run};
+use crate::program::run;
 
 const PAXOS: &str = env!("CARGO_BIN_EXE_stateright-paxos");
-
-/// Only a test that fails waits this long.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 fn udp_socket() -> UdpSocket {
     UdpSocket::bind("127.0.0.1:0").unwrap()
@@ -58,17 +57,14 @@ fn check_fails_if_a_crash_loses_the_records() {
 
 #[test]
 fn explore_serves_staterights_explorer() {
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-    let address = free.unwrap().to_string();
-    let mut server = Running::start(Command::new(PAXOS).args(["explore", &address]));
-    let start = Instant::now();
-    while TcpStream::connect(&address).is_err() {
+    let address = free_address();
+    let mut server = Running::start(command_of(PAXOS, ["explore", &address]));
+    eventually(|| {
         server.assert_is_running();
-        assert!(start.elapsed() < PATIENCE, "it does not listen");
-        std::thread::yield_now();
-    }
-    assert_contains(&get(&format!("http://{address}/.status")), &["agreement"]);
-    let steps = get(&format!("http://{address}/.states/0"));
+        TcpStream::connect(&address).is_ok()
+    });
+    assert_contains(&http::get(&address, "/.status"), &["agreement"]);
+    let steps = http::get(&address, "/.states/0");
     assert_contains(&steps, &["Propose('A')", "2 acceptor"]);
 }
 
@@ -83,7 +79,7 @@ fn a_spawned_cluster_keeps_its_value_across_a_kill_and_never_rewrites_a_file_in_
             .current_dir(&directory)
             .arg("spawn")
             .args(&addresses);
-        let mut cluster = Running::start(&mut command);
+        let mut cluster = Running::start(command);
         let (client, proposer) = (&clients[proposer], &addresses[proposer]);
         let response = propose(&mut cluster, client, proposer, value);
         assert_eq!(response, r#"{"Chosen":"X"}"#);

@@ -1,24 +1,13 @@
 //! Three processes of the tutorial's node program.
 
-use std::process::{Child, Command};
+use std::process::Command;
 
+use quorate_test_support::{Process, free_addresses, succeeds};
 use tempfile::TempDir;
-
-use crate::ports::free_addresses;
 
 struct Cluster {
     directory: TempDir,
     addresses: String,
-}
-
-/// Dropping it kills the process with SIGKILL.
-struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        self.0.kill().unwrap();
-        self.0.wait().unwrap();
-    }
 }
 
 impl Cluster {
@@ -31,13 +20,11 @@ impl Cluster {
     }
 
     fn run(&self, arguments: &str) -> String {
-        let output = self.command(arguments).output().unwrap();
-        assert!(output.status.success(), "{arguments}: {output:?}");
-        String::from_utf8(output.stdout).unwrap().trim().to_owned()
+        succeeds(&mut self.command(arguments)).trim().to_owned()
     }
 
-    fn serve(&self) -> [Running; 3] {
-        [0, 1, 2].map(|id| Running(self.command(&format!("serve {id}")).spawn().unwrap()))
+    fn serve(&self) -> [Process; 3] {
+        [0, 1, 2].map(|id| Process::start(&mut self.command(&format!("serve {id}"))))
     }
 }
 

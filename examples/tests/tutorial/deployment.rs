@@ -11,10 +11,9 @@ use std::time::Duration;
 use high_water::HighWater;
 use quorate::protocol::ProcessId;
 use quorate_node::deployment::{Deployment, Error};
+use quorate_test_support::free_addresses;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair, SanType};
 use tempfile::TempDir;
-
-use crate::ports::free_addresses;
 
 const FIRST: ProcessId = ProcessId(0);
 const SECOND: ProcessId = ProcessId(1);

@@ -4,5 +4,4 @@ mod cluster;
 mod deployment;
 mod model;
 mod page;
-mod ports;
 mod protocol_check;

@@ -2,12 +2,12 @@
 
 use std::process::Command;
 
+use quorate_test_support::{status_and_text, words};
+
 /// The exit status and everything that `check` prints with these flags.
-fn check(flags: &str) -> (Option<i32>, String) {
+fn check(flags: &str) -> (i32, String) {
     let mut model = Command::new(env!("CARGO_BIN_EXE_tutorial-model"));
-    let output = model.arg("check").args(flags.split(' ')).output().unwrap();
-    let printed = [output.stdout, output.stderr].concat();
-    (output.status.code(), String::from_utf8(printed).unwrap())
+    status_and_text(model.arg("check").args(words(flags)))
 }
 
 #[test]
@@ -18,7 +18,7 @@ fn every_property_holds_in_the_environments_of_the_tutorial() {
         ("--drops 1 --crashes 1 --disk buffered", "1,617"),
     ] {
         let (status, printed) = check(flags);
-        assert_eq!(status, Some(0), "{printed}");
+        assert_eq!(status, 0, "{printed}");
         let totals = format!("4 verdicts, {states} states");
         assert!(printed.contains(&totals), "{printed}");
     }
@@ -27,7 +27,7 @@ fn every_property_holds_in_the_environments_of_the_tutorial() {
 #[test]
 fn without_timeouts_a_lost_message_violates_liveness() {
     let (status, printed) = check("--drops 1 --timers never");
-    assert_eq!(status, Some(1), "{printed}");
+    assert_eq!(status, 1, "{printed}");
     for part in [
         "set network, atomic disk, no",
         "All catch up: violated",
@@ -47,7 +47,7 @@ fn liveness_holds_only_if_partitions_heal_and_nodes_recover() {
         ("--drops 1 --stabilises", 0),
     ] {
         let (status, printed) = check(flags);
-        assert_eq!(status, Some(expected), "{flags}: {printed}");
+        assert_eq!(status, expected, "{flags}: {printed}");
         // A panic or a safety violation has the same exit status.
         let is_violated = printed.contains("All catch up: violated");
         assert_eq!(is_violated, expected == 1, "{flags}: {printed}");
@@ -57,6 +57,6 @@ fn liveness_holds_only_if_partitions_heal_and_nodes_recover() {
 #[test]
 fn an_invalid_environment_is_a_usage_error() {
     let (status, printed) = check("--down-max 4");
-    assert_eq!(status, Some(2), "{printed}");
+    assert_eq!(status, 2, "{printed}");
     assert!(printed.contains("more than the 3 processes"), "{printed}");
 }

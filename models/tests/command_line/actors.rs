@@ -1,50 +1,22 @@
 //! Stateright's `ActorModel` and Stateright's Explorer on the command line.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::process::{Command, Stdio};
-
+use quorate_test_support::{Running, command_of, http, words};
 use serde_json::Value;
 
-use super::{assert_refused, code, models};
-
-fn words(line: &str) -> Vec<&str> {
-    line.split(' ').collect()
-}
+use super::{PROGRAM, assert_refused, code, models};
 
 /// The bodies of the Explorer's answers for these paths.
 fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
-    let mut explorer = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
-        .args(words(arguments))
+    let mut command = command_of(PROGRAM, words(arguments));
+    command
         .args(["--address", "127.0.0.1:0"])
         // Requests to Stateright's server must ignore it. Nothing listens on port 0.
         .env("HTTPS_PROXY", "http://127.0.0.1:0")
         .env_remove("NO_PROXY")
-        .env_remove("no_proxy")
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .expect("the checker starts");
-    let mut url = String::new();
-    let printed = BufReader::new(explorer.stdout.take().expect("a pipe")).read_line(&mut url);
-    let host = url
-        .trim()
-        .trim_start_matches("http://")
-        .trim_end_matches('/');
-    let answers = paths.map(|path| -> std::io::Result<String> {
-        let (mut connection, mut answer) = (TcpStream::connect(host)?, String::new());
-        write!(connection, "GET {path} HTTP/1.0\r\n\r\n")?;
-        connection.read_to_string(&mut answer)?;
-        Ok(answer
-            .split_once("\r\n\r\n")
-            .unwrap_or_default()
-            .1
-            .to_owned())
-    });
-    explorer.kill().expect("it runs");
-    explorer.wait().expect("it ends");
-    printed.expect("it prints its address");
-    answers.map(|answer| answer.expect("it answers"))
+        .env_remove("no_proxy");
+    let mut explorer = Running::watch_stdout(command);
+    let host = explorer.announced_host();
+    paths.map(|path| http::get(&host, path))
 }
 
 #[test]

@@ -1,12 +1,11 @@
 //! The documentation's commands of `cargo models`.
 
-use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::Stdio;
 
-use crate::examples::{QUORATE, in_directory, pages};
+use quorate_test_support::Running;
+use quorate_test_support::documentation::{QUORATE, in_directory, pages};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-models");
+use crate::PROGRAM;
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
@@ -23,18 +22,9 @@ fn the_documented_commands_of_the_checker_work() {
             continue;
         }
         let arguments = format!("{arguments} --address 127.0.0.1:0");
-        let mut command = in_directory(PROGRAM, &arguments, directory);
-        command.stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut explorer = command.spawn().unwrap();
-        let mut address = String::new();
-        let mut output = BufReader::new(explorer.stdout.take().unwrap());
-        output.read_line(&mut address).unwrap();
-        explorer.kill().unwrap();
-        let ended = explorer.wait_with_output().unwrap();
-        assert!(
-            address.starts_with("http://127.0.0.1:"),
-            "{example:?}: {ended:?}"
-        );
+        let command = in_directory(PROGRAM, &arguments, directory);
+        let host = Running::watch_stdout(command).announced_host();
+        assert!(host.starts_with("127.0.0.1:"), "{example:?}: {host}");
     }
     assert!(count > 50, "only {count} commands were found");
 }

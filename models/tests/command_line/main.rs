@@ -1,17 +1,16 @@
 //! The checker's command line, from outside: output, exit codes, and what it says to bad input.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
-use std::process::{Command, Output, Stdio};
+use std::io::{BufRead, BufReader};
+use std::net::TcpListener;
+use std::process::Output;
 
+use quorate_test_support::{Running, command_of, json_rows, output_with_input, words};
 use serde_json::Value;
 
 mod actors;
 mod answers;
 mod combinations;
 mod documentation;
-#[path = "../../../tests/commands/examples.rs"]
-mod examples;
 mod http;
 mod newcomer;
 mod ordering;
@@ -23,11 +22,10 @@ mod serving;
 mod sharing;
 mod stopping;
 
+const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-models");
+
 fn models(arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_quorate-models"))
-        .args(arguments)
-        .output()
-        .expect("the checker starts")
+    command_of(PROGRAM, arguments).output().unwrap()
 }
 
 fn code(output: &Output) -> i32 {
@@ -35,9 +33,7 @@ fn code(output: &Output) -> i32 {
 }
 
 fn json_lines(output: &Output) -> Vec<Value> {
-    let text = String::from_utf8_lossy(&output.stdout);
-    let parse = |line| serde_json::from_str(line).expect("each line is an object");
-    text.lines().map(parse).collect()
+    json_rows(&output.stdout)
 }
 
 /// Asserts wrong usage, and that what is said about it contains each of the parts.
@@ -432,22 +428,14 @@ fn parameters_of_registers_and_the_ledger_that_make_no_sense_are_refused_with_th
 
 #[test]
 fn explore_says_what_it_serves_and_where_and_serves_the_model_there() {
-    let mut explorer = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
-        .args(["explore", "two-phase-commit", "--address", "127.0.0.1:0"])
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .expect("the checker starts");
-    let stderr = explorer.stderr.take().expect("a pipe");
-    let mut named = String::new();
-    BufReader::new(stderr)
-        .read_line(&mut named)
-        .expect("it says what it serves");
+    let arguments = words("explore two-phase-commit --address 127.0.0.1:0");
+    let mut explorer = Running::start_piped(command_of(PROGRAM, arguments));
+    let named = explorer.line();
     assert!(
         named.starts_with("two-phase-commit, instance default;"),
         "{named}"
     );
-    let stdout = explorer.stdout.take().expect("a pipe");
+    let stdout = explorer.child.stdout.take().expect("a pipe");
     let mut said = String::new();
     BufReader::new(stdout)
         .read_line(&mut said)
@@ -456,23 +444,7 @@ fn explore_says_what_it_serves_and_where_and_serves_the_model_there() {
         .trim()
         .trim_start_matches("http://")
         .trim_end_matches('/');
-    // It says so before it serves.
-    let mut connection = loop {
-        if let Ok(connection) = TcpStream::connect(host) {
-            break connection;
-        }
-        assert!(matches!(explorer.try_wait(), Ok(None)), "it serves on");
-        std::thread::yield_now();
-    };
-    write!(
-        connection,
-        "GET /.status HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n"
-    )
-    .expect("it listens");
-    let mut answer = String::new();
-    connection.read_to_string(&mut answer).expect("it answers");
-    explorer.kill().expect("it is there");
-    explorer.wait().expect("it ends");
+    let answer = quorate_test_support::http::get(host, "/.status");
     assert!(answer.contains("agreement (AC1)"), "{answer}");
 }
 
@@ -601,18 +573,10 @@ fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ev
 
 /// Judges a history that comes by standard input.
 fn history(events: &str, arguments: &[&str]) -> Output {
-    let mut process = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
-        .args([&["history", "-"], arguments].concat())
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .expect("the checker starts");
-    let mut input = process.stdin.take().expect("it is piped");
-    // It may refuse the first line and read no more.
-    let _ = input.write_all(events.as_bytes());
-    drop(input);
-    process.wait_with_output().expect("the checker exits")
+    output_with_input(
+        command_of(PROGRAM, ["history", "-"]).args(arguments),
+        events,
+    )
 }
 
 /// Two processes write and read; the last read returns this value.

@@ -1,15 +1,10 @@
 //! Commands that a new user tries: the smallest sizes, conflicting flags, and long searches.
 
-use std::io::{BufRead, BufReader};
-use std::process::{Command, Stdio};
+use quorate_test_support::{Running, command_of, words};
 
 use super::searches::interleaved;
 use super::serving::Explorer;
-use super::{assert_refused, json_lines, models};
-
-fn words(arguments: &str) -> Vec<&str> {
-    arguments.split(' ').collect()
-}
+use super::{PROGRAM, assert_refused, json_lines, models};
 
 #[test]
 fn a_reduction_that_has_nothing_to_remove_does_not_fail_a_check() {
@@ -40,24 +35,11 @@ fn each_finished_instance_shows_its_verdict() {
 
 /// The first announcement of a search that cannot finish.
 fn announcement(arguments: &str) -> String {
-    let mut check = Command::new(env!("CARGO_BIN_EXE_quorate-models"));
-    check
-        .args(words(arguments))
-        .args(["--threads", "1", "--time", "100"]);
-    let mut check = check
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut lines = BufReader::new(check.stderr.take().unwrap())
-        .lines()
-        .map(Result::unwrap);
-    let line = lines.find(|line| line.contains("violated"));
-    let is_running = check.try_wait().unwrap().is_none();
-    check.kill().unwrap();
-    check.wait().unwrap();
-    assert!(is_running, "{arguments}");
-    line.unwrap()
+    let arguments = format!("{arguments} --threads 1 --time 100");
+    let mut check = Running::start(command_of(PROGRAM, words(&arguments)));
+    let line = check.says("violated");
+    check.assert_is_running();
+    line
 }
 
 #[test]

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::{assert_refused, code, json_lines, models};
+use crate::{PROGRAM, assert_refused, code, json_lines, models};
 
 #[test]
 fn prove_says_that_z3_is_missing_and_a_refinement_check_does_not_need_it() {
     let without_solver = |arguments: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate-models"));
+        let mut command = Command::new(PROGRAM);
         let command = command.env("PATH", env!("CARGO_MANIFEST_DIR"));
         command.args(arguments.split(' ')).output().unwrap()
     };

@@ -2,17 +2,14 @@
 
 use std::process::Command;
 
+use quorate_test_support::words;
 use serde_json::Value;
 
-use crate::{assert_refused, code, json_lines, models};
-
-fn words(command: &str) -> Vec<&str> {
-    command.split(' ').collect()
-}
+use crate::{PROGRAM, assert_refused, code, json_lines, models};
 
 /// The standard output on a terminal of this width.
 fn printed_in(columns: usize, command: &str) -> String {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_quorate-models"));
+    let mut program = Command::new(PROGRAM);
     program.args(words(command));
     let output = program.env("COLUMNS", columns.to_string()).output();
     String::from_utf8(output.unwrap().stdout).unwrap()
@@ -245,7 +242,7 @@ fn help_and_hints_say_cargo_models_only_if_cargo_runs_this_package() {
         (None, "quorate-models"),
     ] {
         for (command, before) in [("--help", "Usage:"), ("list 2pc", "flags:")] {
-            let mut program = Command::new(env!("CARGO_BIN_EXE_quorate-models"));
+            let mut program = Command::new(PROGRAM);
             program.args(words(command)).env_remove("CARGO_PKG_NAME");
             program.envs(package.map(|package| ("CARGO_PKG_NAME", package)));
             let text = String::from_utf8(program.output().unwrap().stdout).unwrap();

@@ -1,23 +1,16 @@
 //! The kinds of search, and the order in which a run reports.
 
-use std::io::Read;
-use std::process::Command;
-
 use quorate_models::catalogue::MODELS;
+use quorate_test_support::{Running, command_of};
+
+use crate::PROGRAM;
 
 /// Standard output and standard error, in the order in which they were written.
 pub fn interleaved(arguments: &str) -> (Option<i32>, String) {
-    let (mut reader, writer) = std::io::pipe().unwrap();
-    let mut child = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
-        .args(arguments.split_whitespace())
-        .env("COLUMNS", "200")
-        .stdout(writer.try_clone().unwrap())
-        .stderr(writer)
-        .spawn()
-        .unwrap();
-    let mut text = String::new();
-    reader.read_to_string(&mut text).unwrap();
-    (child.wait().unwrap().code(), text)
+    let mut command = command_of(PROGRAM, arguments.split_whitespace());
+    command.env("COLUMNS", "200");
+    let (status, text) = Running::watch_both(command).ends();
+    (status.code(), text + "\n")
 }
 
 #[test]

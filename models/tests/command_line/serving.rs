@@ -1,18 +1,17 @@
 //! The Explorer's server, started by the command line: its guards, its limits and its links.
 
-use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::process::{Child, Command, Stdio};
 
+use quorate_test_support::{Running, command_of, http};
 use serde_json::Value;
 
-use super::{assert_refused, models};
+use super::{PROGRAM, assert_refused, models};
 
 /// An instance that no test can exhaust.
 const HUGE: &str = "raft --servers 5 --terms 9 --commands 3";
 
 pub struct Explorer {
-    process: Child,
+    process: Running,
     pub host: String,
 }
 
@@ -24,31 +23,14 @@ impl Explorer {
     /// Runs a shell command first, in the same process.
     fn start_after(command: &str, arguments: &str) -> Self {
         let script = format!("{command}; exec \"$0\" explore {arguments} --address 127.0.0.1:0");
-        let mut shell = Command::new("sh");
-        shell.args(["-c", &script, env!("CARGO_BIN_EXE_quorate-models")]);
-        shell.stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut process = shell.spawn().unwrap();
-        // The test harness captures `eprintln!`, but not the output of a child process.
-        let errors = BufReader::new(process.stderr.take().unwrap()).lines();
-        std::thread::spawn(|| {
-            errors
-                .map_while(Result::ok)
-                .for_each(|it| eprintln!("{it}"))
-        });
-        let mut url = String::new();
-        let mut output = BufReader::new(process.stdout.take().unwrap());
-        output.read_line(&mut url).unwrap();
-        let host = url.trim().trim_start_matches("http://").replace('/', "");
+        let mut process = Running::watch_stdout(command_of("sh", ["-c", &script, PROGRAM]));
+        let host = process.announced_host();
         Self { process, host }
     }
 
     /// The whole response to a request such as `GET /`.
     fn send(&self, request: &str, headers: &str) -> String {
-        let mut connection = TcpStream::connect(&self.host).unwrap();
-        write!(connection, "{request} HTTP/1.1\r\n{headers}\r\n\r\n").unwrap();
-        let mut response = String::new();
-        connection.read_to_string(&mut response).unwrap();
-        response
+        http::send(&self.host, &format!("{request} HTTP/1.1\r\n{headers}"))
     }
 
     pub fn json(&self, request: &str) -> Value {
@@ -60,13 +42,6 @@ impl Explorer {
     fn poll(&self, request: &str, has_ended: impl Fn(&Value) -> bool) -> Value {
         let mut responses = std::iter::repeat_with(|| self.json(request));
         responses.find(has_ended).unwrap()
-    }
-}
-
-impl Drop for Explorer {
-    fn drop(&mut self) {
-        self.process.kill().unwrap();
-        self.process.wait().unwrap();
     }
 }
 
@@ -113,7 +88,7 @@ fn the_server_responds_again_after_it_has_run_out_of_file_descriptors() {
     let connect = || TcpStream::connect(&explorer.host).unwrap();
     let idle: Vec<TcpStream> = std::iter::repeat_with(connect).take(40).collect();
     if cfg!(target_os = "linux") {
-        let descriptors = format!("/proc/{}/fd", explorer.process.id());
+        let descriptors = format!("/proc/{}/fd", explorer.process.child.id());
         while std::fs::read_dir(&descriptors).unwrap().count() < 12 {
             std::thread::yield_now();
         }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use quorate_test_support::words;
 use serde_json::{Value, json};
 
 use super::serving::Explorer;
@@ -14,10 +15,6 @@ fn new_directory(name: &str) -> PathBuf {
         fs::remove_dir_all(&directory).unwrap();
     }
     directory
-}
-
-fn words(line: &str) -> Vec<&str> {
-    line.split(' ').collect()
 }
 
 #[test]

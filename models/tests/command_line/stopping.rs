@@ -1,32 +1,20 @@
 //! Runs that end early: on Ctrl-C, and at a limit of the operating system.
 #![cfg(unix)]
 
-use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::process::Command;
 
+use quorate_test_support::{Running, command_of};
+
+use super::PROGRAM;
 use super::searches::interleaved;
 
 /// Sends Ctrl-C after the first line of output, and returns the status and the remaining output.
 fn interrupted(arguments: &[&str]) -> (Option<i32>, String) {
-    let (reader, writer) = std::io::pipe().unwrap();
-    let mut child = Command::new(env!("CARGO_BIN_EXE_quorate-models"))
-        .args(arguments)
-        .stdout(writer.try_clone().unwrap())
-        .stderr(writer)
-        .spawn()
-        .unwrap();
-    let (mut reader, mut text) = (BufReader::new(reader), String::new());
-    reader.read_line(&mut String::new()).unwrap();
-    let mut kill = Command::new("kill");
-    assert!(
-        kill.args(["-INT", &child.id().to_string()])
-            .status()
-            .unwrap()
-            .success()
-    );
-    reader.read_to_string(&mut text).unwrap();
-    (child.wait().unwrap().code(), text)
+    let mut check = Running::watch_both(command_of(PROGRAM, arguments));
+    check.line();
+    let (status, text) = check.interrupt();
+    (status.code(), text)
 }
 
 #[test]
@@ -74,7 +62,7 @@ fn the_time_limit_stops_a_search_of_stateright() {
 fn a_search_under_a_limit_on_address_space_stops_and_names_the_limit() {
     let script = r#"ulimit -v 100000 && exec "$0" --threads 4 check 2pc --participants 8"#;
     let mut shell = Command::new("sh");
-    shell.args(["-c", script, env!("CARGO_BIN_EXE_quorate-models")]);
+    shell.args(["-c", script, PROGRAM]);
     let output = shell.output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(3), "{output:?}");

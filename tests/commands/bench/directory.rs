@@ -3,10 +3,10 @@
 use std::fs;
 use std::os::unix::process::ExitStatusExt;
 
+use quorate_test_support::{Running, quorate};
 use rustix::process::Signal;
 
 use super::Site;
-use crate::programs::Running;
 
 /// A benchmark that is measuring, and goes on for long.
 fn endless(site: &Site, flags: &str, progress: &str) -> Running {
@@ -17,7 +17,7 @@ fn endless(site: &Site, flags: &str, progress: &str) -> Running {
 
 #[track_caller]
 fn assert_interrupted(site: &Site, mut bench: Running, signal: Signal) {
-    bench.signal(signal);
+    bench.child.signal(signal);
     let (status, errors) = bench.ends();
     assert_eq!(status.signal(), Some(signal.as_raw()), "{errors}");
     assert!(!errors.contains("log of the nodes"), "{errors}");
@@ -47,7 +47,7 @@ fn every_experiment_removes_its_directory_when_it_is_terminated() {
         assert_interrupted(&site, endless(&site, flags, progress), Signal::TERM);
     }
     for experiment in ["--cut", "--failover"] {
-        let (site, mut command) = (Site::new(), crate::programs::quorate(["bench", experiment]));
+        let (site, mut command) = (Site::new(), quorate(["bench", experiment]));
         command.current_dir(site.path(""));
         let mut bench = Running::start(command);
         bench.says("measuring");

@@ -1,10 +1,9 @@
 //! Benchmarks of a cluster that already runs.
 
+use quorate_test_support::{Cluster, Running, eventually};
 use rustix::process::Signal;
 
 use super::{Site, number};
-use crate::cluster::Cluster;
-use crate::programs::{Running, eventually};
 
 /// A running cluster, and the flag that makes it the target.
 fn target(flags: &[&str]) -> (Cluster, Running, String) {
@@ -46,7 +45,7 @@ fn an_interrupted_benchmark_deletes_its_keys() {
     let line = bench.says("writing keys under quorate-bench/");
     let prefix = line.split(' ').next_back().unwrap();
     eventually(|| cluster.prints(0, ["range"]).starts_with(prefix));
-    bench.signal(Signal::INT);
+    bench.child.signal(Signal::INT);
     let (status, errors) = bench.ends();
     assert_eq!(status.code(), Some(1), "{errors}");
     assert!(errors.ends_with("interrupted"), "{errors}");

@@ -3,10 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use quorate_test_support::quorate;
 use serde_json::Value;
 use tempfile::TempDir;
-
-use crate::programs::quorate;
 
 mod comparison;
 mod directory;

@@ -5,13 +5,12 @@ use std::os::unix::fs::PermissionsExt;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use quorate_test_support::{Cluster, Running, fails, quorate};
 use rcgen::{BasicConstraints, ExtendedKeyUsagePurpose, IsCa, date_time_ymd};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
-use super::{TestAuthority, uri};
-use crate::cluster::Cluster;
-use crate::programs::{Running, fails, quorate};
+use super::{Secured, TestAuthority, uri};
 
 #[test]
 fn keys_are_private_and_appear_in_no_log_trace_store_or_backup() {

@@ -8,17 +8,15 @@ use quorate::protocol::ProcessId;
 use quorate::raft::ClientId;
 use quorate_node::key_value::{Answer, Operation};
 use quorate_node::transport::Speaker;
+use quorate_test_support::{Cluster, PATIENCE, Running, fails, free_address, serve};
 use rustix::process::Signal;
 use tokio::time::Instant;
 
-use super::{TestAuthority, until_closed};
-use crate::cluster::Cluster;
+use super::{Secured, TestAuthority, until_closed};
 use crate::load::Writers;
-use crate::members::free_address;
-use crate::programs::{PATIENCE, Running, fails, serve};
 
 fn reload(node: &mut Running) {
-    node.signal(Signal::HUP);
+    node.child.signal(Signal::HUP);
     node.says("reloaded the certificates");
 }
 
@@ -64,7 +62,7 @@ fn the_authority_is_replaced_by_reloads_while_clients_write() {
     let writers = Writers::of(cluster.client_with(Some(admin.clone())));
     let mut reload_all = || {
         admin.reload().unwrap();
-        running.signal(Signal::HUP);
+        running.child.signal(Signal::HUP);
         (0..3).for_each(|_| drop(running.says("reloaded the certificates")));
     };
     let old = fs::read_to_string(cluster.tls_file("ca.pem")).unwrap();
@@ -152,7 +150,7 @@ fn a_reload_without_the_revocation_list_readmits_no_key() {
     let mut node = cluster.start(0);
     assert!(cluster.denies("get key").contains("was revoked"));
     fs::remove_file(&list).unwrap();
-    node.signal(Signal::HUP);
+    node.child.signal(Signal::HUP);
     node.says("revoked.txt: the file has disappeared");
     node.says("reloaded the certificates");
     assert!(cluster.denies("get key").contains("was revoked"));
@@ -226,7 +224,7 @@ fn a_restart_without_the_revocation_list_readmits_no_key() {
     assert!(cluster.denies("put key value").contains("was revoked"));
 
     fs::write(&list, "").unwrap();
-    node.signal(Signal::HUP);
+    node.child.signal(Signal::HUP);
     assert!(node.says("readmitted").contains("WARN"));
     node.says("reloaded the certificates");
     fs::remove_file(&list).unwrap();
@@ -258,7 +256,7 @@ fn a_failed_reload_keeps_the_previous_certificates() {
     let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
     let mut node = cluster.start(0);
     fs::write(cluster.tls_file("node-0.pem"), "").unwrap();
-    node.signal(Signal::HUP);
+    node.child.signal(Signal::HUP);
     assert!(
         node.says("kept the previous certificates")
             .contains("node-0.pem")

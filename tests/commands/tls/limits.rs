@@ -8,11 +8,10 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Limits, Origin};
 use quorate_node::key_value::{Answer, Command, Operation, Refusal};
 use quorate_node::transport::{Calls, Outbox, Request, Response, Speaker, TransportSettings};
+use quorate_test_support::{Cluster, PATIENCE};
 use tokio::time::Instant;
 
-use super::until_closed;
-use crate::cluster::Cluster;
-use crate::programs::PATIENCE;
+use super::{Secured, until_closed};
 
 type Reply = Result<Answer, Refusal>;
 

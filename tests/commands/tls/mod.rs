@@ -9,10 +9,8 @@ use quorate_node::key_value::{Answer, Client, PROTOCOL, Refusal};
 use quorate_node::storage::Disks;
 use quorate_node::tls::{Files, Tls};
 use quorate_node::transport::{Calls, Connection, Error, Hello, Speaker, TransportSettings};
+use quorate_test_support::{Cluster, PATIENCE, Running, quorate};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, SanType};
-
-use crate::cluster::Cluster;
-use crate::programs::{PATIENCE, Running, quorate};
 
 mod issuing;
 mod lifecycle;
@@ -24,26 +22,27 @@ mod refusals;
 /// The exit status of a denied request.
 const DENIED: i32 = 7;
 
-impl Cluster {
+/// The operations on a cluster with TLS.
+trait Secured: Sized {
+    fn secured(flags: &str) -> (Self, Running);
+    fn tls_file(&self, name: &str) -> PathBuf;
+    fn denies(&self, line: &str) -> String;
+    fn credentials_of(&self, client: &str) -> Tls;
+    fn lend_certificate(&self, node: u16);
+    fn listed(&self) -> Vec<SocketAddr>;
+    fn client_with(&self, tls: Option<Tls>) -> Client;
+    fn calls_with(&self, tls: Option<Tls>) -> Calls<Result<Answer, Refusal>>;
+    async fn dial(&self, speaker: Speaker, tls: Option<&Tls>) -> Result<Connection, Error>;
+}
+
+impl Secured for Cluster {
     /// Runs a new cluster with TLS and these flags.
     fn secured(flags: &str) -> (Self, Running) {
-        let cluster = Self::new();
-        let mut command = cluster.command();
-        command.args(["--tls", "--room-bytes", "0"]);
-        command.args(flags.split_whitespace());
-        let mut running = Running::start(command);
-        running.says("nodes serve clients");
-        (cluster, running)
+        Self::running(&Vec::from_iter(flags.split_whitespace().chain(["--tls"])))
     }
 
     fn tls_file(&self, name: &str) -> PathBuf {
         self.data().join("tls").join(name)
-    }
-
-    /// Runs a command that must succeed, and returns its standard output.
-    #[track_caller]
-    fn does(&self, line: &str) -> String {
-        self.prints(0, line.split(' '))
     }
 
     /// Asserts that a command is denied, and returns its output on one line. The timeout exceeds

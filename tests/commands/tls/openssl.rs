@@ -1,10 +1,11 @@
 //! Interoperation with the `openssl` command.
 
 use std::fs;
-use std::io::Write;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use crate::cluster::Cluster;
+use quorate_test_support::{Cluster, output_with_input};
+
+use super::Secured;
 
 const RSA: &str = "rsa:2048";
 const P256: &str = "ec -pkeyopt ec_paramgen_curve:P-256";
@@ -120,17 +121,8 @@ fn request(cluster: &Cluster, port: u16, flags: &str) -> String {
     command
         .args(verify.split(' '))
         .args(flags.split_whitespace());
-    command
-        .current_dir(cluster.tls_file(""))
-        .stdin(Stdio::piped());
-    let child = command
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn();
-    let mut child = child.unwrap();
-    // A refused client may already have exited.
-    let _ = (child.stdin.take().unwrap()).write_all(b"GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n");
-    let output = child.wait_with_output().unwrap();
+    command.current_dir(cluster.tls_file(""));
+    let output = output_with_input(&mut command, "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n");
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 

@@ -4,10 +4,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use quorate_test_support::{Cluster, Running, fails, quorate};
 use toml::Table;
 
-use crate::cluster::Cluster;
-use crate::programs::{Running, fails, quorate};
+use super::Secured;
 use crate::recover::recover;
 
 /// A stopped one-node cluster with TLS, a key, and settings that differ from the defaults.

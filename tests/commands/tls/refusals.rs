@@ -7,13 +7,11 @@ use quorate::raft::{ClientId, Origin};
 use quorate_node::key_value::{Answer, Change, Command, Operation, Query};
 use quorate_node::tls::ClientRole::{self, Admin, Read, Write};
 use quorate_node::transport::{CallError, Outbox, Speaker, TransportSettings};
+use quorate_test_support::{Cluster, PATIENCE, Running, eventually, free_address};
 use rcgen::{ExtendedKeyUsagePurpose, date_time_ymd};
 use tokio::time::{Instant, timeout};
 
-use super::{TestAuthority, uri};
-use crate::cluster::Cluster;
-use crate::members::free_address;
-use crate::programs::{PATIENCE, Running, eventually};
+use super::{Secured, TestAuthority, uri};
 
 const FIRST: ProcessId = ProcessId(0);
 /// The caller that has no certificate, and uses plain text.

@@ -1,9 +1,9 @@
 //! `--shard` and `merge`.
 
-use std::io::Write;
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 
+use quorate_test_support::output_with_input;
 use serde_json::Value;
 
 use super::{code, lock_server, program};
@@ -31,12 +31,7 @@ fn shards(command: &str, count: u32) -> String {
 fn merge(format: &str, input: impl AsRef<[u8]>) -> Output {
     let mut command = Command::new(program());
     command.args(["merge", "-", "--format", format]);
-    command.env("COLUMNS", "200").stdin(Stdio::piped());
-    command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().expect("it starts");
-    // The command may refuse its input before it has read all of it.
-    let _ = (child.stdin.take().expect("a pipe")).write_all(input.as_ref());
-    child.wait_with_output().expect("it ends")
+    output_with_input(command.env("COLUMNS", "200"), input)
 }
 
 /// The JSON lines, without their durations.

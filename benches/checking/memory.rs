@@ -16,8 +16,8 @@ use quorate_checker::{
 };
 use stateright::Model;
 
-#[path = "checking/actors.rs"]
 mod actors;
+mod paxos_register;
 mod selection;
 
 #[global_allocator]

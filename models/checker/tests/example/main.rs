@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-#[path = "example/shards.rs"]
 mod shards;
 
 /// The example, which cargo builds beside the tests.

@@ -4,9 +4,12 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+/// One line of a block.
 #[derive(Debug)]
 pub struct Example {
+    /// The text before the comment.
     pub command: String,
+    /// The marks, separated by semicolons.
     pub comment: String,
 }
 
@@ -60,6 +63,7 @@ impl Example {
             && self.command.contains("quorate-data/node-")
     }
 
+    /// Whether it runs until Ctrl-C.
     pub fn is_server(&self) -> bool {
         self.comment.contains("runs until Ctrl-C")
     }
@@ -71,7 +75,7 @@ impl Example {
     }
 
     /// Runs it to its end. Of a skipped command, only the flags are checked.
-    pub fn assert_works(&self, program: &str, arguments: &str, directory: &Path) {
+    pub fn assert_works(&self, program: impl AsRef<Path>, arguments: &str, directory: &Path) {
         let marks = self.comment.split("; ");
         let mut statuses = marks.filter_map(|mark| mark.strip_prefix("exit status "));
         let (help, expected) = match self.is_skipped() {
@@ -86,9 +90,10 @@ impl Example {
 }
 
 /// The program with arguments that the shell splits, as it does for a reader.
-pub fn in_directory(program: &str, arguments: &str, directory: &Path) -> Command {
+pub fn in_directory(program: impl AsRef<Path>, arguments: &str, directory: &Path) -> Command {
     let mut shell = Command::new("sh");
-    shell.args(["-c", &format!("exec \"$0\" {arguments}"), program]);
+    shell.args(["-c", &format!("exec \"$0\" {arguments}")]);
+    shell.arg(program.as_ref());
     shell.current_dir(directory).stdin(Stdio::null());
     shell
 }

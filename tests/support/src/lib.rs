@@ -1,0 +1,19 @@
+//! The tools that the test suites share. A function panics if it fails, and so fails its test.
+
+mod cluster;
+mod commands;
+pub mod documentation;
+pub mod http;
+mod ports;
+mod process;
+mod program;
+mod waiting;
+
+pub use cluster::{Cluster, cluster_file, mesh};
+pub use commands::{
+    command_of, fails, in_shell, json_rows, output_with_input, status_and_text, succeeds, words,
+};
+pub use ports::{free_address, free_addresses, free_ports};
+pub use process::{Process, Running};
+pub use program::{current_program, quorate, serve, serve_with};
+pub use waiting::{PATIENCE, eventually};
