@@ -239,22 +239,39 @@ async fn a_peer_that_goes_and_comes_back_is_dialled_again() {
     assert!(zero.messages.try_recv().is_err());
 }
 
-#[tokio::test]
-async fn what_does_not_fit_is_dropped_and_nothing_grows() {
-    let (zero, mut one, _) = two(&settings()).await;
-    first_to_arrive(&zero.transport, 1, &mut one.messages).await;
-    // Nobody takes anything out of the inbox of 1 any more.
+#[test]
+fn what_does_not_fit_is_dropped_and_nothing_grows() {
+    // Both nodes run on this thread, whose allocations are counted.
+    let runtime = Builder::new_current_thread().enable_all().build().unwrap();
+    let (zero, mut one, _) = runtime.block_on(two(&settings()));
+    runtime.block_on(first_to_arrive(&zero.transport, 1, &mut one.messages));
     let counters = zero.transport.counters();
-    while counters.dropped.load(Ordering::Relaxed) < 1000 {
-        zero.transport.send(ProcessId(1), &(1_u64, vec![0_u8; 900]));
-        tokio::task::yield_now().await;
-    }
-    // When it does, it goes on.
+    // A string is encoded like the bytes of a `Message`, and faster.
+    let message = (1_u64, "x".repeat(900));
+    let send = || zero.transport.send(ProcessId(1), &message);
+
+    // Node 1 stops reading its inbox. 90 MB are far more than the sockets' buffers hold.
+    let flood = async {
+        for _ in 0..100_000 {
+            send();
+            tokio::task::yield_now().await;
+        }
+    };
+    let memory = measure(|| runtime.block_on(flood));
+    // The outbox and the write in progress, whose capacities double, and the receiver's buffer.
+    let bytes_max = 8 * settings().outbox_max as u64;
+    assert!(memory.bytes_max < bytes_max, "{memory:?}");
+    assert!(counters.dropped.load(Ordering::Relaxed) >= 1000);
+
     let before = counters.sent.load(Ordering::Relaxed);
-    while counters.sent.load(Ordering::Relaxed) == before {
-        timeout(PATIENCE, one.messages.recv()).await.unwrap();
-        zero.transport.send(ProcessId(1), &(1_u64, vec![0_u8; 900]));
-    }
+    let drain = async {
+        while counters.sent.load(Ordering::Relaxed) == before {
+            one.messages.recv().await.unwrap();
+            send();
+        }
+    };
+    let resumed = runtime.block_on(async { timeout(PATIENCE, drain).await });
+    resumed.expect("node 0 sends again when node 1 reads");
 }
 
 #[tokio::test]
