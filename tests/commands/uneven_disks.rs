@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_node::environment::sleep;
+use quorate_node::environment::{sleep, timeout};
 use quorate_node::key_value::{
     self, Client, MULTI_PAXOS, MemberSettings, PROTOCOL, Session, Status,
 };
@@ -79,6 +79,35 @@ fn a_follower_keeps_its_reserve_falls_behind_restarts_and_catches_up_once_it_has
         drop(filled);
         sleep(Duration::from_secs(5)).await;
         assert_eq!(status(&session, 2).await.keys, 200);
+    });
+}
+
+#[test]
+fn a_follower_that_has_refused_values_stops_refusing_once_it_leads() {
+    on_both_logs(async |mut session| {
+        let filled = harness::leave_free(2, RESERVE / 4);
+        sleep(Duration::from_secs(1)).await;
+        // Only node 0 stores the value, so either of the others can succeed it.
+        let absent = harness::isolate(1);
+        let _ = timeout(Duration::from_millis(50), put(&mut session, 0)).await;
+        let _gone = harness::isolate(0);
+        let refuses = async || {
+            let levels = harness::levels(2).await.unwrap();
+            levels.excess().any(|it| it.name.contains("refuse values"))
+        };
+        assert!(refuses().await);
+        drop(filled);
+        sleep(Duration::from_secs(1)).await;
+        drop(absent);
+        // The restarts keep node 1 from campaigning.
+        for _ in 0..100 {
+            harness::kill(1);
+            sleep(Duration::from_millis(250)).await;
+            if status(&session, 2).await.leader == Some(ProcessId(2)) {
+                return assert!(!refuses().await);
+            }
+        }
+        panic!("node 2 was never elected");
     });
 }
 

@@ -2,16 +2,17 @@
 
 use bytes::Bytes;
 use quorate::timing::transmission;
-use quorate_node::environment::timeout;
+use quorate_node::environment::{sleep, timeout};
 use quorate_node::key_value::VALUE_MAX;
 
 use crate::events::Event;
 use crate::outcome::{Violation, count};
 use crate::protocol::Protocol;
-use crate::service::Service;
+use crate::service::{PATIENCE, Service};
 use crate::workload::eventually;
-use crate::world::machine::HARNESS;
-use crate::world::network::{self, Condition::Throttled, links_of};
+use crate::world::disk::{self, Condition::NearlyFull};
+use crate::world::machine::{HARNESS, Machine, Undo};
+use crate::world::network::{self, Condition::Throttled, links_of, traffic};
 use crate::{outages, overload, rest};
 
 /// Checks the state at rest, runs one drill, and checks it again. `own` runs a drill of the protocol,
@@ -47,6 +48,9 @@ pub(crate) async fn run(service: &impl Service, own: impl Future<Output = Option
         24..27 if has_capacity && cluster.plan.protocol != Protocol::TwoPhaseCommit => {
             check_largest_value(service).await
         }
+        27..30 if settings.node.transport.idle_max < PATIENCE => {
+            keep_busy_connection(service).await
+        }
         drill if (drill >= 12 || is_slow) && own.await.is_some() => Some(()),
         _ => outages::fail_over(service).await,
     };
@@ -80,4 +84,48 @@ async fn check_largest_value(service: &impl Service) -> Option<()> {
         round_trip,
     )
     .await
+}
+
+/// Nodes whose disks are nearly full still store what their peers send, so one node with space serves.
+pub(crate) async fn serve_with_full_disks(service: &impl Service, spared: Machine) -> Option<()> {
+    count(Event::FullDisks);
+    tracing::warn!("all disks but that of node {spared} are nearly full");
+    let others = service.members().into_iter().filter(|node| *node != spared);
+    let _full = Undo::all(others.map(|node| disk::impose(node, NearlyFull(99))));
+    sleep(disk::LOOK).await;
+    let (client, workload) = (service.connect(PATIENCE), service.workload());
+    let goal = format!("a write while only node {spared} has space");
+    let write = async || service.write(&client).await;
+    workload
+        .recovers(Violation::Unavailable, &goal, write)
+        .await
+}
+
+/// A client that writes for longer than the idle timeout must not have to connect again.
+async fn keep_busy_connection(service: &impl Service) -> Option<()> {
+    count(Event::BusyConnection);
+    tracing::warn!("a client writes for two idle timeouts");
+    let (client, workload) = (service.connect(PATIENCE), service.workload());
+    let idle_max = service.cluster().plan.settings.node.transport.idle_max;
+    let dials = || {
+        (0..HARNESS)
+            .map(|node| traffic((HARNESS, node)).dials)
+            .sum::<u64>()
+    };
+    let writes = async || {
+        service.write(&client).await.map_err(|it| it.to_string())?;
+        let before = dials();
+        for _ in 0..8 {
+            sleep(idle_max / 4).await;
+            service.write(&client).await.map_err(|it| it.to_string())?;
+        }
+        match dials() - before {
+            0 => Ok(()),
+            dials => Err(format!("it has connected {dials} more times")),
+        }
+    };
+    // A change of leader may spoil one attempt.
+    let bound = workload.bounds().recovery() + 4 * idle_max;
+    let goal = "a busy client to keep its connection";
+    eventually(Violation::ExcessTraffic, goal, bound, writes).await
 }

@@ -104,6 +104,7 @@ events! {
     SlowCatchUp: "traffic of a catch-up checked",
     SlowRestart: "traffic of a restart checked",
     LaggingCandidate: "lagging candidate checked",
+    BusyConnection: "connection of a busy client checked",
 }
 
 impl Event {

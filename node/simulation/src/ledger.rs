@@ -14,6 +14,7 @@ use quorate::consistency::Moment;
 use quorate::ledger::{Amount, Change, Ledger, Output, Role, State, shard_of};
 use quorate::protocol::ProcessId;
 use quorate::timing::transmission;
+use quorate::two_phase_commit::COORDINATOR;
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_node::environment::{sleep, timeout};
 use quorate_node::ledger::{ACCOUNT_MAX, Accounts, CHANGES_MAX, Client, Timed};
@@ -132,9 +133,10 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     workload.absent.set(None);
     drop(client);
     let own = async {
-        match fastrand::u8(..3) {
+        match fastrand::u8(..4) {
             0 => check_exhausted_shard(&bank).await,
             1 if cluster.plan.settings.percent_lowered == 0 => check_largest_transfer(&bank).await,
+            2 => drills::serve_with_full_disks(&bank, COORDINATOR.0).await,
             _ => None,
         }
     };

@@ -29,7 +29,7 @@ pub(crate) async fn fail_over(service: &impl Service) -> Option<()> {
     let write = async || service.write(&client).await;
     workload.recovers(Unavailable, "a write", write).await?;
     count(Event::Failover);
-    let (how, bound, outage) = match fastrand::u8(..5) {
+    let (how, bound, outage) = match fastrand::u8(..6) {
         0 => {
             node.request_stop();
             ("stop", bounds.handover(), node.hold())
@@ -45,6 +45,15 @@ pub(crate) async fn fail_over(service: &impl Service) -> Option<()> {
             )
         }
         3 => ("pause", bounds.failover(true), scheduler::pause(id)),
+        // With its slow clock, a leader does not step down before it has a successor.
+        4 => (
+            "unnoticed isolation",
+            bounds.failover(true),
+            Undo::all([
+                network::impose(Partitioned, links_of(id)),
+                clock::drift(id, 1),
+            ]),
+        ),
         _ => (
             "isolation",
             bounds.failover(true),

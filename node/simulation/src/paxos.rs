@@ -113,9 +113,10 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
         decide_all(&run).await?;
     }
     let own = async {
-        match fastrand::bool() {
-            true => check_duel(&run).await,
-            false => check_exhausted_node(&run).await,
+        match fastrand::u8(..3) {
+            0 => check_duel(&run).await,
+            1 => drills::serve_with_full_disks(&run, fastrand::choice(run.members())?).await,
+            _ => check_exhausted_node(&run).await,
         }
     };
     drills::run(&run, own).await;

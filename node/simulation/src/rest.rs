@@ -25,6 +25,8 @@ const PROMPT_WRITES: usize = 6;
 const HEARTBEAT_BYTES: u64 = 64;
 /// The most tasks of a node, apart from those of its peers and connections.
 const TASKS_MAX: usize = 8;
+/// The levels that a deletion leaves after a disk error. The node warns that they stay until a restart.
+const OBSOLETE: [&str; 2] = ["bytes of replaced records", "blobs on disk"];
 
 /// The run's clients must have stopped.
 pub(crate) async fn check(service: &impl Service) {
@@ -89,6 +91,7 @@ async fn is_at_rest(service: &impl Service) -> Result<(), String> {
         let levels = levels.ok_or(format!("node {node} does not run"))?;
         let excess = levels
             .excess()
+            .filter(|it| !(OBSOLETE.contains(&it.name) && disk::has_failed(node)))
             .map(|it| limit(node, it.name, it.amount, it.at_rest));
         let excess = Vec::from_iter(excess.filter_map(Result::err));
         if !excess.is_empty() {

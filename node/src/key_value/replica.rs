@@ -83,6 +83,13 @@ pub trait ReplicatedLog {
     /// The size of the entries behind `after`, up to the commit index, in bytes.
     fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<Command>) -> usize) -> usize;
 
+    /// The number of entries that the current leader has yet to commit.
+    #[doc(hidden)]
+    fn uncommitted(&self) -> u64 {
+        let state = self.replica(ProcessId(0));
+        state.last - state.commit
+    }
+
     /// A value that keeps the log's entries in memory until it is dropped.
     fn share_log(&self) -> Box<dyn Any + Send>;
 
@@ -266,6 +273,14 @@ impl ReplicatedLog for multi_paxos::State<Map> {
 
     fn share_log(&self) -> Box<dyn Any + Send> {
         Box::new(self.log.clone())
+    }
+
+    /// Votes of earlier ballots beyond the leader's log stay until new commands fill their slots.
+    fn uncommitted(&self) -> u64 {
+        let slots = self.commit + 1..=self.log.last();
+        slots
+            .filter(|slot| self.log.ballot(*slot) == Some(self.promised))
+            .count() as u64
     }
 
     fn compaction(&self) -> Option<(multi_paxos::Record<Map>, Self::Durable)> {

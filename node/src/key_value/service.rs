@@ -202,7 +202,7 @@ impl KeyValue {
     fn add_levels(&self, log: &impl ReplicatedLog, levels: &mut Levels) {
         let state = log.replica(self.me);
         levels.empty("waiting requests", self.waiting.count());
-        levels.at_most("uncommitted entries", state.last - state.commit, 0);
+        levels.at_most("uncommitted entries", log.uncommitted(), 0);
         levels.empty("unwritten snapshots", state.taken.iter().len());
         let bytes = log.committed_bytes(state.compacted(), entry_bytes) as u64;
         let max = self.settings.snapshot_bytes.saturating_mul(2);

@@ -109,6 +109,8 @@ impl Space {
     pub(super) fn update(&mut self, state: &Replica<'_>) -> Option<ProcessId> {
         let leads = state.leadership.is_some();
         self.silence.update(leads, self.voters);
+        // Otherwise only the message of another leader would clear this.
+        self.is_behind &= !leads;
         let report = Report {
             is_low: self.disk.is_low(),
             needs_all: leads && self.needs_all(self.neighbours.reports()),

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use fastrand::Rng;
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin, StateMachine};
 use quorate_node::environment::now;
@@ -23,7 +23,8 @@ use super::run::Run;
 use crate::cluster::{CLUSTER, until};
 use crate::events::Event;
 use crate::history::{Action, History, Key, Value, name};
-use crate::outcome::{count, history};
+use crate::outcome::Violation::LostWrite;
+use crate::outcome::{count, history, violate};
 use crate::service::Service;
 use crate::workload::{Workload, check_kept, record, think};
 use crate::world::machine::Machine;
@@ -90,7 +91,23 @@ impl Service for Run {
                 }),
             }
         };
-        drop(record(key, None, call).await);
+        // A backup is a read too, and must have everything that was committed before.
+        let (committed, backup) = (self.monitor().committed.index, fastrand::u64(..));
+        let backup = calls.ask(
+            node,
+            Operation::BeginBackup { backup },
+            (now() + patience).into(),
+        );
+        if let (_, Ok(Ok(Answer::Backup { summary, .. }))) =
+            join(record(key, None, call), backup).await
+            && summary.index < committed
+        {
+            let (node, index) = (node.0, summary.index);
+            violate(
+                LostWrite,
+                format!("a backup of node {node} has {index} of {committed} entries"),
+            );
+        }
     }
 
     async fn write_and_read(

@@ -99,7 +99,9 @@ pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Mach
 pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
     count(Event::SlowRestart);
     tracing::warn!("all nodes get long values, and restart on slow links");
-    write_ballast(run, 2, VALUE_BYTES).await?;
+    // Multi-Paxos records the commit of a long value at once, but not that of shorter ones.
+    let (values, bytes) = [(2, VALUE_BYTES), (12, 4000)][fastrand::usize(..2)];
+    write_ballast(run, values, bytes).await?;
     let (members, index) = (run.members(), run.monitor().committed.index);
     let have_all = async || has_caught_up(run, index);
     run.workload

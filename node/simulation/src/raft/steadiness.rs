@@ -29,10 +29,14 @@ pub(super) async fn check(run: &Run) -> Option<()> {
     let has_bandwidth = settings.percent_lowered == 0;
     let has_low_threshold = settings.raft.snapshot_bytes <= 10_000;
     match fastrand::u8(..12) {
-        0..3 if has_bandwidth && followers.len() >= 4 => {
+        0..3 | 10 | 11 if has_bandwidth && followers.len() >= 4 => {
             slow_links::lagging_candidate_delays_nobody(run, leader, follower).await
         }
         0 | 3 if has_bandwidth => slow_links::restart_sends_no_values(run).await,
+        // With a low threshold, a snapshot replaces the values before the restart.
+        2 | 6 | 7 if has_bandwidth && !has_low_threshold => {
+            slow_links::restart_sends_no_values(run).await
+        }
         1 | 4 | 5 if has_bandwidth => slow_links::data_crosses_once(run, leader, follower).await,
         2 | 6 if has_bandwidth && has_low_threshold => {
             slow_follower_catches_up(run, follower).await

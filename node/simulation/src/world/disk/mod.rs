@@ -147,6 +147,11 @@ pub(crate) fn take_failure(machine: Machine) -> bool {
     drive(machine, |drive| std::mem::take(&mut drive.has_failed))
 }
 
+/// Whether the disk has returned an error that has not stopped its node.
+pub(crate) fn has_failed(machine: Machine) -> bool {
+    drive(machine, |drive| drive.has_failed)
+}
+
 pub(crate) fn is_mark_current(machine: Machine) -> bool {
     drive(machine, |drive| drive.contents.is_mark_current)
 }
