@@ -13,7 +13,6 @@ use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL};
 use quorate_node::registers::{self, Operation};
 use quorate_node::runtime::Service;
 use quorate_node::transport::{Outbox, Request, TransportSettings};
-use quorate_simulation::Plan;
 use quorate_simulation::harness::{self, CLUSTER, Defects};
 
 const TICK: Duration = Duration::from_millis(10);
@@ -145,7 +144,7 @@ fn paxos_resends_later_while_its_decrees_are_slow() {
 #[test]
 fn more_clients_than_sessions_all_write_without_evicting_each_other_forever() {
     let outcome = harness::simulate(0, Defects::default(), async {
-        let plan = Plan::new(0, quorate_simulation::Protocol::Paxos);
+        let plan = harness::directed_plan();
         let cluster = harness::Cluster::start(plan, 1, |boot| {
             Box::pin(async move {
                 let (mut site, mut settings) =

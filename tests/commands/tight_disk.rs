@@ -13,7 +13,7 @@ use quorate_node::environment::sleep;
 use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL, Session};
 use quorate_node::storage::{DiskSpace, free_bytes};
 use quorate_simulation::harness::{self, CLUSTER, Defects};
-use quorate_simulation::{Event, Outcome, Plan, Protocol, Violation};
+use quorate_simulation::{Event, Outcome, Violation};
 use quorate_test_support::{Cluster, Running, eventually, quorate};
 
 fn key(number: u8) -> Bytes {
@@ -26,7 +26,7 @@ fn value() -> Bytes {
 
 /// Starts a simulated node, and stores 1 MB in 50 keys. Each start reads `snapshot_bytes`.
 async fn start_and_fill(snapshot_bytes: Rc<Cell<u64>>) -> Session {
-    let cluster = harness::Cluster::start(Plan::new(0, Protocol::Paxos), 1, move |boot| {
+    let cluster = harness::Cluster::start(harness::directed_plan(), 1, move |boot| {
         let mut settings = MemberSettings::default();
         settings.service.snapshot_bytes = snapshot_bytes.get();
         Box::pin(async move {

@@ -53,6 +53,7 @@ pub use world::scheduler::position;
 pub mod harness {
     pub use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
     pub use crate::injection::{inject_faults, isolate};
+    pub use crate::plan::directed_plan;
     pub use crate::raft::{MemberBoot, scenario as raft};
     pub use crate::scenarios::run_with;
     pub use crate::world::disk::space::leave_free;

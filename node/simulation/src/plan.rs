@@ -105,6 +105,22 @@ impl Plan {
     }
 }
 
+/// A plan for a directed test. Its network and disks do not depend on how seeds draw their settings.
+pub fn directed_plan() -> Plan {
+    let mut plan = Plan::new(0, Protocol::Paxos);
+    plan.settings = Settings {
+        network_latency: Duration::from_millis(5),
+        disk_latency: Duration::from_millis(2),
+        blob_latency: Duration::ZERO,
+        room: 0,
+        conversions: 0,
+        reserve: 1 << 17,
+        percent_lowered: 0,
+        ..plan.settings
+    };
+    plan
+}
+
 fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -> Vec<Fault> {
     let has_leader = matches!(protocol, Protocol::Raft | Protocol::MultiPaxos);
     let leader = if has_leader {
