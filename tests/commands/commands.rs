@@ -11,6 +11,7 @@ mod disk;
 mod documentation;
 #[cfg(target_os = "linux")]
 mod failed_syncs;
+mod failed_transfers;
 mod fixtures;
 mod founders;
 mod joining;
@@ -27,7 +28,6 @@ mod ownership;
 mod peer_settings;
 mod promotion;
 mod recover;
-mod reelection;
 mod registers;
 mod simulate;
 mod slow_links;

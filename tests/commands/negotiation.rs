@@ -12,7 +12,7 @@ fn a_peer_that_restarts_during_the_negotiation_is_not_taken_for_an_older_program
     on_both_logs(async |_| {
         for step in 0..100 {
             kill(1);
-            sleep(Duration::from_micros(400) * step).await;
+            sleep(Duration::from_millis(1) * step).await;
             kill(2);
             sleep(Duration::from_secs(1)).await;
             let levels = levels(2).await.unwrap();

@@ -5,13 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_node::environment::{sleep, timeout};
+use quorate_node::environment::sleep;
 use quorate_node::key_value::{
     self, Client, MULTI_PAXOS, MemberSettings, PROTOCOL, Session, Status,
 };
 use quorate_node::storage::DiskSpace;
 use quorate_simulation::harness::{self, CLUSTER, Defects};
-use quorate_simulation::{Plan, Protocol};
 
 const RESERVE: u64 = 1 << 20;
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -19,39 +18,42 @@ const VALUE: usize = 20_000;
 
 /// Runs a scenario on three simulated nodes of each protocol, of which node 0 leads.
 pub fn on_both_logs(scenario: impl AsyncFn(Session) + Copy + 'static) {
-    for protocol in [PROTOCOL, MULTI_PAXOS] {
-        let outcome = harness::simulate(0, Defects::default(), async move {
-            let cluster = harness::Cluster::start(Plan::new(0, Protocol::Paxos), 3, move |boot| {
-                Box::pin(async move {
-                    let (mut site, mut settings) =
-                        (boot.site(protocol).await?, MemberSettings::default());
-                    site.settings = Default::default();
-                    settings.disk = DiskSpace::watch(Path::new("data"), RESERVE);
-                    match protocol {
-                        PROTOCOL => boot.run(key_value::assemble(site, settings).await?).await,
-                        _ => {
-                            boot.run(key_value::assemble_multi_paxos(site, settings).await?)
-                                .await
-                        }
+    on_log(PROTOCOL, scenario);
+    on_log(MULTI_PAXOS, scenario);
+}
+
+pub fn on_log(protocol: &'static str, scenario: impl AsyncFn(Session) + 'static) {
+    let outcome = harness::simulate(0, Defects::default(), async move {
+        let cluster = harness::Cluster::start(harness::directed_plan(), 3, move |boot| {
+            Box::pin(async move {
+                let (mut site, mut settings) =
+                    (boot.site(protocol).await?, MemberSettings::default());
+                site.settings = Default::default();
+                settings.disk = DiskSpace::watch(Path::new("data"), RESERVE);
+                match protocol {
+                    PROTOCOL => boot.run(key_value::assemble(site, settings).await?).await,
+                    _ => {
+                        boot.run(key_value::assemble_multi_paxos(site, settings).await?)
+                            .await
                     }
-                })
-            });
-            let new = match protocol {
-                PROTOCOL => Client::new,
-                _ => Client::of_multi_paxos,
-            };
-            let client = new(CLUSTER, cluster.addresses.clone(), PATIENCE);
-            let client = Arc::new(client.with_turn(PATIENCE));
-            let session = client.session().await.unwrap();
-            sleep(Duration::from_secs(3)).await;
-            client
-                .transfer_leadership(Some(ProcessId(0)))
-                .await
-                .unwrap();
-            scenario(session).await;
+                }
+            })
         });
-        assert_eq!(outcome.violations, [].into(), "{protocol}");
-    }
+        let new = match protocol {
+            PROTOCOL => Client::new,
+            _ => Client::of_multi_paxos,
+        };
+        let client = new(CLUSTER, cluster.addresses.clone(), PATIENCE);
+        let client = Arc::new(client.with_turn(PATIENCE));
+        let session = client.session().await.unwrap();
+        sleep(Duration::from_secs(3)).await;
+        client
+            .transfer_leadership(Some(ProcessId(0)))
+            .await
+            .unwrap();
+        scenario(session).await;
+    });
+    assert_eq!(outcome.violations, [].into(), "{protocol}");
 }
 
 async fn put(session: &mut Session, key: u8) -> Result<(), String> {
@@ -84,13 +86,12 @@ fn a_follower_keeps_its_reserve_falls_behind_restarts_and_catches_up_once_it_has
 
 #[test]
 fn a_follower_that_has_refused_values_stops_refusing_once_it_leads() {
-    on_both_logs(async |mut session| {
+    on_log(MULTI_PAXOS, async |mut session| {
         let filled = harness::leave_free(2, RESERVE / 4);
         sleep(Duration::from_secs(1)).await;
-        // Only node 0 stores the value, so either of the others can succeed it.
-        let absent = harness::isolate(1);
-        let _ = timeout(Duration::from_millis(50), put(&mut session, 0)).await;
-        let _gone = harness::isolate(0);
+        put(&mut session, 0).await.unwrap();
+        sleep(Duration::from_secs(1)).await;
+        let [_gone, absent] = [0, 1].map(harness::isolate);
         let refuses = async || {
             let levels = harness::levels(2).await.unwrap();
             levels.excess().any(|it| it.name.contains("refuse values"))

@@ -57,7 +57,7 @@ pub mod harness {
     pub use crate::raft::{MemberBoot, scenario as raft};
     pub use crate::scenarios::run_with;
     pub use crate::world::disk::space::leave_free;
-    pub use crate::world::disk::{crash_after, cut_power};
+    pub use crate::world::disk::{count_writes, crash_after, cut_power};
     pub use crate::world::inspection::levels;
     pub use crate::world::scheduler::kill;
     pub use crate::world::{Defects, simulate};

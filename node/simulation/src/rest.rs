@@ -43,7 +43,15 @@ pub(crate) async fn check(service: &impl Service) {
     service.visit_all().await;
     tracing::warn!("all clients have stopped");
     eventually(Leak, "rest", bounds.rest(), async || {
-        is_at_rest(service).await
+        let result = is_at_rest(service).await;
+        // A visit may need a resend, if it is the first to use a broken connection.
+        if result
+            .as_ref()
+            .is_err_and(|why| why.contains("timed decree"))
+        {
+            service.visit_all().await;
+        }
+        result
     })
     .await;
 }

@@ -116,8 +116,10 @@ impl MemberService {
 
     /// Marks the store before an update reaches it, because older programs would misread one.
     fn mark_store(&mut self) {
-        self.is_marked = true;
-        self.peers.save();
+        // Each write wakes the event loop, which repeats a refused proposal.
+        if !std::mem::replace(&mut self.is_marked, true) {
+            self.peers.save();
+        }
     }
 
     /// The members that are connected and have responded lately, and this node.

@@ -18,8 +18,7 @@ use quorate_node::key_value::{
 };
 use quorate_node::transport::{CallError, Calls};
 
-use super::healing::usable;
-use super::run::Run;
+use super::run::{Run, usable};
 use crate::cluster::{CLUSTER, until};
 use crate::events::Event;
 use crate::history::{Action, History, Key, Value, name};

@@ -11,7 +11,7 @@ use quorate_node::environment::sleep;
 use quorate_node::transport::CallError;
 
 use super::clients::check_backup;
-use super::run::Run;
+use super::run::{Run, usable};
 use crate::cluster::POLL;
 use crate::events::Event;
 use crate::injection::{disable, power_cycle};
@@ -22,23 +22,6 @@ use crate::world::{pipe, scheduler};
 
 pub(super) async fn write(run: &Run) -> Result<(), CallError> {
     run.write(&run.connect(PATIENCE)).await
-}
-
-/// The members that were started, and have their data and an address that exists.
-pub(super) fn usable(run: &Run) -> ProcessSet {
-    let roster = run.roster();
-    let nodes = run
-        .cluster
-        .nodes()
-        .into_iter()
-        .map(|node| ProcessId(node.id));
-    nodes
-        .filter(|node| {
-            roster
-                .member(*node)
-                .is_some_and(|it| pipe::exists(&it.address))
-        })
-        .collect()
 }
 
 /// The sets of voters whose majorities are needed: those of the committed membership, and those of

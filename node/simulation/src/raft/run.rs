@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::roster::{Address, Disks, Roster};
 use quorate_node::key_value::{Client, MULTI_PAXOS, PROTOCOL};
 
@@ -74,4 +75,21 @@ impl Run {
         self.shared.addresses.update(|count| count + 1);
         pipe::address(100 + self.shared.addresses.get(), exists)
     }
+}
+
+/// The members that were started, and have their data and an address that exists.
+pub(super) fn usable(run: &Run) -> ProcessSet {
+    let roster = run.roster();
+    let nodes = run
+        .cluster
+        .nodes()
+        .into_iter()
+        .map(|node| ProcessId(node.id));
+    nodes
+        .filter(|node| {
+            roster
+                .member(*node)
+                .is_some_and(|it| pipe::exists(&it.address))
+        })
+        .collect()
 }

@@ -157,7 +157,7 @@ pub(crate) fn is_mark_current(machine: Machine) -> bool {
 }
 
 /// The number of writes that the disk has ever received.
-pub(crate) fn count_writes(machine: Machine) -> usize {
+pub fn count_writes(machine: Machine) -> usize {
     drive(machine, |drive| drive.contents.writes.len())
 }
 

@@ -1,15 +1,17 @@
-//! A leader that loses its quorum and is elected again, on a simulated clock.
+//! Transfers of leadership that cannot succeed, on a simulated clock.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join;
 use quorate::protocol::ProcessId;
+use quorate::roster::Change;
 use quorate_node::environment::{sleep, timeout};
+use quorate_node::key_value::PROTOCOL;
 use quorate_node::transport::CallError;
-use quorate_simulation::harness::isolate;
+use quorate_simulation::harness::{count_writes, isolate};
 
-use crate::uneven_disks::on_both_logs;
+use crate::uneven_disks::{on_both_logs, on_log};
 
 #[test]
 fn a_transfer_is_refused_once_its_leader_has_stepped_down_and_leads_again() {
@@ -38,5 +40,24 @@ fn a_transfer_is_refused_once_its_leader_has_stepped_down_and_leads_again() {
             }
         }
         panic!("node 0 was never elected again");
+    });
+}
+
+#[test]
+fn a_change_of_members_that_waits_for_a_transfer_does_not_keep_the_disk_busy() {
+    on_log(PROTOCOL, async |session| {
+        let (client, node, _target) = (session.client(), ProcessId(2), isolate(2));
+        let before = count_writes(0);
+        let change = async {
+            sleep(Duration::from_millis(50)).await;
+            client.change(Change::Remove { node }).await
+        };
+        let (transfer, change) = join(client.transfer_leadership(Some(node)), change).await;
+        assert!(
+            transfer.is_err() && change.is_ok(),
+            "{transfer:?} {change:?}"
+        );
+        let writes = count_writes(0) - before;
+        assert!(writes < 50, "{writes} writes");
     });
 }
