@@ -78,9 +78,9 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
     );
 }
 
-/// Checks the instances of the mutants that belong to `--deep`, or those that belong to no run.
-/// `tools/checks` checks the default ones.
-fn check_instances_of_mutants(is_deep: bool) {
+/// The default run and `--deep` check their own instances.
+#[test]
+fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
     for model in MODELS {
         let flags = model.flags(Command::new("flags"));
         let flags = flags.get_matches_from(["flags"]);
@@ -88,10 +88,9 @@ fn check_instances_of_mutants(is_deep: bool) {
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
             if mutants.iter().any(|it| it.instance == name)
-                && placements
+                && !placements
                     .iter()
                     .any(|it| it.instance == name && it.is_deep)
-                    == is_deep
             {
                 let check = model.check(name, &flags, Engine::Quorate, &Options::default());
                 let report = check.expect("a listed instance");
@@ -99,17 +98,6 @@ fn check_instances_of_mutants(is_deep: bool) {
             }
         }
     }
-}
-
-#[test]
-fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
-    check_instances_of_mutants(false);
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn the_published_protocol_breaks_nothing_in_the_deep_instances_of_the_mutants() {
-    check_instances_of_mutants(true);
 }
 
 /// What of its claims does not come out as expected.

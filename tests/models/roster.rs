@@ -1,8 +1,8 @@
 //! The model of operators, addresses and disks.
 
 use quorate_checker::Options;
-use quorate_checker::entry::{no_flags, parsed_flags};
-use quorate_checker::report::{Engine, Outcome};
+use quorate_checker::entry::parsed_flags;
+use quorate_checker::report::Engine;
 use quorate_models::catalogue;
 
 #[test]
@@ -16,19 +16,4 @@ fn a_search_whose_earlier_changes_were_refused_does_not_pass() {
         Vec::from_iter(violated.map(|property| property.name)),
         ["the first write and the earlier changes were accepted"]
     );
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn the_instances_outside_the_default_run_pass() {
-    let model = catalogue::model("roster").unwrap();
-    for instance in ["large-replace", "large-racing-moves"] {
-        let report = model.check(
-            instance,
-            &no_flags(model),
-            Engine::Quorate,
-            &Options::default(),
-        );
-        assert_eq!(report.unwrap().outcome(), Outcome::AsExpected, "{instance}");
-    }
 }

@@ -2,3 +2,4 @@
 
 mod layers;
 mod slower_suites;
+mod tiers;

@@ -2,7 +2,7 @@
 //!
 //! A proposer that is alone takes a new ballot only when it comes up again: with more ballots than crashes it never
 //! runs out of them, so that nothing is owed to the bound. Two can use up any number between them, and what is claimed
-//! of them is what one ballot brings. `specs/Paxos.tla` has the same claims.
+//! of them is what one ballot brings. `specs/paxos/Paxos.tla` has the same claims.
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};

@@ -1,7 +1,7 @@
 //! What two-phase commit claims about fair runs: that what is to happen does happen, and where it need not.
 //!
 //! AC4 and AC5 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
-//! Database Systems*, 1987, §7.3; blocking is their §7.4. `specs/TwoPhaseCommit.tla` has the same claims.
+//! Database Systems*, 1987, §7.3; blocking is their §7.4. `specs/two-phase-commit/TwoPhaseCommit.tla` has the same claims.
 
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{COORDINATOR, Phase, Progress, State, Status, TransactionId};
