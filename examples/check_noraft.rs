@@ -1,4 +1,4 @@
-//! Checks noraft, a Raft library by Takeru Ohta, without changing it. See `docs/noraft.md`.
+//! Checks noraft, a Raft library by Takeru Ohta, without changing it. See `docs/your-own/noraft.md`.
 //!
 //! `cargo run -p quorate-examples --bin check-noraft -- fixed 3 2`
 //!

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A standalone client for Quorate's key-value store. docs/protocol.md describes the wire format.
+"""A standalone client for Quorate's key-value store. docs/operating/protocol.md describes the wire format.
 
     client.py put KEY VALUE        client.py get KEY
 

@@ -105,7 +105,7 @@ fn a_crash_with_a_buffered_disk_gives_the_counterexample_that_the_page_shows() {
     assert_eq!(violated[0].name, "Acknowledged numbers survive");
     let steps = &violated[0].counterexample.as_ref().unwrap().steps;
     assert!(steps.iter().any(|step| step.action.ends_with("crashes")));
-    let page = include_str!("../../docs/tutorial.md");
+    let page = include_str!("../../docs/your-own/tutorial.md");
     for (number, step) in (1..).zip(steps) {
         let mut shown = format!("    {number}. {}\n", step.action);
         shown.extend(step.events.iter().map(|event| format!("{:9}{event}\n", "")));
@@ -120,6 +120,6 @@ fn concurrent_requests_keep_every_property_with_message_loss() {
     let report = (check.environment(environment(1, 0, Disk::Atomic))).assert_properties();
     assert_eq!(
         report.states.unique, 12_750,
-        "docs/tutorial.md has this count"
+        "docs/your-own/tutorial.md has this count"
     );
 }

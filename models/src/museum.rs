@@ -586,7 +586,7 @@ has the affected feature, so the original may have had other consequences. The l
 ```sh
 cargo models mutants raft --mutant figure-8    # print a shortest counterexample; slow
 cargo models explore raft --mutant figure-8    # step through it in the browser; runs until Ctrl-C
-cargo models museum --markdown docs/museum.md  # generate this page; slow
+cargo models museum --markdown docs/evidence/museum.md  # generate this page; slow
 ```
 
 * *Reported in* links to issues and pull requests. The first link describes the bug best.

@@ -496,7 +496,7 @@ fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
     assert_eq!(
         raft_bugs().len() + paxos_bugs().len(),
         30,
-        "as in docs/reductions.md"
+        "as in docs/evidence/reductions.md"
     );
     for (bug, put, parameters) in raft_bugs() {
         let by = |rules: &'static dyn raft::Rules| raft_models::protocol(&parameters, rules);

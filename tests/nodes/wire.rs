@@ -1,4 +1,4 @@
-//! The bytes of `docs/protocol.md` are those that nodes and clients exchange.
+//! The bytes of `docs/operating/protocol.md` are those that nodes and clients exchange.
 
 use std::fmt::Write as _;
 
@@ -9,7 +9,7 @@ use quorate_node::storage::Disks;
 use quorate_node::transport::{Hello, Request, Response, Speaker, VERSION};
 use serde::Serialize;
 
-const DOCUMENTATION: &str = include_str!("../../docs/protocol.md");
+const DOCUMENTATION: &str = include_str!("../../docs/operating/protocol.md");
 
 fn hex(bytes: &[u8]) -> String {
     let mut hex = String::new();
@@ -29,7 +29,10 @@ fn is_documented(prefix: &[u8], value: &impl Serialize) {
         let bytes = line.strip_prefix(&length);
         bytes.is_some_and(|bytes| bytes.trim_start().split("  ").next() == Some(&body))
     });
-    assert!(is_there, "docs/protocol.md lacks:\n{length}  {body}");
+    assert!(
+        is_there,
+        "docs/operating/protocol.md lacks:\n{length}  {body}"
+    );
 }
 
 #[test]

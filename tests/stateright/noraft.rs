@@ -1,4 +1,4 @@
-//! The verdicts of `examples/check_noraft.rs`, which `docs/noraft.md` states.
+//! The verdicts of `examples/check_noraft.rs`, which `docs/your-own/noraft.md` states.
 
 use crate::assert_contains;
 use crate::program::run;

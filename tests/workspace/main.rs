@@ -1,5 +1,6 @@
 //! The layout of the workspace.
 
 mod layers;
+mod links;
 mod slower_suites;
 mod tiers;

@@ -1,4 +1,4 @@
-//! `docs/tutorial.md` shows the code in `examples/tutorial/`.
+//! `docs/your-own/tutorial.md` shows the code in `examples/tutorial/`.
 
 use std::fs::read_to_string;
 use std::path::Path;

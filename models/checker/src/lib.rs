@@ -146,5 +146,5 @@ pub mod entry {
 
 /// Compiles and runs the example of the manual.
 #[cfg(doctest)]
-#[doc = include_str!("../../../docs/own-models.md")]
+#[doc = include_str!("../../../docs/your-own/own-models.md")]
 struct Manual;

@@ -25,7 +25,7 @@
 //! # Ok::<(), quorate_proofs::SpecificationError>(())
 //! ```
 //!
-//! `docs/proofs.md` describes the language.
+//! `docs/evidence/proofs.md` describes the language.
 
 mod counterexample;
 mod evaluate;

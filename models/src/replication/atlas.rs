@@ -260,7 +260,7 @@ The atlas shows which guarantees each replicated object gives its clients in fou
 an exhaustive search. [Consistency](consistency.md) discusses the results.
 
 ```sh
-cargo models atlas --markdown docs/atlas.md --svg docs/atlas.svg  # slow; generates this page
+cargo models atlas --markdown docs/comparing/atlas.md --svg docs/comparing/atlas.svg  # slow; generates this page
 cargo models --format json atlas                # slow; includes each counterexample's Explorer address
 cargo models --format json list primary-backup  # prints a model's instances with their workloads
 cargo models lattice                            # shows which consistency model implies which

@@ -33,7 +33,7 @@ fn the_documented_commands_of_the_checker_work() {
 fn every_documented_command_that_no_test_runs_says_why() {
     for (page, examples) in pages() {
         // `tools/tutorial` runs every command of this page, in .ci/nightly.
-        if page.ends_with("docs/tutorial.md") {
+        if page.ends_with("docs/your-own/tutorial.md") {
             continue;
         }
         for example in examples {

@@ -277,7 +277,7 @@ fn split(cluster: &Cluster, rng: &mut Rng) -> Vec<Link> {
 
 fn damage(subject: &impl Subject, node: &Node, rng: &mut Rng) -> Option<()> {
     let is_spare = node.is_damaged.get() || subject.can_lose_node();
-    // Without a current mark, a damaged last commit looks like a torn one: see docs/operating.md.
+    // Without a current mark, a damaged last commit looks like a torn one: see docs/operating/operating.md.
     let is_detectable = disk::is_mark_current(node.id);
     (is_spare && is_detectable && subject.cluster().is_founded() && !node.is_wiped.get()).then(
         || {

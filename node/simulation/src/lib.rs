@@ -1,7 +1,7 @@
 //! Runs whole nodes, with their stores and clients, on a virtual clock, network and disk.
 //!
 //! A seed determines a [`Plan`], and a plan determines every step of its run. `quorate simulate` is
-//! the command line, and `docs/simulation.md` says what is simulated.
+//! the command line, and `docs/evidence/simulation.md` says what is simulated.
 //!
 //! ```
 //! use quorate_simulation::{Plan, Protocol, run};

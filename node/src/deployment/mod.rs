@@ -1,7 +1,7 @@
 //! Runs any [`Protocol`] as a cluster of durable nodes, with a ready-made service and client.
 //!
 //! A [`Deployment`] describes the cluster. Its methods block, so a program needs no async runtime,
-//! and must not call them from within one. `docs/tutorial.md` has a complete example.
+//! and must not call them from within one. `docs/your-own/tutorial.md` has a complete example.
 //!
 //! A client sends a [`Protocol::Request`] to a node, which submits it to its process. The response
 //! is the first later output of that process that answers the request. For redirects, sessions or

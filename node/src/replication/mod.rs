@@ -3,7 +3,7 @@
 //! All these protocols take the same requests, so one [`Service`] does for each of them, whatever it replicates ([`Objects`]).
 //!
 //! A [`Client`] stays at one node. What these objects promise is promised to a client that does: another node may not have seen yet
-//! what the first one has shown (`docs/atlas.md`).
+//! what the first one has shown (`docs/comparing/atlas.md`).
 
 mod client;
 mod objects;

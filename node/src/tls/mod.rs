@@ -3,7 +3,7 @@
 //! A certificate names a [`Principal`] in a URI among its subject alternative names. Host names
 //! are not checked, so a node keeps its certificate when it moves. The transport checks that a
 //! node speaks only for itself, and each service checks its clients' [roles](ClientRole).
-//! `docs/deployment.md` has the threat model.
+//! `docs/operating/deployment.md` has the threat model.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};

@@ -21,7 +21,7 @@ fn shell(cluster: &Cluster, script: &str) {
     assert!(output.status.success(), "{script}: {output:?}");
 }
 
-/// The commands of `docs/deployment.md`.
+/// The commands of `docs/operating/deployment.md`.
 fn issue(cluster: &Cluster, stem: &str, key: &str, issuer: &str, extensions: &str) {
     fs::write(cluster.tls_file("extensions"), extensions).unwrap();
     let script = format!(

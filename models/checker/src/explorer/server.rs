@@ -1,4 +1,4 @@
-//! The Explorer's routes. "HTTP API" in `docs/exploring.md` lists them.
+//! The Explorer's routes. "HTTP API" in `docs/checking/exploring.md` lists them.
 
 use std::collections::HashMap;
 use std::net::TcpListener;

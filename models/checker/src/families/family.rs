@@ -112,7 +112,7 @@ pub trait Family: Sync {
     /// The model's features and faults, from which instances are generated. Empty for none.
     ///
     /// Flags override those of the default instance. The names after `=>` are the predicates that
-    /// recognise a feature's steps in a `System`. `docs/combinations.md` has the whole format.
+    /// recognise a feature's steps in a `System`. `docs/evidence/combinations.md` has the whole format.
     ///
     /// ```text
     /// base: --servers 2

@@ -35,7 +35,7 @@ struct Added {
     settles: bool,
 }
 
-/// A protocol with the requests to submit and the properties to check. `docs/tutorial.md` has a
+/// A protocol with the requests to submit and the properties to check. `docs/your-own/tutorial.md` has a
 /// complete example.
 ///
 /// One invariant is built in: the records that a process has written add up to

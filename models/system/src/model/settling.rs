@@ -113,7 +113,7 @@ impl Environment {
 /// [`pairs`](crate::scoped::pairs) after stabilisation, on the running processes.
 ///
 /// The search finds every state of the processes by subsumption, and follows the synchronous runs
-/// from each. It works with [`orbits`](crate::orbits). `docs/reductions.md` has the argument.
+/// from each. It works with [`orbits`](crate::orbits). `docs/evidence/reductions.md` has the argument.
 ///
 /// # Panics
 ///

@@ -1,4 +1,4 @@
-//! Checks that slow and nearly full disks leave the service that docs/operating.md promises.
+//! Checks that slow and nearly full disks leave the service that docs/operating/operating.md promises.
 
 use std::time::Duration;
 

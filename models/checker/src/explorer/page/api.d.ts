@@ -1,4 +1,4 @@
-// The JSON that the server sends. "HTTP API" in docs/exploring.md lists the routes.
+// The JSON that the server sends. "HTTP API" in docs/checking/exploring.md lists the routes.
 
 type Tree = string | { name: string; parts: { label?: string; value: Tree }[] };
 type LogEntry = { term: number; words: string; durable: boolean };

@@ -3,7 +3,7 @@
 //! After stabilisation, a timer fires only when no message is in flight. The deliveries before the
 //! first timeout are also steps of the asynchronous system, so they end in a tuple that the search
 //! for safety finds. It therefore suffices to search from each tuple with an empty network.
-//! `docs/reductions.md` has the conditions.
+//! `docs/evidence/reductions.md` has the conditions.
 //!
 //! A cycle is fair if it takes each [`Class`] that it enables. A system whose timers take turns needs
 //! no classes.

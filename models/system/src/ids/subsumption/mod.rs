@@ -3,7 +3,7 @@
 //! The *tuple* of a state is its processes, its view, its counters and its recorded messages. On a
 //! set network a delivery removes nothing, so a state can take every step of a state with the same
 //! tuple and fewer messages. Keeping only the maximal states therefore reaches every tuple.
-//! `docs/reductions.md` has the conditions and the rest of the argument.
+//! `docs/evidence/reductions.md` has the conditions and the rest of the argument.
 //!
 //! States are expanded in batches. The threads only read the kept states, and their results are
 //! inserted in the order of the batch, so nothing depends on the number of threads.

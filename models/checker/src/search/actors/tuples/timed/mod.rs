@@ -1,5 +1,5 @@
 //! Liveness with the timers' durations. It has the runs of [`PartialSynchrony`](crate::PartialSynchrony)
-//! after stabilisation, without the history. `docs/reductions.md` describes the method.
+//! after stabilisation, without the history. `docs/evidence/reductions.md` describes the method.
 //!
 //! | module | job |
 //! | --- | --- |
