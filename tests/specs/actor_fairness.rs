@@ -17,7 +17,7 @@ use super::{Availability, Scratch, tlc};
 
 const SPEC: &str = "ActorFairness";
 
-/// The instances, with the state counts of `specs/README.md`.
+/// The instances, with the state counts of `counts.md`.
 const INSTANCES: [(&str, usize); 4] = [
     ("unordered", 20),
     ("ordered", 24),

@@ -318,15 +318,15 @@ fn compare<S: Spec>(
     Ok((unique, difference))
 }
 
-/// How many states an instance has by `specs/README.md`, if that lists it.
+/// The state count of an instance in `counts.md`, or `None` if the instance is not listed.
 fn listed_states<S: Spec>(instance: &Instance) -> Result<Option<usize>, Failed> {
-    let readme = fs::read_to_string(specs().join("README.md"))?;
+    let counts = fs::read_to_string(specs().join("../tests/specs/counts.md"))?;
     let (table, row) = (
         format!("`{}.….cfg`", S::NAME),
         format!("`{}`", instance.name),
     );
     let mut column = None;
-    for line in readme.lines() {
+    for line in counts.lines() {
         let cells: Vec<&str> = line.split('|').map(str::trim).collect();
         match cells.get(1) {
             None => column = None,
@@ -352,7 +352,7 @@ fn spec_and_model_agree<S: Spec>(instance: &Instance) -> Result<(), Failed> {
     }
     match listed_states::<S>(instance)? {
         Some(listed) if listed != states => {
-            Err(format!("{states} states, and specs/README.md has {listed}").into())
+            Err(format!("{states} states, and tests/specs/counts.md has {listed}").into())
         }
         _ => Ok(()),
     }
