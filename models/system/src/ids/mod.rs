@@ -7,6 +7,10 @@
 //!
 //! Ids depend on the timing of threads. The order of actions, fingerprints and canonical forms
 //! therefore come from values and content hashes, never from ids.
+//!
+//! A promise about one call of the protocol is evaluated once, when that step enters the tables.
+//! The tables are freed with their `System`. Interned values are never freed, so a memory limit
+//! counts only the growth during a search.
 
 use std::cmp::Ordering;
 

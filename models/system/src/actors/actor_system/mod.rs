@@ -1,4 +1,6 @@
 //! A protocol in Stateright's `ActorModel`, within the bounds of an [`Environment`](crate::Environment).
+//!
+//! Each state is mirrored as a `SystemState`, so a property is written once for both frameworks.
 
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};

@@ -8,7 +8,11 @@
 //! | `conditions` | checks the steps before the first timeout |
 //! | `replay` | turns a finding into a run |
 //!
-//! The search also evaluates [`Invariants`] in the states that it visits.
+//! The search also evaluates [`Invariants`] in the states that it visits. It runs after the
+//! checks of the other reductions, because those checks read the tables.
+//!
+//! If all goals concern only the running processes, the search omits the view and the processes
+//! that stay down. It then steps only the processes that take part in an exchange of messages.
 //!
 //! With symmetry, the search begins on canonical states. That graph has more runs than the system, so
 //! it can only prove a property. At its first finding, the search goes on without symmetry.

@@ -8,6 +8,9 @@
 //! | `graph` | combines both for one property |
 //! | `judge` | finds violations and the worst case in that graph |
 //! | `schedule` | gives times to a run |
+//!
+//! For `safety_after_stabilisation`, a second graph keeps the history and the states of the actors
+//! that are down. It evaluates the invariants in every state of each exchange.
 
 use super::configurations::Configuration;
 use super::findings::{Finding, GROWS, Method, Within};
