@@ -55,7 +55,7 @@ pub fn listen() {
     }
 }
 
-/// Starts to count so many searches, each of an instance or a mutant.
+/// Starts counting the searches of a run. Each checks one instance or mutant.
 pub fn begin(noun: &'static str, total: usize) {
     let mut tally = tally();
     (tally.noun, tally.total, tally.finished) = (noun, total, 0);

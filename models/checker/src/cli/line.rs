@@ -24,25 +24,25 @@ pub struct CommandLine {
     pub name: &'static str,
     /// The program's purpose in a line, without a full stop.
     pub about: &'static str,
-    /// Its version.
+    /// The version that `--version` prints.
     pub version: &'static str,
     /// The models, in the order in which they are checked.
     pub models: &'static [&'static dyn Entry],
-    /// Commands that the program has beside the checker's. One that is named `completions`,
-    /// `coverage`, `export`, `merge` or `report` replaces the checker's command of that name.
+    /// The program's additional commands. A command named `completions`, `coverage`, `export`,
+    /// `merge` or `report` replaces the checker's command of that name.
     pub commands: &'static [&'static dyn AddedCommand],
 }
 
-/// A command of a program, beside those of the checker.
+/// A command that a program adds to those of the checker.
 pub trait AddedCommand: Sync {
-    /// Its name and its arguments. Those of the checker that are global are understood, too.
+    /// The command's name and arguments. It also accepts the checker's global flags.
     fn command(&self) -> Command;
 
-    /// Runs it.
+    /// Runs the command.
     ///
     /// # Errors
     ///
-    /// If the usage is wrong: exit code 2.
+    /// If the arguments are invalid. The program then exits with status 2.
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError>;
 
     /// Like [`run`](Self::run), for a command whose hints need the [name](CommandLine::name) of the
@@ -50,7 +50,7 @@ pub trait AddedCommand: Sync {
     ///
     /// # Errors
     ///
-    /// If the usage is wrong: exit code 2.
+    /// If the arguments are invalid. The program then exits with status 2.
     fn run_as(
         &self,
         _program: &str,

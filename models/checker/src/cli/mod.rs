@@ -63,7 +63,7 @@ pub use {output::search_line, plan::named_by, progress::Watch};
 const WRONG_USAGE: u8 = 2;
 
 impl CommandLine {
-    /// Runs it with these arguments, the program's name first.
+    /// Runs the command line. The first argument is the program's name.
     pub fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         let arguments: Vec<OsString> = arguments.into_iter().collect();
         let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());

@@ -27,7 +27,7 @@ pub fn log(line: &str) {
     }
 }
 
-/// Watches one search, on standard error.
+/// Shows the progress of one search on standard error.
 #[derive(Debug)]
 pub struct Watch {
     what: String,

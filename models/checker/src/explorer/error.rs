@@ -4,26 +4,26 @@ use std::io;
 
 use thiserror::Error;
 
-/// Why nothing can be served.
+/// The reason why the Explorer cannot start.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum ServeError {
-    /// This is not a host and a port, or there is no such host.
+    /// The address is not `HOST:PORT`, or the host does not resolve.
     #[error("invalid address “{0}” ({1}): use a host and a port, such as localhost:3000")]
     Address(String, io::Error),
-    /// Something else serves there.
+    /// The address is already in use.
     #[error("{0} is already in use: choose another port, or 0 for any free port")]
     InUse(String),
-    /// The operating system does not allow it.
+    /// The operating system denied permission to bind the address.
     #[error("no permission to listen on {0}: use a port above 1023, or 0 for any free port")]
     Forbidden(String),
-    /// The operating system has another reason.
+    /// Binding the address failed for another reason.
     #[error("cannot listen on {0} ({1}): use an address of this machine, such as localhost:3000")]
     Other(String, io::Error),
-    /// Nobody could be told where it serves.
+    /// The URL could not be written to standard output.
     #[error("cannot print the Explorer's address ({0}): check that standard output is open")]
     Output(io::Error),
-    /// Stateright's Explorer needs a port of its own on this machine, and got none.
+    /// Stateright's Explorer could not start on a local port.
     #[error("cannot find a free port for Stateright's Explorer ({0}): try again")]
     Stateright(io::Error),
 }

@@ -12,7 +12,7 @@ use crate::reports::opened::Opened;
 use crate::search::Options;
 use crate::search::limits::Limits;
 
-/// An address at which an Explorer serves. It is taken from the moment that the value exists.
+/// The Explorer's listening socket, which is bound on construction.
 pub struct Site {
     listener: TcpListener,
     /// The address as the user wrote it.
@@ -27,11 +27,11 @@ impl Debug for Site {
 }
 
 impl Site {
-    /// Takes `address`, a host and a port. Port 0 becomes a free one.
+    /// Binds `address`, given as `HOST:PORT`. Port 0 selects a free port.
     ///
     /// # Errors
     ///
-    /// If it cannot be had.
+    /// If the address cannot be resolved or bound.
     pub fn claim(address: &str) -> Result<Self, ServeError> {
         let no_address = |cause| ServeError::Address(address.to_owned(), cause);
         let mut resolved = address.to_socket_addrs().map_err(no_address)?;

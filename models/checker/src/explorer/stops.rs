@@ -6,7 +6,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::tours::{Stop, Tour};
 
 impl Tour {
-    /// The places of the tour through this model, in their order.
+    /// Replays the tour in this model, and returns its stops in order.
     ///
     /// # Errors
     ///

@@ -1,4 +1,4 @@
-//! How a model is checked, a mutant looked for, and both shown in the Explorer, whatever the model's type.
+//! A type-erased interface for checking a model or a mutant, and for opening it in the Explorer.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -14,12 +14,12 @@ use crate::reports::shown::{AsTree, Shows};
 use crate::search::together::{Sign, occur_together};
 use crate::search::{Options, Settings};
 
-/// A model with its claims, of whatever type: all that a command line does with it.
+/// A type-erased model with its properties, as the command line uses it.
 pub trait AnyModel {
-    /// Checks the claims.
+    /// Checks the properties.
     fn check(&self, named: Named, engine: Engine, options: &Options<'_>) -> CheckReport;
 
-    /// Looks for the claim that a mutant breaks. This is the mutant's model.
+    /// Searches for a violation of `mutant.breaks`. `self` must be the mutant's model.
     fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport;
 
     /// Like [`check`](Self::check), with all settings. By default it uses only their options.
@@ -39,7 +39,7 @@ pub trait AnyModel {
         self.check_mutant(mutant, &settings.options)
     }
 
-    /// Whether one run shows all the signs. `None` if so many states do not decide it.
+    /// Whether one run shows all the signs. `None` if the search reaches the state limit first.
     #[doc(hidden)]
     fn occur_together(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
         None
@@ -51,7 +51,8 @@ pub trait AnyModel {
         false
     }
 
-    /// The model as the Explorer shows it. If it is a mutant's, the claim that this breaks is among those that are shown.
+    /// Prepares the model for the Explorer. For a mutant, the result includes the property that the
+    /// mutant must violate.
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit;
 }
 
@@ -110,8 +111,9 @@ impl<R: Runner> AnyModel for R {
     }
 }
 
-/// A model of your own for a command line. `build` makes it, with its claims: as often as needed, each time the same. The Explorer
-/// shows its states as trees; [`shown_model`] says how else.
+/// Wraps your own model for the command line. `build` may be called several times, and must always
+/// return the same model and properties. The Explorer shows states as trees. Use [`shown_model`]
+/// for a custom view.
 pub fn any_model<M>(build: impl Fn() -> Claimed<M> + 'static) -> Box<dyn AnyModel>
 where
     M: Model + Send + Sync + 'static,
@@ -121,7 +123,7 @@ where
     shown_model(build, AsTree)
 }
 
-/// The same, and how the Explorer shows it.
+/// Like [`any_model`], with a custom view for the Explorer.
 pub fn shown_model<M>(
     build: impl Fn() -> Claimed<M> + 'static,
     shows: impl Shows<M> + Copy,
@@ -165,8 +167,9 @@ where
     }
 }
 
-/// Checks the claims of a model, with the engine asked for. Returns the report, and what `finally` makes of Quorate's search and
-/// of the model that it has searched. `describe` makes a report of a run.
+/// Checks a model's properties with the given engine. `describe` formats a run for the report. With
+/// Quorate's engine, this also returns the result of `finally`, which receives the model and the
+/// finished search.
 #[doc(hidden)]
 pub fn check_and<M, T>(
     named: Named,
@@ -202,7 +205,7 @@ pub fn check_by_settings<M: Checkable, T>(
     (report.check, found)
 }
 
-/// Looks for the claim that a mutant breaks. `describe` makes a report of a run.
+/// Searches for a violation of `mutant.breaks`. `describe` formats a run for the report.
 #[doc(hidden)]
 pub fn check_mutant<M>(
     mutant: &MutantSummary,
@@ -253,7 +256,7 @@ where
     run(&request, claimed.parts(), describe, search).into_mutant(mutant)
 }
 
-/// The report of a search for a mutant. `describe` makes one of a run.
+/// Builds the report of a mutant's search. `describe` formats a run.
 #[doc(hidden)]
 pub fn mutant_report<M>(
     mutant: &MutantSummary,

@@ -36,7 +36,7 @@ impl ActorMutant {
     }
 }
 
-/// A family of models, whatever the type of its parameters.
+/// A type-erased [`Family`](crate::entry::Family) of models.
 pub trait Entry: Sync {
     /// The family's name.
     fn name(&self) -> &'static str;
@@ -89,7 +89,7 @@ pub trait Entry: Sync {
     ///
     /// # Errors
     ///
-    /// If the flags are invalid. By default, always.
+    /// If the flags are invalid. The default implementation always fails.
     fn model_with(&self, _flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         Err(UsageError(format!(
             "{} takes no flags as text",
@@ -105,11 +105,11 @@ pub trait Entry: Sync {
     /// Adds a flag for each parameter to a command.
     fn flags(&self, command: Command) -> Command;
 
-    /// Checks an instance, with the given flags in place of its own parameters.
+    /// Checks an instance. The given flags override its parameters.
     ///
     /// # Errors
     ///
-    /// If there is no such instance, or the parameters make no sense.
+    /// If there is no such instance, or the parameters are invalid.
     fn check(
         &self,
         instance: &str,
@@ -145,13 +145,13 @@ pub trait Entry: Sync {
         Ok(self.check_with(instance, flags, engine, settings)?.into())
     }
 
-    /// Tables beside the checks: see [`Family::tables`](crate::entry::Family::tables).
+    /// See [`Family::tables`](crate::entry::Family::tables).
     fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable>;
 
     /// See [`Family::TABULATES_REFUTED`](crate::entry::Family::TABULATES_REFUTED).
     fn tabulates_refuted(&self) -> bool;
 
-    /// Looks for a mutant.
+    /// Searches for the violation that exposes a mutant.
     ///
     /// # Errors
     ///
@@ -183,7 +183,8 @@ pub trait Entry: Sync {
     ///
     /// # Errors
     ///
-    /// If there is no such mutant or instance, or the flags are invalid. By default, always.
+    /// If there is no such mutant or instance, or the flags are invalid. The default implementation
+    /// always fails.
     fn check_mutant_in(
         &self,
         mutant: &MutantSummary,
@@ -201,11 +202,11 @@ pub trait Entry: Sync {
         None
     }
 
-    /// Opens an instance, or a mutant's, in the Explorer.
+    /// Opens an instance or a mutant for the Explorer.
     ///
     /// # Errors
     ///
-    /// If there is no such instance or mutant, or the parameters make no sense.
+    /// If there is no such instance or mutant, or the parameters are invalid.
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError>;
 }
 
@@ -245,19 +246,19 @@ pub fn find(models: &[&'static dyn Entry], name: &str) -> Result<&'static dyn En
 /// The model that the Explorer serves.
 #[derive(Clone, Copy, Debug)]
 pub enum Subject<'a> {
-    /// The model, in an instance of this name.
+    /// The instance with this name.
     Instance(&'a str),
-    /// A mutant, in the instance in which it must be found or in the one named.
+    /// A mutant of the model.
     Mutant {
-        /// Its name.
+        /// The mutant's name.
         name: &'a str,
-        /// The instance's.
+        /// The instance's name. `None` selects the instance that must expose the mutant.
         instance: Option<&'a str>,
     },
 }
 
 impl<'a> Subject<'a> {
-    /// The subject that these names mean: without any the default instance.
+    /// Selects a subject by name. If neither name is given, it is the default instance.
     pub fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
         match mutant {
             Some(name) => Self::Mutant { name, instance },

@@ -21,9 +21,10 @@ use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::reports::tours::{Tour, read_tours};
 use crate::search::{Options, Search, Settings};
 
-/// A family of models, which differ in parameters: all that is particular to it. The rest is [`Entry`].
+/// A family of models that differ in their parameters. Every `Family` implements [`Entry`].
 pub trait Family: Sync {
-    /// The parameters, each a flag (`#[arg(long)]`; a `bool` with `action = ArgAction::Set`).
+    /// The parameters. Each field must be a flag (`#[arg(long)]`), and a `bool` also needs
+    /// `action = ArgAction::Set`.
     type Parameters: Args + Clone + Serialize;
 
     /// The family's name on the command line.
@@ -32,7 +33,8 @@ pub trait Family: Sync {
     /// The family's purpose, in a line.
     const SUMMARY: &'static str;
 
-    /// The named instances. If a user gives parameters and no name, they are put in place of those of `default`, or of the first.
+    /// The named instances. Flags without an instance name apply to the instance `default`, or to
+    /// the first instance if none has that name.
     fn instances() -> Vec<Instance<Self::Parameters>>;
 
     /// The tiers and the searches of the instances: see [`read_placements`](crate::instances::read_placements).
@@ -48,7 +50,7 @@ pub trait Family: Sync {
         None
     }
 
-    /// Refuses parameters that make no sense.
+    /// Rejects invalid parameters.
     ///
     /// # Errors
     ///
@@ -57,7 +59,7 @@ pub trait Family: Sync {
         Ok(())
     }
 
-    /// The model with these parameters, which are valid.
+    /// Builds the model. The parameters have passed [`validate`](Self::validate).
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
 
     /// The flags that `check --liveness` may add, for parameters that may still be invalid. Every
@@ -67,7 +69,7 @@ pub trait Family: Sync {
         Vec::new()
     }
 
-    /// The mutants: wrong models that a check must find.
+    /// The mutants: variants of the model with a deliberate bug that a check must detect.
     fn mutants() -> Vec<MutantSummary> {
         Vec::new()
     }
@@ -76,7 +78,7 @@ pub trait Family: Sync {
     ///
     /// # Errors
     ///
-    /// If the mutant cannot be had with these parameters.
+    /// If the mutant does not support these parameters.
     fn mutant(
         parameters: &Self::Parameters,
         mutant: &str,
@@ -127,8 +129,9 @@ pub trait Family: Sync {
     /// The generated instances of the default run: the file that `coverage --generate` writes.
     const COMBINATIONS: &'static str = "";
 
-    /// Tables beside the checks: the costs of a decision, say, or a comparison with other protocols. `checked` has the reports of
-    /// the instances that are checked by default, and `options` are those of the searches that a table needs.
+    /// Additional tables for the report, such as the cost of a decision or a comparison with other
+    /// protocols. `checked` has the reports of the default instances. `options` apply to any
+    /// further search that a table needs.
     fn tables(_checked: &[CheckReport], _options: &Options<'_>) -> Vec<AddedTable> {
         Vec::new()
     }

@@ -40,7 +40,7 @@ impl<P> Instance<P> {
 }
 
 impl<P: Serialize> Instance<P> {
-    /// The instance, for lists.
+    /// Summarises the instance for listings.
     pub fn summary(&self, model: &'static str) -> InstanceSummary {
         InstanceSummary {
             model,
@@ -133,9 +133,10 @@ fn with_optional_true(flag: Arg) -> Arg {
     }
 }
 
-/// Reads instances that are written as a user would type them: a name, a colon and the instance's purpose; below, indented, its
-/// flags in place of the default parameters. A star behind the name says that the instance is checked by request only. A line that
-/// begins with `#` is a comment. Words in parentheses after a name are ignored.
+/// Parses a list of instances. Each begins with a line `NAME: PURPOSE`. The indented lines below it
+/// have flags that override the default parameters. An instance with `*` after its name is checked
+/// only on request. A line that begins with `#` is a comment. Words in parentheses after a name are
+/// ignored.
 ///
 /// ```text
 /// # Elections alone
@@ -147,7 +148,7 @@ fn with_optional_true(flag: Arg) -> Arg {
 ///
 /// # Panics
 ///
-/// If a line is wrong: the text is a part of the program.
+/// If a line is malformed.
 pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Instance<P>> {
     let mut instances: Vec<Instance<P>> = Vec::new();
     for line in lines(text) {
@@ -227,7 +228,7 @@ pub fn read_placements(text: &'static str) -> Vec<Placement> {
     headings.map(heading).map(placement).collect()
 }
 
-/// The name of the instance that is meant if none is named. It is the first one's, too, if no instance is called so.
+/// The name of the default instance. If no instance has this name, it selects the first one.
 pub const DEFAULT: &str = "default";
 
 /// The instance of this name.
@@ -254,16 +255,16 @@ pub fn instance<P>(
     }
 }
 
-/// Parameters as a table of names and values.
+/// Serialises parameters as a JSON object.
 pub fn json<P: Serialize>(parameters: &P) -> serde_json::Value {
     serde_json::to_value(parameters).expect("parameters are plain data")
 }
 
-/// Parameters with the given flags in place of their own values.
+/// Overrides parameters with the given flags.
 ///
 /// # Errors
 ///
-/// If a flag is wrong.
+/// If a flag is invalid.
 pub fn with_flags<P: Args>(mut parameters: P, flags: &ArgMatches) -> Result<P, UsageError> {
     match parameters.update_from_arg_matches(flags) {
         Ok(()) => Ok(parameters),
@@ -282,7 +283,8 @@ fn name_with_changes<P: Serialize>(instance: &Instance<P>, parameters: &P) -> St
     name.chain(changed).join(" ")
 }
 
-/// An instance, with these parameters in place of its own.
+/// Identifies an instance for a report. Each overridden parameter is appended to the instance's
+/// name as `name=value`.
 pub fn named<P: Serialize>(model: &'static str, instance: &Instance<P>, parameters: &P) -> Named {
     (
         model,

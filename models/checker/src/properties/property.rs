@@ -1,4 +1,4 @@
-//! What is claimed of a model, and which fairness the claim may rely on.
+//! Properties of a model, and the fairness assumptions that they may rely on.
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use derive_where::derive_where;
 use serde::Serialize;
 use stateright::Model;
 
-/// The claim that states may be taken for one.
+/// The name of the property that a quotient preserves transitions.
 pub const SAME_STEPS: &str =
     "states that are taken for one have the same steps (one class in eight is asked)";
 
@@ -26,17 +26,18 @@ pub type OnStep<M> = Arc<
         + Send
         + Sync,
 >;
-/// A predicate over states, for each of several cases: of each process, say.
+/// A state predicate that also takes the index of a case, such as a process.
 pub type OnCase<M> = Arc<dyn Fn(&M, &<M as Model>::State, usize) -> bool + Send + Sync>;
-/// The class of an action, if it has one.
+/// Maps an action to its fairness class, if it has one.
 pub type ClassOf<M> = Arc<dyn Fn(&M, &<M as Model>::Action) -> Option<u64> + Send + Sync>;
 
-/// The demand of a property.
+/// The temporal formula of a property.
 ///
-/// The last four are claims about *fair runs*: infinite ones, in which every [`Fairness`] assumption is
-/// kept. A run may stutter, that is stay in a state for ever, where fairness allows it.
+/// The last four variants are liveness conditions. They apply to *fair runs*: infinite runs that
+/// satisfy every [`Fairness`] assumption. A run may stutter forever in a state if fairness allows
+/// it.
 ///
-/// Each is made by the function of its name, from functions or closures.
+/// Each variant has a constructor of the same name, which takes closures.
 #[derive_where(Clone)]
 pub enum Condition<M: Model> {
     /// True in every reachable state.
@@ -49,19 +50,19 @@ pub enum Condition<M: Model> {
     SomeStep(OnStep<M>),
     /// On every fair run, true in some state (TLA+: `<>P`).
     Eventually(OnState<M>),
-    /// On every fair run, for each case: whenever `trigger` is true, `goal` is then or later (TLA+:
-    /// `\A case : trigger ~> goal`).
+    /// On every fair run and for each case: whenever `trigger` is true, `goal` is true in that
+    /// state or a later one (TLA+: `\A case : trigger ~> goal`).
     LeadsTo {
-        /// How many cases there are, numbered from 0.
+        /// The number of cases. They are numbered from 0.
         cases: usize,
-        /// The states that ask for the goal.
+        /// The states from which the goal must be reached.
         trigger: OnCase<M>,
-        /// The states that meet the goal: one must come, then or later.
+        /// The states that satisfy the goal.
         goal: OnCase<M>,
     },
-    /// On every fair run, true again and again (TLA+: `[]<>P`).
+    /// On every fair run, true infinitely often (TLA+: `[]<>P`).
     InfinitelyOften(OnState<M>),
-    /// On every fair run, true from some time on (TLA+: `<>[]P`).
+    /// On every fair run, eventually true forever (TLA+: `<>[]P`).
     EventuallyAlways(OnState<M>),
 }
 
@@ -124,7 +125,7 @@ impl<M: Model> Condition<M> {
         Self::EventuallyAlways(Arc::new(goal))
     }
 
-    /// The name of the kind, as reports have it.
+    /// The name of this kind of condition in reports, such as "leads to".
     pub fn kind(&self) -> &'static str {
         match self {
             Condition::Always(_) => "always",
@@ -138,7 +139,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether it is a claim about fair runs.
+    /// Whether this is a liveness condition.
     pub fn is_liveness(&self) -> bool {
         match self {
             Condition::Always(_)
@@ -212,7 +213,7 @@ impl<M: Model> Condition<M> {
     }
 }
 
-/// A named claim about a model.
+/// A named property of a model.
 ///
 /// ```
 /// use quorate_checker::{Condition, Options, Property, explore};
@@ -235,14 +236,15 @@ impl<M: Model> Condition<M> {
 /// ```
 #[derive_where(Clone)]
 pub struct Property<M: Model> {
-    /// Its name, as the literature has it.
+    /// The name that identifies the property in reports and on the command line.
     pub name: &'static str,
-    /// The condition that it demands.
+    /// The condition to check.
     pub condition: Condition<M>,
-    /// Whether it is expected to hold. A theorem of impossibility is one that does not.
+    /// Whether the property is expected to hold. It is false for an impossibility result.
     pub expected: bool,
-    /// Of a claim about fair runs: where a bound of the model, and not the protocol, withholds a step.
-    /// A claim that could fail only by way of such states is *inconclusive*.
+    /// For a liveness property, the states in which a bound of the model disables a step that the
+    /// protocol would take. The property is undecided if it can be violated only through such
+    /// states.
     pub bound: Option<OnState<M>>,
 }
 
@@ -267,7 +269,7 @@ impl<M: Model> Property<M> {
         }
     }
 
-    /// A property that is expected to fail: a theorem of impossibility.
+    /// A property that is expected to be violated, as in an impossibility result.
     pub fn fails(name: &'static str, condition: Condition<M>) -> Self {
         Self {
             expected: false,
@@ -275,7 +277,7 @@ impl<M: Model> Property<M> {
         }
     }
 
-    /// The same claim about fair runs, where a bound of the model withholds a step in these states.
+    /// Sets [`bound`](Self::bound): the states in which a bound of the model disables a step.
     #[must_use]
     pub fn bounded(
         self,
@@ -288,28 +290,28 @@ impl<M: Model> Property<M> {
     }
 }
 
-/// How much fairness is assumed of a class of actions. A class is *enabled* in a state if one of its
-/// actions leads to another state.
+/// The strength of a fairness assumption. A class of actions is *enabled* in a state if one of its
+/// actions leads to a different state.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Strength {
-    /// A class that is enabled from some time on is taken (TLA+: `WF`).
+    /// A class that stays enabled is eventually taken (TLA+: `WF`).
     Weak,
-    /// A class that is enabled again and again is taken (TLA+: `SF`).
+    /// A class that is enabled infinitely often is taken infinitely often (TLA+: `SF`).
     Strong,
 }
 
-/// An assumption of fairness: classes of actions, none of which is put off for ever.
+/// A fairness assumption. It groups actions into classes, and applies to each class separately.
 ///
-/// Actions that belong to no class of any assumption may be put off for ever.
+/// An action that no assumption covers may be postponed forever.
 #[derive_where(Clone)]
 pub struct Fairness<M: Model> {
-    /// The actions that are not put off for ever, as a noun: "delivery of each message".
+    /// A noun phrase for the fair actions, such as "delivery of each message".
     pub name: &'static str,
     /// The strength of the assumption.
     pub strength: Strength,
-    /// The class of an action, if it has one: actions with equal numbers are of one class. An action
-    /// that two assumptions speak of belongs to the first.
+    /// Maps an action to the number of its class, or to `None` if this assumption does not cover
+    /// it. If several assumptions cover an action, only the first applies.
     pub class: ClassOf<M>,
 }
 
@@ -358,14 +360,14 @@ pub(crate) fn class_of<M: Model>(
     classes.next()
 }
 
-/// A model, what is claimed of it, and what that relies on.
+/// A model with its properties and fairness assumptions.
 #[derive(Debug)]
 pub struct Claimed<M: Model> {
     /// The model.
     pub model: M,
-    /// The claims about states, steps and fair runs.
+    /// The safety, reachability and liveness properties.
     pub properties: Vec<Property<M>>,
-    /// The fairness assumptions of the claims about fair runs.
+    /// The fairness assumptions of the liveness properties.
     pub fairness: Vec<Fairness<M>>,
 }
 

@@ -8,18 +8,18 @@ use stateright::Model;
 
 use super::Property;
 
-/// How far a search has come.
+/// The progress of a search.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Progress {
     /// Distinct states so far.
     pub unique: usize,
     /// States generated so far, initial states and repetitions included.
     pub generated: usize,
-    /// States on a longest shortest run so far: 1 for the initial states.
+    /// The number of breadth-first levels so far. The initial states have depth 1.
     pub depth: usize,
     /// States waiting to be expanded.
     pub frontier: usize,
-    /// Since the start.
+    /// The time since the search started.
     pub elapsed: Duration,
 }
 
@@ -28,24 +28,25 @@ pub struct Progress {
 pub enum End {
     /// Every reachable state has been visited.
     Exhausted,
-    /// The property that it was to stop at has its witness.
+    /// The search stopped early, because it found the requested example or counterexample.
     Found,
     /// The memory limit was reached.
     Memory,
     /// The time limit was reached.
     Time,
-    /// It was interrupted.
+    /// The search was interrupted.
     Interrupted,
-    /// Every state within the model's boundary has been visited; so many times a state was out of it.
+    /// Every state within the model's boundary has been visited. The number says how often the
+    /// boundary excluded a state.
     Boundary(usize),
     /// The model's own code panicked: see [`Exploration::panic`].
     Panicked,
-    /// There was no search, but this number of random walks.
+    /// This many random walks were taken instead of a search.
     Walks(u64),
 }
 
 impl End {
-    /// When the search stopped, in words; none if it visited every state.
+    /// A phrase such as "at the time limit". `None` if the search was exhaustive.
     pub fn stopped(self) -> Option<String> {
         Some(match self {
             End::Exhausted => return None,
@@ -60,14 +61,16 @@ impl End {
     }
 }
 
-/// A panic of the model's own code: of its actions and steps, or of what is claimed of it.
+/// A panic in the model's code or in one of its properties.
 pub struct Panic<M: Model> {
-    /// The message of the panic. The panic hook writes the place in the code to standard error.
+    /// The panic message. The panic hook writes the source location to standard error.
     pub message: String,
-    /// A shortest run to the state in which it happened. None if no state was known yet, or if a search does not keep it.
+    /// A shortest run to the state in which the panic occurred. `None` if there was no state yet,
+    /// or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action that was tried there: it panicked itself, or a claim about its step, or about the state that it
-    /// leads to. None if the state itself was looked at, or its actions were listed.
+    /// The action during which the panic occurred: in the step itself, or in a property of the step
+    /// or the next state. `None` if it occurred while examining the run's last state or listing its
+    /// actions.
     pub action: Option<M::Action>,
 }
 
@@ -87,12 +90,12 @@ where
 
 /// A run: an initial state, then actions with the states they lead to.
 pub struct Run<M: Model> {
-    /// Where it begins.
+    /// The initial state.
     pub initial: M::State,
-    /// The steps.
+    /// Each action with the state that it leads to.
     pub steps: Vec<(M::Action, M::State)>,
-    /// Of a run that goes on for ever: how many steps come before its cycle. The steps from there on
-    /// lead back to where the cycle begins; if there are none, the run stands still.
+    /// For an infinite run, the number of steps before its cycle. The remaining steps repeat
+    /// forever. If there are none, the run stutters in its last state.
     pub cycle: Option<usize>,
 }
 
@@ -120,7 +123,7 @@ impl<M: Model> Run<M> {
         }
     }
 
-    /// Whether the run goes on for ever by standing still.
+    /// Whether the run stutters forever in its last state.
     pub fn is_dead_end(&self) -> bool {
         self.cycle == Some(self.steps.len())
     }
@@ -141,11 +144,11 @@ impl<M: Model> Run<M> {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Answer {
-    /// It holds.
+    /// The property holds.
     Holds,
-    /// It does not hold.
+    /// The property is violated.
     Fails,
-    /// The search was stopped, or a bound of the model met, before it could be decided.
+    /// The search stopped, or reached a bound of the model, before it could decide the property.
     Undecided,
 }
 
@@ -155,13 +158,12 @@ pub struct Verdict<M: Model> {
     pub property: Property<M>,
     /// Whether it holds.
     pub answer: Answer,
-    /// Of a claim that holds: whether it asks for nothing. One about fair runs does so if its goal is met wherever it
-    /// is asked for; *always* if the model has no initial state; *every step* if it has no step. Then it is worth
-    /// nothing.
+    /// Whether the property holds vacuously, which does not count as a pass. A liveness property is
+    /// vacuous if its trigger never occurs without its goal. *Always* is vacuous if the model has
+    /// no initial state, and *every step* if it has no step.
     pub is_vacuous: bool,
-    /// A run to an example, of a property that asks for one, or to a counterexample, of a property that
-    /// must not have one. Of a liveness property that a bound leaves undecided, a finite run that
-    /// uses the bound up.
+    /// An example for a reachability property, or a counterexample for any other property. If a
+    /// bound leaves a liveness property undecided, this is a finite run that reaches the bound.
     pub witness: Option<Run<M>>,
 }
 
@@ -193,7 +195,7 @@ impl<M: Model> Verdict<M> {
         self.witness.as_ref().filter(|_| fails)
     }
 
-    /// Whether the property came out as expected, and not vacuously so.
+    /// Whether the verdict is the expected one, and is not vacuous.
     pub fn as_expected(&self) -> bool {
         let expected = match self.property.expected {
             true => Answer::Holds,
@@ -215,31 +217,32 @@ impl<M: Model> Debug for Verdict<M> {
 
 /// The result of a search.
 pub struct Exploration<M: Model> {
-    /// How far it went.
+    /// The final counts and the elapsed time.
     pub progress: Progress,
-    /// Why it ended.
+    /// Why the search ended.
     pub end: End,
     /// A verdict for each property, in their order.
     pub verdicts: Vec<Verdict<M>>,
-    /// How many steps to other states it kept: none unless there are claims about fair runs.
+    /// The number of stored transitions between distinct states. It is 0 without liveness
+    /// properties.
     pub steps: usize,
-    /// How many classes of actions it met, of all fairness assumptions.
+    /// The number of fairness classes that the search encountered, over all assumptions.
     pub classes: usize,
-    /// The memory that it took at most, without the frontier.
+    /// The peak memory use, excluding the frontier.
     pub memory: Memory,
-    /// How many bits states were known by.
+    /// The width of a state's fingerprint, in bits.
     pub fingerprint_bits: u32,
     /// The panic that ended the search, if one did.
     pub panic: Option<Panic<M>>,
 }
 
-/// How many bytes a search kept at most, besides the frontier: the states that wait to be expanded, or
-/// have been generated on the level that is being expanded, with their steps.
+/// The peak memory use of a search. It excludes the frontier: the states of the current and the
+/// next level, and their transitions.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Memory {
-    /// For the states.
+    /// Bytes for the visited states.
     pub states: usize,
-    /// For the steps.
+    /// Bytes for the stored transitions.
     pub steps: usize,
 }
 
@@ -265,7 +268,7 @@ impl<M: Model> Exploration<M> {
         self.verdicts.iter().find(|v| v.property.name == name)
     }
 
-    /// At most how likely it is that two different states had one fingerprint, so that states were missed.
+    /// An upper bound on the probability of a fingerprint collision, which could hide states.
     pub fn collision_chance(&self) -> f64 {
         let states = self.progress.unique as f64;
         let pairs = states * (states - 1.0) / 2.0;

@@ -1,8 +1,7 @@
-//! Replays what a search found before it is reported: a small check that shares nothing with the search.
+//! Replays each witness before it is reported. This check shares no code with the search.
 //!
-//! It knows the model, the property and the run, compares whole states, and reads fairness off the model's
-//! actions, as TLA+ means it: a step from one state to another is a step of every class that has an
-//! action which leads from the one to the other.
+//! It compares whole states, and derives fairness from the model's actions. As in TLA+, a step
+//! between two states belongs to every class that has an action from the first state to the second.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +11,13 @@ use super::{Condition, Fairness, Property, Run, Strength, class_of};
 
 type ClassName = (usize, u64);
 
-/// Whether a run of the model shows what a witness of the property must show. The witness of a step
-/// property may end with a stuttering step, by an action that the model lists without a next state.
+/// Checks that a run of the model is an example or a counterexample of the property. The witness of
+/// a step property may end with a stuttering step, by an action that the model lists without a next
+/// state.
 ///
 /// # Errors
 ///
-/// What it does not show.
+/// The reason why the run is not a witness.
 pub fn validate<M>(
     model: &M,
     property: &Property<M>,

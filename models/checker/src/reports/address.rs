@@ -10,10 +10,10 @@ use thiserror::Error;
 use crate::properties::Run;
 use crate::search::explore::panic_message;
 
-/// Where the Explorer serves unless told otherwise.
+/// The Explorer's default host and port.
 pub const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
 
-/// The address under which an Explorer of `model` at `address`, a host and a port, opens a run.
+/// The URL that opens a run in the Explorer that serves `model` at `address` (`HOST:PORT`).
 ///
 /// # Panics
 ///
@@ -27,22 +27,21 @@ where
     format!("http://{address}/#/steps/{}", RunNumbers::of(model, run))
 }
 
-/// A run as indices: of its initial state, and of each action among the actions that change the
-/// state in which it is taken.
+/// A run encoded as indices.
 ///
-/// As text it is a part of an address, such as `0/3/1?cycle=1`.
+/// Its text form, such as `0/3/1?cycle=1`, appears in the Explorer's URLs.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct RunNumbers {
-    /// The initial state's.
+    /// The index of the initial state.
     pub initial: usize,
-    /// Each action's.
+    /// For each step, the index of its action among those that change the state.
     pub actions: Vec<usize>,
     /// For an infinite run, the number of steps before its cycle.
     pub cycle: Option<usize>,
 }
 
 impl RunNumbers {
-    /// The numbers of a run.
+    /// Encodes a run.
     ///
     /// # Panics
     ///
@@ -150,22 +149,23 @@ impl FromStr for RunNumbers {
     }
 }
 
-/// The model has no run of these numbers.
+/// The reason why an encoded run is not a run of the model.
 #[derive(Clone, Debug, Eq, Error, PartialEq)]
 pub enum NoSuchRun {
-    /// The text is no list of numbers.
+    /// The text is not a list of numbers.
     #[error("invalid run “{0}”: expected numbers such as 0/3/1")]
     Text(String),
-    /// The model has fewer initial states.
+    /// The initial state is out of range. The fields are its index and the number of initial
+    /// states.
     #[error("there is no initial state {0}: the model has {1}, numbered from 0")]
     Initial(usize, usize),
-    /// Fewer actions change something in that state.
+    /// An action is out of range. The fields are the step and the action's index.
     #[error("step {0} has no action {1}: the run may be from another instance or version")]
     Step(usize, usize),
-    /// No action of that step reads like this.
+    /// No action at this step has this text.
     #[error("step {0} has no action “{1}”: use the exact text that the Explorer shows")]
     Action(usize, String),
-    /// The last state is not that one.
+    /// The run does not return to the state after this step.
     #[error("the run has no such cycle: it does not end in the state after step {0}")]
     Cycle(usize),
 }

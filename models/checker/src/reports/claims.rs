@@ -1,4 +1,4 @@
-//! Every claim at each state of a run: what holds there, what is violated, and what is still to come.
+//! The status of each property at each state of a run.
 
 use serde::Serialize;
 use stateright::Model;
@@ -6,30 +6,30 @@ use stateright::Model;
 use crate::properties::validate::{Treated, steps, treated, validate};
 use crate::properties::{Claimed, Condition, OnStep, Property, Run, Strength};
 
-/// The standing of a claim at a state of a run.
+/// The status of a property at one state of a run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Standing {
-    /// The state, or the step to it, satisfies the claim.
+    /// The state, or the step to it, satisfies the property.
     Holds,
-    /// The state, the step to it, or a run that goes on for ever, violates the claim.
+    /// The state, the step to it, or the infinite run violates the property.
     Violated,
-    /// The state, or the step to it, is an example of what the claim asks for.
+    /// The state, or the step to it, is an example of the reachability property.
     Example,
-    /// The claim asks for an example, and the state is none.
+    /// The state, or the step to it, is not an example of the reachability property.
     Elsewhere,
-    /// The claim's goal has been asked for, and has not come yet.
+    /// The liveness property is waiting for its goal.
     Pending,
-    /// The claim's goal has come.
+    /// The liveness property has reached its goal.
     Met,
-    /// Nothing has asked for the claim's goal yet.
+    /// The trigger of the *leads to* property has not occurred yet.
     Idle,
 }
 
-/// A claim at a state of a run.
+/// The status of a property at one state of a run, with an explanation.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Here {
-    /// The claim's standing at this state.
+    /// The property's status at this state.
     pub standing: Standing,
     /// The reason, in words.
     pub words: String,
@@ -46,7 +46,7 @@ impl Here {
     }
 }
 
-/// For each state of a run, the first included, each claim in its order.
+/// The status of each property at each state of a run, including the initial state.
 pub fn along<M>(claimed: &Claimed<M>, run: &Run<M>) -> Vec<Vec<Here>>
 where
     M: Model<State: PartialEq, Action: Clone>,
@@ -69,7 +69,7 @@ where
     states.map(at).collect()
 }
 
-/// The reason why a run that goes on for ever violates a claim.
+/// The reason why an infinite run violates a property.
 fn never<M: Model>(condition: &Condition<M>) -> &'static str {
     match condition {
         Condition::EventuallyAlways(_) => "false infinitely often in this run",
@@ -78,7 +78,7 @@ fn never<M: Model>(condition: &Condition<M>) -> &'static str {
     }
 }
 
-/// The claim at each state of the run so far.
+/// The property at each state of the run so far.
 fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here> {
     let states: Vec<&M::State> = run.states().collect();
     let of_states = |of_state: &dyn Fn(usize, &M::State) -> Here| {
@@ -193,20 +193,20 @@ fn after(steps: usize) -> String {
     }
 }
 
-/// A fairness assumption, and why it does not end a run that goes on for ever.
+/// Whether an infinite run satisfies a fairness assumption, and why.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Kept {
-    /// The actions that are not put off for ever, as a noun.
+    /// The assumption's name.
     pub name: &'static str,
     /// The strength of the assumption.
     pub strength: Strength,
-    /// Whether the run keeps it.
+    /// Whether the run satisfies the assumption.
     pub kept: bool,
     /// The reason, in words.
     pub words: &'static str,
 }
 
-/// Each fairness assumption, and whether the run keeps it. Empty unless the run goes on for ever.
+/// Evaluates each fairness assumption on an infinite run. The result is empty for a finite run.
 pub fn kept<M>(claimed: &Claimed<M>, run: &Run<M>) -> Vec<Kept>
 where
     M: Model<State: PartialEq, Action: Clone>,

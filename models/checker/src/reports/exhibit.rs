@@ -1,4 +1,4 @@
-//! A model as the Explorer's page needs it: states, claims and runs in words, whatever the model's types.
+//! A type-erased model for the Explorer, which describes states, properties and runs as text.
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
@@ -21,26 +21,26 @@ use crate::search::erased::{
 };
 use crate::search::model_stepper::explore_model;
 
-/// A claim, for people.
+/// A property as the Explorer shows it.
 #[derive(Clone, Debug, Serialize)]
 pub struct ShownClaim {
-    /// Its name.
+    /// The property's name.
     pub name: &'static str,
-    /// Its kind, as reports have it.
+    /// See [`Condition::kind`](crate::Condition::kind).
     pub kind: &'static str,
-    /// Whether the claim is expected to hold.
+    /// Whether the property is expected to hold.
     pub expected: bool,
 }
 
-/// A run, for people.
+/// A run as the Explorer shows it.
 #[derive(Clone, Debug, Serialize)]
 pub struct ShownRun {
-    /// Its states, the first included.
+    /// The states, beginning with the initial state.
     pub states: Vec<ShownState>,
-    /// Of a run that goes on for ever: how many steps come before its cycle.
+    /// For an infinite run, the number of steps before its cycle.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cycle: Option<usize>,
-    /// Of such a run: each fairness assumption, and whether the run keeps it.
+    /// For an infinite run, whether it satisfies each fairness assumption.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fairness: Vec<Kept>,
     /// The number of initial states that the model has.
@@ -50,15 +50,15 @@ pub struct ShownRun {
 /// A state of a run, and the step to it.
 #[derive(Clone, Debug, Serialize)]
 pub struct ShownState {
-    /// The action that led to it; none to the first.
+    /// The action that led to this state. `None` for the initial state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub action: Option<ShownAction>,
-    /// The events on the way, in sentences.
+    /// The events of that step, as sentences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<String>,
     /// The parts of the state.
     pub panels: Vec<Panel>,
-    /// Each claim here, in its order.
+    /// The status of each property in this state, in the order of the properties.
     pub claims: Vec<Here>,
     /// The possible actions.
     pub next: Vec<Next>,
@@ -70,13 +70,13 @@ pub struct Next {
     /// The action.
     #[serde(flatten)]
     pub action: ShownAction,
-    /// Its number among those that change something; none if it changes nothing.
+    /// The action's index among those that change the state. `None` if it changes nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub number: Option<usize>,
-    /// The message of the panic of the model's own code to which it leads.
+    /// The panic message, if this action makes the model panic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub panic: Option<String>,
-    /// Whether a fairness assumption keeps it from being put off for ever.
+    /// Whether a fairness assumption covers the action.
     pub fair: bool,
 }
 
@@ -85,27 +85,27 @@ pub struct Next {
 pub struct Found {
     /// The number of states that the search visited.
     pub states: usize,
-    /// The number of states on the longest of all shortest runs.
+    /// The number of breadth-first levels. The initial states have depth 1.
     pub depth: usize,
     /// The duration of the search, in seconds.
     pub seconds: f64,
     /// Whether the search visited every state.
     pub exhausted: bool,
-    /// The reason why the search ended before that.
+    /// Why the search stopped, if it was not exhaustive.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<String>,
-    /// The verdict on each claim, in their order; none if it is undecided.
+    /// The verdict on each property, in order. `None` means undecided.
     pub verdicts: Vec<Option<FoundVerdict>>,
 }
 
-/// The verdict on a claim.
+/// The verdict on a property.
 #[derive(Clone, Debug, Serialize)]
 pub struct FoundVerdict {
-    /// Whether the claim holds.
+    /// Whether the property holds.
     pub holds: bool,
-    /// Whether the claim holds vacuously.
+    /// Whether the property holds vacuously.
     pub vacuous: bool,
-    /// The number of states that the search had visited by then.
+    /// The number of states that the search had visited when it reported this verdict.
     pub states: usize,
     /// The run to a counterexample or an example, as text of [`RunNumbers`]. A liveness property that
     /// holds with durations has its worst run.
@@ -113,7 +113,7 @@ pub struct FoundVerdict {
     pub run: Option<String>,
 }
 
-/// A model with its claims, of whatever type: all that a page does with it.
+/// A type-erased model with its properties, as the Explorer uses it.
 pub struct Exhibit {
     pub(crate) claimed: Claimed<ErasedModel>,
     pub(crate) typed: Arc<dyn Typed>,
@@ -237,7 +237,7 @@ impl Found {
 }
 
 impl Exhibit {
-    /// A model with its claims, shown like this.
+    /// Wraps a model and its properties. `shows` renders its states and actions.
     pub fn new<M>(claimed: Claimed<M>, shows: impl Shows<M>) -> Self
     where
         M: Model + Send + Sync + 'static,
@@ -321,7 +321,7 @@ impl Exhibit {
         })
     }
 
-    /// Its claims.
+    /// The model's properties.
     pub fn claims(&self) -> Vec<ShownClaim> {
         let claims = self.claimed.properties.iter().map(|claim| ShownClaim {
             name: claim.name,
@@ -363,7 +363,7 @@ impl Exhibit {
         })
     }
 
-    /// The numbers of the run from the initial state of this number whose actions read like these.
+    /// Encodes a run, given the index of its initial state and the text of each action.
     ///
     /// # Errors
     ///
@@ -432,7 +432,7 @@ impl Exhibit {
         Ok(pictures.collect())
     }
 
-    /// A sequence diagram of a run, as SVG; none if the model draws none.
+    /// A sequence diagram of a run, as SVG. `None` if the model has no diagrams.
     ///
     /// # Errors
     ///
@@ -451,7 +451,7 @@ impl Exhibit {
         Ok(self.typed.diagram(&run, width, colours))
     }
 
-    /// Searches all states, or until the claim of this number is decided.
+    /// Searches all states, or stops once the property with the index `claim` is decided.
     pub fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found {
         self.typed.search(claim, options)
     }

@@ -1,9 +1,9 @@
-//! Instances and mutants as lists have them, and the error for a name that is in no list.
+//! Summaries of instances and mutants, and usage errors.
 
 use serde::Serialize;
 use thiserror::Error;
 
-/// A named instance, for lists.
+/// The summary of a named instance, for listings.
 #[derive(Clone, Debug, Serialize)]
 pub struct InstanceSummary {
     /// The model's name.
@@ -20,22 +20,22 @@ pub struct InstanceSummary {
     pub parameters: serde_json::Value,
 }
 
-/// A mutant, for lists.
+/// The summary of a mutant, for listings.
 #[derive(Clone, Debug, Serialize)]
 pub struct MutantSummary {
     /// The model's name.
     pub model: &'static str,
-    /// Its name.
+    /// The mutant's name.
     pub mutant: &'static str,
     /// The bug, in a line.
     pub summary: &'static str,
-    /// The property that it must break.
+    /// The property that the mutant must violate.
     pub breaks: &'static str,
-    /// The instance in which that must be found.
+    /// The instance in which the violation must be found.
     pub instance: &'static str,
 }
 
-/// Wrong usage: the sentence says what is wrong, and what to do.
+/// A usage error. The message says what is wrong and how to correct it.
 #[derive(Clone, Debug, Eq, Error, PartialEq)]
 #[error("{0}")]
 pub struct UsageError(pub String);
@@ -47,7 +47,8 @@ const LISTED_MAX: usize = 8;
 const LIKENESS_MIN: f64 = 0.8;
 
 impl UsageError {
-    /// Nothing has this name. The error names all known names if they are few, and otherwise the one that may have been meant.
+    /// The error for an unknown name. It lists the known names if there are few. Otherwise it
+    /// suggests a similar name, if there is one.
     pub fn unknown<'a>(what: &str, name: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
         let known: Vec<&str> = known.into_iter().collect();
         let likeness = known

@@ -9,7 +9,7 @@ use super::listed::MutantSummary;
 
 /// A model that is open in the Explorer.
 pub struct Opened {
-    /// Its names.
+    /// The names of the model, the instance and the mutant.
     pub about: About,
     /// The model.
     pub exhibit: Exhibit,
@@ -23,16 +23,16 @@ impl Debug for Opened {
     }
 }
 
-/// The names of a model that is open.
+/// Identifies a model that is open in the Explorer.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct About {
     /// The model's name.
     pub model: &'static str,
-    /// The instance's, with the parameters that are not its own.
+    /// The instance's name, followed by any overridden parameters.
     pub instance: String,
     /// The purpose of the instance, in a line.
     pub summary: &'static str,
-    /// The mutant, if it is one.
+    /// The mutant, if one is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mutant: Option<MutantSummary>,
 }

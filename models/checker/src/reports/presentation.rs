@@ -192,7 +192,8 @@ impl Headline {
         }
     }
 
-    /// If it is expected to hold: the property, and the instance whose bounds its line shows.
+    /// The property's name, and the instance whose bounds the summary shows. `None` for an expected
+    /// violation.
     #[doc(hidden)]
     pub fn example(&self) -> Option<(&'static str, Option<&'static str>)> {
         (self.expected).then_some((self.property, self.bounds_of.or(self.instance)))

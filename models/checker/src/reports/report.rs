@@ -1,4 +1,4 @@
-//! What the checker reports, as data: one JSON object a line, or tables for people.
+//! The results of checks as data. The command line prints them as JSON lines or as tables.
 
 use std::fmt::Debug;
 use std::slice;
@@ -35,30 +35,31 @@ pub struct CheckReport {
     pub model: &'static str,
     /// The instance's name.
     pub instance: String,
-    /// All its parameters.
+    /// All parameters of the instance.
     pub parameters: serde_json::Value,
     /// The search that visited the states.
     pub engine: Engine,
     /// Whether every reachable state was visited.
     pub exhausted: bool,
-    /// Why not, if not.
+    /// Why the search stopped, if it was not exhaustive.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<String>,
     /// The panic of the model's own code that ended the search, if one did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub panic: Option<PanicReport>,
-    /// How many states there are.
+    /// The counts of visited states.
     pub states: States,
-    /// At most how likely it is that two states were taken for one.
+    /// An upper bound on the probability of a fingerprint collision.
     pub collision_chance: f64,
-    /// The fairness assumptions of the claims about fair runs.
+    /// The fairness assumptions of the liveness properties.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fairness: Vec<FairnessReport>,
-    /// How long it took.
+    /// The duration of the search, in seconds.
     pub seconds: f64,
     /// Each property that the engine can check.
     pub properties: Vec<PropertyReport>,
-    /// The names of those that it cannot, or that symmetry leaves out.
+    /// The properties that were skipped, because the engine or symmetry reduction does not support
+    /// them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unchecked: Vec<&'static str>,
 }
@@ -83,9 +84,10 @@ pub struct States {
     pub unique: usize,
     /// States generated, initial states and repetitions included.
     pub generated: usize,
-    /// States on a longest shortest run; of Stateright's depth-first search, on its longest.
+    /// The number of breadth-first levels. For Stateright's depth-first search, it is the number of
+    /// states on the longest run that was explored.
     pub depth: usize,
-    /// The number of states that the distinct ones stand for, if symmetry takes states for one.
+    /// With symmetry reduction, the total number of states in the orbits of the visited states.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_orbits: Option<usize>,
 }
@@ -93,7 +95,7 @@ pub struct States {
 /// A fairness assumption.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize)]
 pub struct FairnessReport {
-    /// The actions that are not put off for ever, as a noun.
+    /// The assumption's name.
     pub name: &'static str,
     /// The strength of the assumption.
     pub strength: Strength,
@@ -104,9 +106,10 @@ pub struct FairnessReport {
 pub struct PanicReport {
     /// The message of the panic.
     pub message: String,
-    /// A shortest run to the state in which it happened. None if the engine keeps none.
+    /// A shortest run to the state in which the panic occurred. `None` if the engine recorded no
+    /// run.
     pub run: Option<RunReport>,
-    /// The action that was tried there, if one was.
+    /// The action during which the panic occurred, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub action: Option<String>,
 }
@@ -128,7 +131,7 @@ impl PanicReport {
         }
     }
 
-    /// The run to it for people, line by line.
+    /// Describes the run to the panic, as lines of text.
     pub fn lines(&self) -> Vec<String> {
         let Some(run) = &self.run else {
             return vec!["this engine does not record the run".to_owned()];
@@ -146,27 +149,28 @@ impl PanicReport {
     }
 }
 
-/// The result on one property.
+/// The verdict on one property.
 #[derive(Clone, Debug, Serialize)]
 pub struct PropertyReport {
-    /// Its name.
+    /// The property's name.
     pub name: &'static str,
     /// Its kind: always, sometimes, every step, some step, eventually, leads to, infinitely often,
     /// eventually always, reduction.
     pub kind: &'static str,
     /// Whether it was expected to hold.
     pub expected: bool,
-    /// Whether it holds; nothing if it is undecided.
+    /// Whether the property holds. `None` if it is undecided.
     pub holds: Option<bool>,
-    /// Whether it holds because it asks for nothing: then it does not count.
+    /// Whether the property holds vacuously, which does not count as a pass.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub vacuous: bool,
-    /// A run that shows that it does not.
+    /// A run that violates the property.
     pub counterexample: Option<RunReport>,
-    /// The facts that break it, or why it is undecided.
+    /// Details of the verdict: the facts that violate the property, why it is undecided, or the
+    /// bounds within which it holds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
-    /// Where the counterexample opens when the Explorer serves this instance at its default address.
+    /// The counterexample's URL, if the Explorer serves this instance at its default address.
     #[serde(skip)]
     pub address: Option<String>,
 }
@@ -183,25 +187,25 @@ impl PropertyReport {
     }
 }
 
-/// The result of looking for one mutant.
+/// The result of checking one mutant.
 #[derive(Clone, Debug, Serialize)]
 pub struct MutantReport {
     /// The model's name.
     pub model: &'static str,
     /// The mutant's name.
     pub mutant: &'static str,
-    /// The property that it must break.
+    /// The property that the mutant must violate.
     pub breaks: &'static str,
-    /// The instance in which that must be found.
+    /// The instance in which the violation must be found.
     pub instance: &'static str,
-    /// Whether it was.
+    /// Whether the violation was found.
     pub found: bool,
     /// The panic of the mutant's own code that ended the search, if one did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub panic: Option<PanicReport>,
     /// The length of the shortest counterexample.
     pub steps: Option<usize>,
-    /// How long it took.
+    /// The duration of the search, in seconds.
     pub seconds: f64,
     /// The bug, in a line.
     #[serde(skip)]
@@ -211,28 +215,30 @@ pub struct MutantReport {
     pub complete: bool,
     /// The shortest counterexample.
     pub counterexample: Option<RunReport>,
-    /// The violation, in sentences, where a run alone does not explain it; or why none can be found.
+    /// An explanation of the violation if the run is not enough, or the reason why no violation can
+    /// be found.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
-    /// Where the counterexample opens when the Explorer serves the mutant at its default address.
+    /// The counterexample's URL, if the Explorer serves the mutant at its default address.
     #[serde(skip)]
     pub address: Option<String>,
 }
 
-/// A table beside a model's checks. Tables of several models with the same heading are printed as one.
+/// An additional table in a model's report. Tables with the same heading are printed as one, even
+/// if they belong to different models.
 #[derive(Clone, Debug)]
 pub struct AddedTable {
     /// The sentence above the table.
     pub heading: String,
     /// The names of its columns.
     pub columns: Vec<&'static str>,
-    /// Its rows, each as long as there are columns.
+    /// The rows, each with one cell per column.
     pub rows: Vec<Vec<Cell>>,
     /// A note below the table.
     pub footing: Option<&'static str>,
-    /// The same for programs: JSON objects, a line each.
+    /// The table's data for JSON output, with one object per line.
     pub objects: Vec<String>,
-    /// Whether all searches that the table rests on were exhausted.
+    /// Whether all searches behind the table were exhaustive.
     pub is_complete: bool,
 }
 
@@ -241,7 +247,7 @@ pub struct AddedTable {
 pub enum Cell {
     /// A number.
     Number(usize),
-    /// Words.
+    /// Text.
     Words(String),
 }
 
@@ -259,14 +265,14 @@ pub fn json_line(data: &impl Serialize) -> String {
     serde_json::to_string(data).expect("reports are plain data")
 }
 
-/// How a check came out.
+/// The overall result of a check, ordered from best to worst.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Outcome {
-    /// Every claim came out as expected.
+    /// Every property has its expected verdict.
     AsExpected,
-    /// Nothing unexpected was found, but not every state was visited.
+    /// Nothing unexpected was found, but the search is incomplete or a property is undecided.
     NotExhausted,
-    /// A claim did not come out as expected.
+    /// A verdict is unexpected or vacuous, or the model panicked.
     NotAsExpected,
 }
 
@@ -307,8 +313,8 @@ impl CheckReport {
         Stop::of_released(self.stopped.as_deref()?)
     }
 
-    /// If the search used subsumption, the number of tuples: of states that differ in more than
-    /// their messages. [`States::unique`] then counts the maximal states.
+    /// If the search used subsumption, the number of *tuples*: distinct states when messages are
+    /// ignored. [`States::unique`] then counts the maximal states.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption().map(|it| it.tuples)
     }
@@ -328,7 +334,7 @@ impl CheckReport {
         self.has_liveness() && !self.properties.iter().any(is_open)
     }
 
-    /// How it came out. A check without a verdict never passes.
+    /// The overall result. A check without any verdict never passes.
     pub fn outcome(&self) -> Outcome {
         self.outcome_if(self.exhausted || self.stop().is_some_and(Stop::is_requested))
     }
@@ -344,7 +350,8 @@ impl CheckReport {
         properties.fold(least, Outcome::max)
     }
 
-    /// The model, the instance, and the flags for the parameters that are not its own, as on the command line.
+    /// The command-line arguments that select this model, this instance and its overridden
+    /// parameters.
     pub fn arguments(&self) -> Vec<String> {
         // The name of an instance with other parameters ends with these.
         let mut words = self.instance.split(' ');
@@ -366,7 +373,7 @@ impl CheckReport {
         named.into_iter().chain(flags).collect()
     }
 
-    /// How one of its properties came out. What is undecided is not held against it, nor for it.
+    /// The result for one property. An undecided property gives [`Outcome::NotExhausted`].
     pub fn outcome_of(&self, property: &PropertyReport) -> Outcome {
         match property.holds {
             None => Outcome::NotExhausted,
@@ -379,7 +386,7 @@ impl CheckReport {
 }
 
 impl MutantReport {
-    /// How it came out: a mutant that survives is a failure, and so is one that panics before it is found.
+    /// The overall result. The check fails if the mutant survives, or panics before it is detected.
     pub fn outcome(&self) -> Outcome {
         match (self.found, self.complete, &self.panic) {
             (true, ..) => Outcome::AsExpected,
@@ -389,7 +396,7 @@ impl MutantReport {
     }
 }
 
-/// Turns a search's result into a report. `describe` makes one of a run of the model.
+/// Turns a search's result into a report. `describe` formats a run.
 pub fn check_report<M>(
     named: Named,
     engine: Engine,

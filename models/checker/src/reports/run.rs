@@ -17,7 +17,7 @@ pub const LINK_IS_FULL: &str = "the link is full";
 /// An initial state, and the steps from it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct RunReport {
-    /// The state in which it begins, line by line.
+    /// The initial state, as lines of text.
     pub initial: Vec<String>,
     /// Its steps.
     pub steps: Vec<StepReport>,
@@ -40,8 +40,8 @@ pub struct StepReport {
 }
 
 impl RunReport {
-    /// A run of any model: its actions as the model formats them, the fields that each changes, and
-    /// its states in words.
+    /// Describes a run of any model: each action as the model formats it, the fields that the
+    /// action changes, and the resulting state.
     pub fn of<M: Model<State: Debug, Action: Debug>>(model: &M, run: &Run<M>) -> Self {
         let steps = steps(run).map(|(before, action, state)| StepReport {
             action: model.format_action(action),
@@ -55,12 +55,12 @@ impl RunReport {
         }
     }
 
-    /// The actions, each in a line with its number.
+    /// One numbered line for each action.
     pub fn actions(&self) -> Vec<String> {
         self.lines(false)
     }
 
-    /// The run for people, line by line: the actions, their events, and the final state.
+    /// The run as lines of text: the actions, their events, and the final state.
     pub fn narrated(&self) -> Vec<String> {
         let mut lines = self.lines(true);
         lines.extend(listed("Final state:", [self.final_state()]));

@@ -1,11 +1,11 @@
-//! Just enough SVG: elements, attributes, text, escaped; and shapes.
+//! A minimal SVG writer, with escaping and a few shapes.
 
 use std::fmt::{Display, Write};
 
 /// An attribute: its name and value.
 pub type Attribute<'a> = (&'a str, &'a dyn Display);
 
-/// An SVG document in the making.
+/// An SVG document under construction.
 #[derive(Debug, Default)]
 pub struct Svg(String);
 
@@ -92,7 +92,7 @@ impl Svg {
         self.leaf("path", &[("class", &class), ("d", &way)]);
     }
 
-    /// An arrow's head at its tip, for a line that comes from `from`.
+    /// An arrowhead at `tip`, for a line that starts at `from`.
     pub fn head(&mut self, class: &str, from: (i32, i32), tip: (i32, i32)) {
         let (x, y) = (f64::from(tip.0), f64::from(tip.1));
         let angle = (y - f64::from(from.1)).atan2(x - f64::from(from.0));
@@ -128,7 +128,7 @@ impl Svg {
         self.path(class, &way);
     }
 
-    /// A disk: a drum of this half width.
+    /// A disk symbol: a cylinder whose width is twice `half`.
     pub fn disk(&mut self, class: &str, (x, y): (i32, i32), half: i32) {
         let (left, top, width, depth) = (x - half, y - half + 1, 2 * half, half / 2);
         let height = 2 * half - 2;

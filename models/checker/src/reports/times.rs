@@ -6,14 +6,15 @@ use serde::{Serialize, Serializer};
 
 use super::run::RunReport;
 
-/// The longest time for which any run waits for the goal of a liveness property that holds. It counts
-/// from stabilisation, or from a later trigger. JSON has both times in milliseconds.
+/// The longest time that any run takes to reach the goal of a liveness property that holds. It is
+/// measured from stabilisation, or from a later trigger. In JSON, times are in milliseconds.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct WorstCase {
     /// The name of the property.
     pub property: &'static str,
-    /// `None` if a run can stay in the goal for any time before it leaves the goal once more.
+    /// `None` if the time is unbounded, because a run can satisfy the goal for arbitrarily long and
+    /// then leave it again.
     #[serde(rename = "milliseconds", serialize_with = "in_milliseconds")]
     pub time: Option<Duration>,
     /// The limit that [`Liveness::within`](crate::Liveness::within) has set.

@@ -1,15 +1,15 @@
-//! Guided tours: runs of a model, with a text at some of their states.
+//! Guided tours: runs of a model with commentary.
 //!
-//! A tour is written as a text that reads like what it shows: see [`read_tours`].
+//! [`read_tours`] describes the text format.
 
 use std::fmt::Write;
 
 use serde::Serialize;
 
-/// A tour: runs, one after the other.
+/// A sequence of runs with commentary.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Tour {
-    /// Its name in addresses.
+    /// The tour's name in URLs.
     pub name: &'static str,
     /// Its title.
     pub title: &'static str,
@@ -17,27 +17,27 @@ pub struct Tour {
     pub runs: Vec<GuidedRun>,
 }
 
-/// A run with texts.
+/// One run of a tour, with its commentary.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct GuidedRun {
-    /// The instance; of a mutant, none if it is the one that shows the mutant.
+    /// The instance's name. For a mutant, `None` selects the instance that exposes it.
     pub instance: Option<&'static str>,
-    /// The mutant, if it is one's.
+    /// The mutant's name, if this is a run of a mutant.
     pub mutant: Option<&'static str>,
     /// The number of the initial state, from 0.
     pub initial: usize,
-    /// The actions, as the model words them.
+    /// The text of each action, as the Explorer shows it.
     pub actions: Vec<&'static str>,
-    /// Of a run that goes on for ever: how many steps come before its cycle.
+    /// For an infinite run, the number of steps before its cycle.
     pub cycle: Option<usize>,
     /// The texts, each with the number of steps before it.
     pub texts: Vec<(usize, String)>,
 }
 
-/// A place of a tour, as the page shows it.
+/// A state at which a tour shows commentary.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Stop {
-    /// The part of an address that names the model.
+    /// The part of the URL that selects the model.
     pub subject: String,
     /// The run, as text of [`RunNumbers`](crate::explorer::RunNumbers).
     pub run: String,
@@ -47,8 +47,8 @@ pub struct Stop {
     pub text: String,
 }
 
-/// Reads tours. A line that begins with `>` is an action, in the model's words; all other lines are text about the state before the
-/// next action.
+/// Parses tours. A line that begins with `>` is an action, as the Explorer shows it. A line without
+/// a keyword is commentary on the state before the next action.
 ///
 /// ```text
 /// tour blocking: Why two-phase commit blocks
@@ -58,11 +58,12 @@ pub struct Stop {
 /// The coordinator has named a transaction.
 /// ```
 ///
-/// `mutant figure-8` in place of `instance` opens a mutant. `initial 3` begins in another than the first initial state. `again after 3` says that the steps after the third are repeated for ever.
+/// `mutant figure-8` in place of `instance` opens a mutant. `initial 3` starts from the initial
+/// state with index 3. `again after 3` says that the steps after the third repeat forever.
 ///
 /// # Panics
 ///
-/// If a line is wrong: the text is a part of the program.
+/// If a line is malformed.
 pub fn read_tours(text: &'static str) -> Vec<Tour> {
     let mut tours: Vec<Tour> = Vec::new();
     for line in text.lines().filter(|line| !line.is_empty()) {

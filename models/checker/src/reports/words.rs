@@ -1,7 +1,8 @@
-//! Values for people. Rust's debug output is read back as a [`Tree`], and printed without Rust's syntax.
+//! Human-readable values. `Debug` output is parsed into a [`Tree`], and printed without Rust's
+//! syntax.
 //!
-//! A model only promises that its states and actions are [`Debug`]. Debug output that is written for people, such as
-//! `Prepare(t1.1)`, stays as it is.
+//! The checker can rely only on [`Debug`] to show states and actions. Output that is already
+//! readable, such as `Prepare(t1.1)`, is unchanged.
 
 use std::fmt::{self, Debug, Display, Write};
 
@@ -38,11 +39,11 @@ pub struct Part {
 /// The brackets around the parts of a value.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Brackets {
-    /// Of variants and tuples.
+    /// Parentheses, for tuples and tuple variants.
     Round,
-    /// Of lists.
+    /// Square brackets, for lists.
     Square,
-    /// Of structs, sets and maps.
+    /// Braces, for structs, sets and maps.
     Curly,
 }
 
@@ -77,7 +78,8 @@ pub fn words(value: &(impl Debug + ?Sized)) -> String {
     of_any(&value)
 }
 
-/// The clauses of a text, which semicolons separate, or else commas; those inside brackets do not count.
+/// Splits text at its semicolons, or at its commas if it has no semicolon. Separators inside
+/// brackets are ignored.
 pub fn clauses(text: &str) -> Vec<String> {
     let separator = if split(text, ';').count() > 1 {
         ';'
@@ -94,7 +96,7 @@ impl Tree {
         matches!(self, Self::Leaf(_))
     }
 
-    /// The only part of a tuple struct that wraps a value with parts; any other value as it is.
+    /// Removes newtype wrappers around a compound value. Any other value is unchanged.
     pub fn unwrapped(self) -> Self {
         match self {
             Self::Node {
@@ -109,7 +111,8 @@ impl Tree {
         }
     }
 
-    /// The same with fewer levels: a variant has the parts of the struct in it, and what is short is one text.
+    /// Flattens the tree. A variant takes the fields of the struct that it wraps, and a short value
+    /// becomes a leaf.
     #[must_use]
     pub fn condensed(self) -> Self {
         let Self::Node {
@@ -144,12 +147,12 @@ impl Tree {
         }
     }
 
-    /// A value and its parts.
+    /// Parses the `Debug` output of a value.
     pub fn of(value: &(impl Debug + ?Sized)) -> Self {
         Self::read(&format!("{value:?}"))
     }
 
-    /// Reads debug output back. Text that is not in Rust's syntax becomes a leaf.
+    /// Parses `Debug` output. Text that is not in Rust's syntax becomes a leaf.
     pub fn read(text: &str) -> Self {
         let text = text.trim();
         let leaf = || {
@@ -191,7 +194,7 @@ impl Tree {
 }
 
 impl Part {
-    /// The same with a [condensed](Tree::condensed) value.
+    /// [Condenses](Tree::condensed) the part's value.
     #[must_use]
     pub fn condensed(self) -> Self {
         Self {

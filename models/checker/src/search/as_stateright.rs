@@ -1,4 +1,4 @@
-//! A model with Quorate's claims about its states, as Stateright's checkers and its Explorer evaluate them.
+//! Passes Quorate's state properties to Stateright's checkers and Explorer.
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
@@ -8,14 +8,16 @@ use stateright::{Model, Path, Property as TheirProperty};
 
 use crate::properties::{Condition, Property};
 
-/// The most claims about states that Stateright can be given: each needs a function of its own.
+/// The maximum number of state properties for Stateright. It takes no closures, so each property
+/// needs its own function.
 pub const PROPERTIES_MAX: usize = 32;
 
 /// The property that a search to the end carries beside the claims.
 const TO_THE_END: &str = "every state is visited";
 
-/// A model with Quorate's claims about its states. Stateright has no claims about steps, and its *eventually* does not mean what
-/// it says (it is evaluated only where a run ends): those claims are left out.
+/// A model that exposes Quorate's state properties to Stateright. Step properties are omitted,
+/// because Stateright has none. Liveness properties are omitted, because Stateright reports a
+/// violation of *eventually* only where a run ends.
 pub struct AsStateright<M: Model> {
     model: M,
     /// The claims about states.
@@ -39,20 +41,20 @@ macro_rules! holds {
 }
 
 impl<M: Model> AsStateright<M> {
-    /// The model for a search that is to visit every state.
+    /// Wraps the model for an exhaustive search.
     ///
     /// # Panics
     ///
-    /// If there are more than [`PROPERTIES_MAX`] claims about states.
+    /// If there are more than [`PROPERTIES_MAX`] state properties.
     pub fn to_search(model: M, properties: &[Property<M>]) -> Self {
         Self::new(model, properties, Purpose::Search)
     }
 
-    /// The model for the Explorer.
+    /// Wraps the model for Stateright's Explorer.
     ///
     /// # Panics
     ///
-    /// If there are more than [`PROPERTIES_MAX`] claims about states.
+    /// If there are more than [`PROPERTIES_MAX`] state properties.
     pub fn to_explore(model: M, properties: &[Property<M>]) -> Self {
         Self::new(model, properties, Purpose::Explore)
     }

@@ -15,11 +15,11 @@ use crate::properties::{Exploration, Fairness, Parts, Property};
 /// Maps a state to a symmetric one. Symmetric states need not all have the same image.
 pub type Representative<S> = fn(&S) -> S;
 
-/// Visits every reachable state of `model` and decides each of `properties`; those about fair runs under the
-/// assumptions of `fairness`.
+/// Visits every reachable state of `model`, and decides each property. Liveness properties assume
+/// `fairness`.
 ///
-/// Everything returned but time and memory is the same for any number of threads, unless the search was stopped
-/// by a limit, or the model panicked: then the run to the panic is as short for any number of threads, and may be another.
+/// The results, apart from time and memory, do not depend on the number of threads unless a limit
+/// stops the search or the model panics. The run to a panic may vary, but its length does not.
 ///
 /// The states of an `ActorModel` are compared with `==`. So are the first 16,384 states of any other
 /// model, and all of them if two of those differ but hash alike. Otherwise `Hash` is trusted. If
@@ -27,8 +27,8 @@ pub type Representative<S> = fn(&S) -> S;
 ///
 /// # Panics
 ///
-/// If the model is not deterministic: equal states must have equal actions and steps. If the search is to stop at a
-/// property that is not among `properties`.
+/// If the model is not deterministic: equal states must have equal actions and successors. Also if
+/// `options.stop_at` names a property that is not in `properties`.
 pub fn explore<M>(
     model: &M,
     properties: &[Property<M>],

@@ -6,26 +6,27 @@ use std::time::Duration;
 
 use crate::properties::Progress;
 
-/// How to explore.
+/// The threads, limits and progress reports of a search.
 #[derive(Clone)]
 pub struct Options<'a> {
     /// Worker threads, at least 1.
     pub threads: usize,
-    /// The search stops when the resident memory of the process has grown by so many bytes.
-    /// On Linux, it also stops near a limit of the process, its container or the machine.
+    /// The search stops when the resident memory of the process has grown by this many bytes. On
+    /// Linux, it also stops near a memory limit of the process, its container or the machine.
     pub memory_max: usize,
     /// How long the search may take.
     pub time_max: Option<Duration>,
     /// Stops the search when it becomes true.
     pub interrupt: Option<&'a AtomicBool>,
-    /// How many bits states are known by.
+    /// The width of a state's fingerprint.
     pub fingerprint_bits: FingerprintBits,
-    /// Stop at the end of the level on which the property of this name gets its witness. One about fair
-    /// runs is decided at the end.
+    /// The name of a property. The search stops at the end of the level on which it finds a witness
+    /// for that property. A liveness property is decided only after the whole search.
     pub stop_at: Option<&'a str>,
-    /// Random walks in place of a search, for a model that is too large. The functions of [`check`](crate::check) take them; [`explore`](crate::explore()) always searches.
+    /// Replaces the search by random walks, for a model that is too large. The functions of
+    /// [`check`](crate::check) use this option, but [`explore`](crate::explore()) ignores it.
     pub walks: Option<Walks>,
-    /// Called now and then, from another thread.
+    /// Called periodically from another thread.
     pub progress: Option<&'a (dyn Fn(&Progress) + Sync)>,
 }
 
@@ -58,18 +59,18 @@ impl Debug for Options<'_> {
     }
 }
 
-/// How many bits a state is known by. Two states with equal ones are taken for one.
+/// The width of a state's fingerprint. The search treats states with equal fingerprints as equal.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum FingerprintBits {
-    /// 64: right for millions of states.
+    /// Enough for millions of states.
     #[default]
     Bits64,
-    /// 128: for billions, or where a chance of one in a million is too much.
+    /// For billions of states, or if a collision probability of one in a million is too high.
     Bits128,
 }
 
 impl FingerprintBits {
-    /// The number.
+    /// The number of bits.
     pub fn number(self) -> u32 {
         match self {
             Self::Bits64 => 64,
@@ -81,8 +82,10 @@ impl FingerprintBits {
 /// Random walks, in place of a search.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Walks {
-    /// Their number. Their seeds count up from [`Settings::first_seed`](crate::Settings::first_seed).
+    /// The number of walks. Their seeds count up from
+    /// [`Settings::first_seed`](crate::Settings::first_seed).
     pub count: u64,
-    /// The most steps of a walk, in all its branches. It keeps as many states in memory.
+    /// The maximum number of steps in one walk, over all its branches. A walk keeps one state in
+    /// memory for each step.
     pub steps: usize,
 }

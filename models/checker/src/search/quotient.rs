@@ -1,13 +1,16 @@
-//! States that are equal but for names: a model of the classes of another's states.
+//! The quotient of a model: its states up to renaming.
 //!
-//! Ballots and terms only grow, so no state of an election ever comes again, and a claim about what happens some time
-//! could not be decided. But protocols only compare them, and take the next one. A [`Quotient`] takes states for one
-//! whose canonical forms are equal, and steps one of them: the first that was found. That is right if canonical form
-//! *commutes* with steps: states of one class have steps to the same classes, by actions of the same classes of
-//! fairness. [`Quotient::commutes`] looks whether they do, and [`Quotient::same_steps`] claims it of classes that a search finds.
+//! Ballots and terms only grow, so repeated elections never return to a state, and a search for
+//! cycles cannot decide liveness. However, protocols only compare and increment these numbers. A
+//! [`Quotient`] treats states with the same canonical form as one equivalence class, and expands
+//! the first state that it finds in each class.
 //!
-//! A run through classes is a run of the model. One that goes round comes back to the class of a state, not to the
-//! state itself: [`Quotient::unroll`] goes on from there, as many turns as wanted.
+//! This is sound if the canonical form *commutes* with steps: equivalent states must have
+//! equivalent successors, by actions of the same fairness classes. [`Quotient::commutes`] tests one
+//! state, and [`Quotient::same_steps`] tests a sample of the classes during a search.
+//!
+//! A run of the quotient is a run of the model. A cycle returns to an equivalent state, which need
+//! not be the same state. [`Quotient::unroll`] repeats the cycle in the original model.
 
 use std::collections::HashSet;
 use std::fmt::{self, Debug};
@@ -22,7 +25,8 @@ use stateright::{Expectation, Model, Path};
 pub use crate::properties::SAME_STEPS;
 use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
 
-/// Of so many classes one is asked: that takes several times as long as finding it.
+/// One in this many classes is sampled, because comparing a class's steps takes several times as
+/// long as finding the class.
 const ASKED: u64 = 8;
 
 /// Whether [`Quotient::has_same_steps`] compares the steps of the class with this canonical form.
@@ -31,7 +35,8 @@ pub fn is_sampled(canonical: &impl Hash) -> bool {
     FixedState::default().hash_one(canonical) % ASKED == 0
 }
 
-/// A state that stands for all those of the same canonical form. It reads like the state.
+/// A state that represents its equivalence class. It is compared and hashed by its canonical form,
+/// and dereferences to the state.
 #[derive(Clone)]
 pub struct Representative<S> {
     state: S,
@@ -45,7 +50,7 @@ impl<S> Representative<S> {
         Self { state, canonical }
     }
 
-    /// The canonical form of the state. It is the same for all states of the class, and itself one of them.
+    /// The canonical form, which is a member of the class and is the same for all its states.
     pub fn canonical(&self) -> &S {
         &self.canonical
     }
@@ -89,15 +94,16 @@ impl<M: Model<State: Clone + Debug + Eq + Hash, Action: Clone + Debug + PartialE
 {
 }
 
-/// The classes of a model's states.
+/// A model whose states are the equivalence classes of another model's states.
 pub struct Quotient<M: Comparable> {
-    /// The model.
+    /// The original model.
     pub model: M,
     canonical: fn(&M, &M::State) -> M::State,
 }
 
 impl<M: Comparable> Quotient<M> {
-    /// The classes of the states that have the same canonical form.
+    /// Makes the quotient in which states are equivalent if `canonical` maps them to the same
+    /// state.
     pub fn new(model: M, canonical: fn(&M, &M::State) -> M::State) -> Self {
         Self { model, canonical }
     }
@@ -108,13 +114,13 @@ impl<M: Comparable> Quotient<M> {
         self.canonical
     }
 
-    /// The classes of another model's states, by the same canonical form.
+    /// Replaces the model, and keeps the function that computes canonical forms.
     pub fn map(self, other: impl FnOnce(M) -> M) -> Self {
         let model = other(self.model);
         Self { model, ..self }
     }
 
-    /// The representative that this state is.
+    /// Wraps a state as the representative of its class.
     pub fn representative(&self, state: M::State) -> Representative<M::State> {
         let canonical = (self.canonical)(&self.model, &state);
         Representative { state, canonical }
@@ -122,8 +128,8 @@ impl<M: Comparable> Quotient<M> {
 }
 
 impl<M: Comparable> Quotient<M> {
-    /// Compares a state with its canonical form: both have steps to the same classes, by actions of the same classes of fairness, and each of these
-    /// claims says the same of the steps of both.
+    /// Whether a state and its canonical form have equivalent steps. Matching steps must lead to
+    /// the same class, have the same fairness class, and agree on each step property in `claims`.
     pub fn commutes(
         &self,
         state: &M::State,
@@ -150,7 +156,7 @@ impl<M: Comparable> Quotient<M> {
         steps(state) == steps(&(self.canonical)(&self.model, state))
     }
 
-    /// The claims about states that these show to hold, or not to hold.
+    /// For each property, whether this state is an example or a counterexample of it.
     fn shown_by(&self, state: &M::State, claims: &[Property<Self>]) -> Vec<bool> {
         let class = Representative {
             state: state.clone(),
@@ -162,7 +168,7 @@ impl<M: Comparable> Quotient<M> {
             .collect()
     }
 
-    /// The claim that states of a class have the same steps: see [`Quotient::has_same_steps`].
+    /// The invariant that the quotient preserves transitions: see [`Quotient::has_same_steps`].
     pub fn same_steps(
         fairness: &[Fairness<Self>],
         other: fn(&M, &M::State) -> M::State,
@@ -179,9 +185,11 @@ impl<M: Comparable> Quotient<M> {
         )
     }
 
-    /// Compares two states of a class: its canonical form, and what `other` makes of that. These claims must say the same of both; and for one class in
-    /// eight, chosen by its content, the [steps](Quotient::commutes) are compared, too. So are then those of the state that the search has found, which it steps in place of
-    /// all others.
+    /// Compares the canonical form of a class with a second member, which `other` derives from it.
+    /// Both must agree on the state properties in `claims`.
+    ///
+    /// For one class in eight, chosen by hash, this also checks [`commutes`](Quotient::commutes)
+    /// for the second member and for the representative that the search expands.
     pub fn has_same_steps(
         &self,
         class: &Representative<M::State>,
@@ -200,8 +208,9 @@ impl<M: Comparable> Quotient<M> {
             && (!is_asked || commutes(&other) && commutes(&class.state))
     }
 
-    /// A claim about states as one about their classes. It is decided on the canonical form, so that it does not depend on the state that was found first.
-    /// A claim about steps is decided on a step of the model.
+    /// Lifts a property to the quotient. A state predicate is evaluated on the canonical form, so
+    /// its result does not depend on which state was found first. A step predicate is evaluated on
+    /// a step of the original model.
     pub fn claim(claim: Property<M>) -> Property<Self>
     where
         M: 'static,
@@ -249,7 +258,8 @@ impl<M: Comparable> Quotient<M> {
         }
     }
 
-    /// The run of the model itself; of one that goes round, so many turns.
+    /// Converts a run of the quotient to a run of the original model, with `turns` iterations of
+    /// its cycle.
     pub fn unroll(&self, run: &Run<Self>, turns: usize) -> Run<M> {
         // Up to the end of the first turn, the states that stand for their classes are those of a run.
         let begins = run.cycle.unwrap_or(run.steps.len());

@@ -99,7 +99,7 @@ impl Debug for Listener<'_> {
 }
 
 impl Settings<'_> {
-    /// The same settings with a limit on states that is at most this one.
+    /// Lowers the state limit to at most `states_max`.
     #[doc(hidden)]
     #[must_use]
     pub fn with_states_max(self, states_max: usize) -> Self {
@@ -107,7 +107,7 @@ impl Settings<'_> {
         Self { states_max, ..self }
     }
 
-    /// The same settings for a search that stops if its depth keeps growing while its frontier does not.
+    /// Makes the search stop if its depth keeps growing while its frontier does not.
     #[doc(hidden)]
     #[must_use]
     pub fn stopping_at_growth(mut self) -> Self {
@@ -115,8 +115,8 @@ impl Settings<'_> {
         self
     }
 
-    /// The same settings for a model whose step properties can tell a stuttering step from a
-    /// disabled action.
+    /// Declares that the model's step properties can distinguish a stuttering step from a disabled
+    /// action.
     #[doc(hidden)]
     #[must_use]
     pub fn with_stuttering(mut self) -> Self {

@@ -1,15 +1,15 @@
-//! Random walks through a model that is too large to be searched.
+//! Random walks through a model that is too large for an exhaustive search.
 //!
-//! A walk begins in an initial state, and takes steps by chance to states in which it has not been. At a dead end it branches off from any of its
-//! earlier states: walks that all began anew would spend their steps on the same few likely runs.
+//! A walk starts in an initial state, and takes random steps to states that it has not visited. At
+//! a dead end, it branches from one of its earlier states. Restarting instead would spend most
+//! steps on the same few likely runs.
 //!
-//! The kinds of actions that it prefers are drawn anew for each branch, so that some have many crashes and some have none:
-//! *swarm testing* (A. Groce, C. Zhang, E. Eide,
-//! Y. Chen, J. Regehr: Swarm Testing, ISSTA 2012). A kind that has few actions, such as crashes, is chosen as often as one that has many,
-//! such as deliveries.
+//! Each branch draws new weights for the kinds of actions, so some branches have many crashes and
+//! others have none (A. Groce, C. Zhang, E. Eide, Y. Chen, J. Regehr: Swarm Testing, ISSTA 2012).
+//! The probability of a kind does not depend on how many actions it has.
 //!
-//! A walk that shows something is made small: actions are left out of it as long as it still shows that (A. Zeller, R. Hildebrandt:
-//! Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
+//! A witness is shrunk by removing actions for as long as it remains a witness (A. Zeller, R.
+//! Hildebrandt: Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher, Hash};
@@ -38,9 +38,9 @@ const LIMITS_EVERY: usize = 1 << 12;
 /// The longest time for making a run smaller.
 const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
-/// Takes random walks, and judges each state and step. The verdicts and runs are the same for any number of threads, unless a limit was
-/// reached. The walks end with the first that shows the property to stop at, or, without one, that refutes a claim which is expected to
-/// hold.
+/// Takes random walks, and checks each state and step. The verdicts and runs do not depend on the
+/// number of threads, unless a limit is reached. The simulation ends at the first walk with a
+/// witness for `options.stop_at`. Without that option, it ends at the first unexpected violation.
 #[doc(hidden)]
 pub fn simulate<M>(
     model: &M,

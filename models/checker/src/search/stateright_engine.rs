@@ -21,7 +21,7 @@ use crate::properties::{
 /// How often the limits are checked.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
-/// A search of Stateright's.
+/// One of Stateright's search algorithms.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum StaterightSearch {
     /// `spawn_bfs`.
@@ -30,11 +30,13 @@ pub enum StaterightSearch {
     DepthFirst,
 }
 
-/// Visits every reachable state with one of Stateright's checkers. The model has no boundary. There are
-/// verdicts only on properties over states, and what is reported as a witness need not be shortest.
+/// Visits every reachable state within the model's boundary, with one of Stateright's checkers. The
+/// result does not say whether the boundary excluded a state. Only state properties get a verdict,
+/// and a witness need not be a shortest one.
 ///
-/// A search that a limit or an interruption stops is not exhausted. Stateright does not record where
-/// a model panics, so only the message is known then, and no property is decided.
+/// A search that is interrupted or reaches a limit is not exhaustive. If the model panics, no
+/// property is decided. Only the panic message is reported, because Stateright does not record the
+/// run.
 ///
 /// # Panics
 ///

@@ -51,7 +51,7 @@ where
         )
     }
 
-    /// Adds the property that some run reaches such states and such a history.
+    /// Adds a reachability property of the actors' states and the history.
     #[track_caller]
     pub fn sometimes(
         self,
@@ -188,8 +188,9 @@ where
         Arc::make_mut(&mut self.check.model)
     }
 
-    /// Disables each step before stabilisation that gives an actor a state outside this bound. For
-    /// liveness, that may only be a timeout or a recovery. Each call adds a bound.
+    /// Before stabilisation, disables each step that would take an actor's state outside this
+    /// bound. If liveness is checked, the bound may disable only timeouts and recoveries. Each call
+    /// adds a bound.
     pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
         self.model_mut().bounds.push(Arc::new(is_within));
         self
@@ -280,9 +281,10 @@ where
         self
     }
 
-    /// Implies [`with_durations`](Self::with_durations), and assumes that each link keeps the order of
-    /// its messages from the first timeout after stabilisation on, as a TCP connection does. The
-    /// search of an *eventually always* then skips far more orders of deliveries, which five nodes need.
+    /// Assumes that each link delivers its messages in order, as a TCP connection does. The
+    /// assumption applies from the first timeout after stabilisation, and implies
+    /// [`with_durations`](Self::with_durations). The search for an *eventually always* property can
+    /// then skip far more delivery orders. Models with five nodes usually need this.
     pub fn ordered_links(mut self) -> Self {
         self = self.with_durations();
         (self.model_mut().durations.iter_mut()).for_each(|it| it.orders_links = true);
@@ -304,8 +306,8 @@ where
     /// stabilisation: beyond the bounds, with the postponed timers, and with the clients and the crashes
     /// of all [`Liveness`] properties. A property that may read the network keeps its scope.
     ///
-    /// That search keeps the history and the actors that are down, and takes every order of deliveries,
-    /// so it can cost several times as much as liveness. Without [durations](Self::with_durations), it
+    /// That search tracks the history and the crashed actors, and explores every delivery order, so
+    /// it can cost several times as much as liveness. Without [durations](Self::with_durations), it
     /// needs the full search.
     pub fn safety_after_stabilisation(mut self) -> Self {
         let scopes = &self.check.scopes;
@@ -343,13 +345,14 @@ where
     /// subsumption then visits one of the states that differ only in which actor is which. Verdicts and
     /// worst-case times stay the same. Each call adds a set of actors.
     ///
-    /// The search compares each step and each property with its images. If one differs, the report names
-    /// it, and the search runs again without symmetry. With more than six permutations, and for safety
-    /// after stabilisation, it compares only a sample. At most 720 permutations are used.
+    /// The search checks that each step and each property is invariant under the permutations. If
+    /// one is not, the report names it, and the search runs again without symmetry. With more than
+    /// six permutations, and for safety after stabilisation, only a sample is checked. At most 720
+    /// permutations are used.
     ///
     /// # Panics
     ///
-    /// If an id is no actor's, or is already in another set.
+    /// If an id does not belong to an actor, or is already in another set.
     #[track_caller]
     pub fn interchangeable_by(
         mut self,
@@ -398,9 +401,9 @@ where
     ///
     /// # Panics
     ///
-    /// If another property has the same name, if it names an id that is no actor's, if it tolerates more
-    /// crashed actors than `max_crashes`, or if it has a deadline or a client before the model has
-    /// [durations](Self::with_durations).
+    /// If the property has a duplicate name, names an unknown actor, or tolerates more crashed
+    /// actors than `max_crashes`. Also if it has a deadline or a client, and
+    /// [`with_durations`](Self::with_durations) has not been called yet.
     #[track_caller]
     pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
         let property = self.model_mut().add(liveness);
@@ -408,7 +411,8 @@ where
         self.with_property(property)
     }
 
-    /// The runs before stabilisation with the properties of states, for Stateright's own checkers.
+    /// Returns a model for Stateright's own checkers. It has the runs before stabilisation, and the
+    /// state properties.
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
         let model = self.check.narrowed(&self.check.properties, false);
         let model = model.expect("the model has phases");

@@ -230,7 +230,7 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Makes every default assumption strong. Then an actor that crashes again and again still
+    /// Makes every default assumption strong. An actor that crashes infinitely often then still
     /// receives its messages and timeouts.
     pub fn with_strong_fairness(mut self) -> Self {
         self.check.default_strength = Some(Strength::Strong);

@@ -54,7 +54,7 @@ impl Debug for StaterightPage {
     }
 }
 
-/// An answer of Stateright's.
+/// An HTTP response from Stateright's Explorer.
 #[derive(Debug)]
 pub struct Answered {
     pub status: u16,
@@ -110,7 +110,7 @@ impl StaterightPage {
         });
     }
 
-    /// Asks Stateright for what is at this path.
+    /// Sends a `GET` request to Stateright's Explorer.
     pub fn get(&self, path: &str) -> Result<Answered, ureq::Error> {
         self.get_titled(path, "model", &Titles::of(None))
     }
@@ -140,7 +140,7 @@ impl StaterightPage {
         Ok(answered)
     }
 
-    /// Sends a command without contents to this path.
+    /// Sends a `POST` request with an empty body to Stateright's Explorer.
     pub fn post(&self, path: &str) -> Result<Answered, ureq::Error> {
         if path == "/.runtocompletion" {
             self.complete();
@@ -172,11 +172,11 @@ impl StaterightPage {
 }
 
 impl Exhibit {
-    /// Begins to serve the model in Stateright's own Explorer, on a free port of this machine.
+    /// Starts Stateright's own Explorer for the model, on a free local port.
     ///
     /// # Errors
     ///
-    /// If no port can be had.
+    /// If no port can be bound.
     pub fn open_stateright(&self) -> Result<StaterightPage, ServeError> {
         StaterightPage::serve(self, Limits::default())
     }

@@ -191,7 +191,7 @@ fn indent(kind: LineKind) -> i32 {
 }
 
 impl Sequence {
-    /// The diagram as an SVG element, about so wide.
+    /// Draws the diagram as an SVG element that is about `width` pixels wide.
     pub fn draw(&self, width: u16, colours: Colours) -> String {
         let layout = Layout::new(self, width);
         let (legend, height) = legend(&layout, self.has_application);

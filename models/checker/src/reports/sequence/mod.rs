@@ -30,14 +30,14 @@ pub struct Beat {
     pub is_first: bool,
     /// The process's lane; `None` if no process acts.
     pub lane: Option<usize>,
-    /// The cause of its acting.
+    /// The event that caused the process to act.
     pub mark: Option<Mark>,
     pub lines: Vec<Line>,
     /// The turning point, if it is one.
     pub turning_point: Option<TurningPoint>,
 }
 
-/// An event that concerns all processes at once: from here on the environment treats them differently.
+/// An event that affects all processes from this point on.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum TurningPoint {
     /// The network partitions into these sides.
@@ -48,11 +48,11 @@ pub enum TurningPoint {
     Stabilisation,
     /// The steps from here on are repeated forever.
     Cycle,
-    /// No action is left that a fair run has to take.
+    /// No fair action is enabled, so the run stutters forever.
     DeadEnd,
 }
 
-/// The cause of a process's acting.
+/// An event that causes a process to act.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Mark {
     Delivery,
@@ -85,13 +85,13 @@ pub enum LineKind {
     Told,
     /// A message is still on its way.
     InFlight,
-    /// A message was never received, and can change nothing any more.
+    /// A message was never received, and can no longer have an effect.
     Spent,
     /// An effect waits for a disk.
     HeldBack,
 }
 
-/// A message's way.
+/// The arrow of one message.
 #[derive(Debug)]
 pub struct Flight {
     pub from: usize,
@@ -102,16 +102,16 @@ pub struct Flight {
     pub text: String,
 }
 
-/// The end of a message's way.
+/// What finally happened to a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum End {
     /// It was received in this beat.
     Delivered(usize),
-    /// The network lost it in this beat, or its sender's crash took it along.
+    /// The network or the sender's crash lost the message in this beat.
     Lost(usize),
     /// It was lost when it was sent.
     LostAtOnce,
-    /// It can change nothing any more, and was forgotten.
+    /// The model discarded the message, because it can no longer have an effect.
     Spent,
 }
 
@@ -138,7 +138,8 @@ impl TurningPoint {
 }
 
 impl Beat {
-    /// Adds a line, or a destination to the line of the same message to somebody else.
+    /// Adds a line for an undelivered message. If the message already has a line, adds the
+    /// recipient to it.
     pub fn not_received(&mut self, kind: LineKind, message: &str, to: &str) {
         let start = format!("{message} ⇢ ");
         let mut lines = self.lines.iter_mut();

@@ -1,7 +1,7 @@
-//! How the Explorer shows a model: processes side by side, actions by process and kind, runs as diagrams.
+//! How the Explorer shows a model's states, actions and runs.
 //!
-//! A model says how by one trait, [`Shows`]. All its methods have defaults: [`AsTree`] shows any model, each state as a tree of
-//! its values.
+//! Implement [`Shows`] for a custom view. All its methods have defaults. [`AsTree`] uses them to
+//! show each state of any model as a tree.
 
 use std::fmt::{self, Debug, Display};
 
@@ -17,12 +17,13 @@ pub use scene::{InFlight, Intervention, Link, Scene};
 
 /// Shows states, actions and runs of a model.
 pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
-    /// The parts of a state, always in the same order: its processes, the network.
+    /// The panels of a state, such as its processes and the network. Their order must be the same
+    /// in every state.
     fn state(&self, _model: &M, state: &M::State) -> Vec<Panel> {
         vec![Panel::new("state").with(Fact::new("", Value::of(state)))]
     }
 
-    /// An action that is possible in a state.
+    /// Describes an action that is enabled in a state.
     fn action(&self, model: &M, _state: &M::State, action: &M::Action) -> ShownAction {
         ShownAction {
             words: Tree::read(&model.format_action(action)).to_string(),
@@ -31,7 +32,7 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         }
     }
 
-    /// The events on the way from a state to the next, in sentences, in their order.
+    /// The events of a step, in order, as sentences.
     fn events(&self, _model: &M, _state: &M::State, _action: &M::Action) -> Vec<String> {
         Vec::new()
     }
@@ -63,7 +64,7 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         false
     }
 
-    /// A sequence diagram of a run, as SVG, about as wide as given, in pixels.
+    /// A sequence diagram of a run, as SVG. The width is approximate, and in pixels.
     fn diagram(&self, _model: &M, _run: &Run<M>, _width: u16, _colours: Colours) -> Option<String> {
         None
     }
@@ -75,22 +76,22 @@ pub struct AsTree;
 
 impl<M: Model<State: Debug, Action: Debug>> Shows<M> for AsTree {}
 
-/// The ground on which a diagram is drawn.
+/// The colour scheme of a diagram.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Colours {
-    /// Light text on a dark ground.
+    /// Light text on a dark background.
     #[default]
     Dark,
-    /// Dark text on a light ground.
+    /// Dark text on a light background.
     Light,
 }
 
-/// An action, for people.
+/// An action as the Explorer shows it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct ShownAction {
     /// The action, as a sentence.
     pub words: String,
-    /// The process that acts, as its place among the parts of the state.
+    /// The index of the acting process's panel.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub process: Option<usize>,
     /// The kind of the action.
@@ -101,7 +102,7 @@ pub struct ShownAction {
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ActionKind {
-    /// A client asks for something.
+    /// A client submits a request.
     Request,
     /// A process receives a message.
     Delivery,
@@ -109,24 +110,24 @@ pub enum ActionKind {
     Timer,
     /// A record becomes durable.
     Flush,
-    /// A crash, a lost message, a cut of the network; or the end of one.
+    /// A crash, a message loss or a partition, or the recovery from a fault.
     Fault,
-    /// Any other.
+    /// Any other action.
     Other,
 }
 
-/// A part of a state: a process, the network, the application.
+/// One part of a state, such as a process, the network or the application.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Panel {
-    /// Its name.
+    /// The panel's heading.
     pub name: String,
-    /// The process's state in words, for the line that says who believes what; empty for the surroundings.
+    /// A one-line summary of the process's state. It is empty for a panel of the environment.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub belief: String,
-    /// Whether the panel is of the surroundings of processes: of the network, say.
+    /// Whether the panel shows a part of the environment, such as the network.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub around: bool,
-    /// Whether the panel is of a process that is down.
+    /// Whether the panel shows a crashed process.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub down: bool,
     /// The values in it.
@@ -134,7 +135,7 @@ pub struct Panel {
 }
 
 impl Panel {
-    /// A part of a state, without facts yet.
+    /// An empty panel for a process.
     pub fn new(name: impl Into<String>) -> Self {
         Self {
             name: name.into(),
@@ -145,7 +146,7 @@ impl Panel {
         }
     }
 
-    /// A part of the surroundings of processes, without facts yet.
+    /// An empty panel for a part of the environment.
     pub fn around(name: impl Into<String>) -> Self {
         Self {
             around: true,
@@ -153,7 +154,7 @@ impl Panel {
         }
     }
 
-    /// The same with another fact.
+    /// Adds a fact.
     #[must_use]
     pub fn with(mut self, fact: Fact) -> Self {
         self.facts.push(fact);
@@ -161,10 +162,10 @@ impl Panel {
     }
 }
 
-/// A named value of a part of a state.
+/// A named value in a panel.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Fact {
-    /// The name that the paper gives it.
+    /// The variable's name, preferably as in the protocol's paper.
     pub name: String,
     /// The value.
     pub value: Value,
@@ -183,7 +184,7 @@ impl Fact {
         }
     }
 
-    /// The same with the meaning of its name.
+    /// Sets the explanation of the fact's name.
     #[must_use]
     pub fn meaning(self, meaning: &'static str) -> Self {
         Self { meaning, ..self }
@@ -217,9 +218,9 @@ impl Display for Fact {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Value {
-    /// Words.
+    /// Text.
     Words(String),
-    /// Several, each in a line.
+    /// Several lines of text.
     Lines(Vec<String>),
     /// A value with its parts.
     Tree(Tree),
@@ -228,7 +229,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// Any value. Text that is written for people becomes lines, one for each clause.
+    /// Converts a value's `Debug` output. Prose is split into one line per clause.
     pub fn of(value: &(impl Debug + ?Sized)) -> Self {
         Self::of_tree(Tree::of(value))
     }
@@ -290,9 +291,9 @@ impl From<Log> for Value {
 pub struct Log {
     /// The index of the last entry that a snapshot covers; 0 without a snapshot.
     pub snapshot: u64,
-    /// The entries behind it.
+    /// The entries after the snapshot.
     pub entries: Vec<LogEntry>,
-    /// Names for indices. The first is the most important one: the commit index, say.
+    /// Labelled indices. The most important one, such as the commit index, comes first.
     pub marks: Vec<Mark>,
 }
 

@@ -7,17 +7,17 @@ use derive_where::derive_where;
 use stateright::actor::{Actor, Id};
 use stateright::{Rewrite, RewritePlan};
 
-/// An exchange of ids among interchangeable actors.
+/// A permutation of the ids of interchangeable actors.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct IdPermutation(pub(super) Vec<usize>);
 
 impl IdPermutation {
-    /// The id that replaces this one. An id that is no actor's stays.
+    /// The image of an id. An id without an actor maps to itself.
     pub fn of(&self, id: Id) -> Id {
         self.0.get(usize::from(id)).map_or(id, |to| Id::from(*to))
     }
 
-    /// The id that replaces each actor's, in the order of the actors.
+    /// The image of each actor's id, in the order of the actors.
     pub fn ids(&self) -> impl ExactSizeIterator<Item = Id> {
         self.0.iter().copied().map(Id::from)
     }

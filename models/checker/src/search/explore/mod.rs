@@ -35,8 +35,8 @@ use verdicts::Replay;
 /// How many states a worker takes from the frontier at a time.
 const CHUNK: usize = 512;
 
-/// [`explore`](crate::explore()), with steppers that `stepper` makes. They must have the steps and
-/// the witnesses of `model`, on which each witness is replayed.
+/// Like [`explore`](crate::explore()), with custom steppers. They must produce the same steps and
+/// witnesses as `model`, because each witness is replayed on it.
 #[doc(hidden)]
 pub fn explore_with<M, S: Stepper<M>>(
     model: &M,

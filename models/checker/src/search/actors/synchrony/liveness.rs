@@ -53,8 +53,9 @@ impl<A: Actor> Liveness<A> {
         }
     }
 
-    /// Whenever the trigger is true, the goal is true then or later. The trigger must stay true until
-    /// then, also across crashes. Otherwise only the full search decides the property.
+    /// Whenever the trigger is true, the goal is true in that state or a later one. The trigger
+    /// must stay true until the goal is reached, even across crashes. Otherwise only the full
+    /// search can decide the property.
     pub fn leads_to(
         name: &'static str,
         trigger: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
@@ -93,9 +94,9 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Sets a deadline, counted from stabilisation or from a later trigger. A run in which the goal is
-    /// due but false after it is a finite counterexample, even if the run never repeats a state. This
-    /// needs [`with_durations`](crate::ModelCheck::with_durations).
+    /// Sets a deadline, measured from stabilisation or from a later trigger. A run that misses the
+    /// deadline is a finite counterexample, even if it never repeats a state. This needs
+    /// [`with_durations`](crate::ModelCheck::with_durations).
     pub fn within(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
         self
