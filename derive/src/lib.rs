@@ -5,6 +5,16 @@
 //! Mark a type that contains no ids with `#[permute(no_ids)]`, and it is cloned instead.
 //!
 //! Import the macro from `quorate::protocol`, which re-exports it with the trait.
+//!
+//! ```ignore
+//! use quorate::protocol::{Permute, ProcessId};
+//!
+//! #[derive(Permute)]
+//! struct Vote {
+//!     candidate: ProcessId,
+//!     term: u64,
+//! }
+//! ```
 
 use proc_macro2::TokenStream;
 use quote::quote;

@@ -28,8 +28,8 @@
 //! | [`prove`], [`refinement`] | proofs of the abstract protocols, and their tie to the code |
 //! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
 //!
-//! The crate [`quorate_actors`] has four smaller models, which are easier to read. The environment is the crate [`quorate_system`]. Depend on that crate to check a protocol of
-//! your own.
+//! The crate [`quorate_actors`] has four smaller models, which are easier to read. The environment
+//! is the crate [`quorate_system`]. Depend on that crate to check a protocol of your own.
 
 pub use quorate_system as system;
 #[doc(hidden)]

@@ -1,16 +1,5 @@
 //! A model checker for any [`stateright::Model`], with safety properties and liveness under fairness.
 //!
-//! | to | use |
-//! | --- | --- |
-//! | check an `ActorModel` | [`actors`] |
-//! | check its [`Liveness`] once faults end | [`ModelCheck::partial_synchrony`] |
-//! | use another library's type as a state or a message | [`Keyed`] |
-//! | give any model a command line and the Explorer | [`main`] |
-//! | check a model in a test | [`assert_properties`] |
-//! | add a [`Property`] or a [`Fairness`] assumption, symmetry or limits | [`ModelCheck`] |
-//! | give a model flags, named instances and mutants | [`entry::Family`] and [`cli::CommandLine`] |
-//! | get verdicts and runs with the model's own types | [`explore`] |
-//!
 //! [`explore`] visits every reachable state breadth first and decides all properties in one pass.
 //! Its results, apart from time and memory, do not depend on the number of threads. The crate is
 //! independent of any protocol.
@@ -56,6 +45,19 @@
 //! let dead_end = unfair.verdicts[0].counterexample().expect("it may stay red forever");
 //! assert_eq!((dead_end.steps.len(), dead_end.cycle), (0, Some(0)));
 //! ```
+//!
+//! # Where to start
+//!
+//! | to | use |
+//! | --- | --- |
+//! | check an `ActorModel` | [`actors`] |
+//! | check its [`Liveness`] once faults end | [`ModelCheck::partial_synchrony`] |
+//! | use another library's type as a state or a message | [`Keyed`] |
+//! | give any model a command line and the Explorer | [`main`] |
+//! | check a model in a test | [`assert_properties`] |
+//! | add a [`Property`] or a [`Fairness`] assumption, symmetry or limits | [`ModelCheck`] |
+//! | give a model flags, named instances and mutants | [`entry::Family`] and [`cli::CommandLine`] |
+//! | get verdicts and runs with the model's own types | [`explore`] |
 //!
 //! # Verdicts
 //!

@@ -3,6 +3,11 @@
 //! This crate implements `cargo models history` ([`HistoryCommand`]) and `cargo models lattice`
 //! ([`LatticeCommand`]). The consistency models are defined in [`quorate::consistency`].
 //!
+//! ```sh
+//! cargo models history history.edn                    # checks linearizability of each object
+//! cargo models history history.edn --consistency all  # finds the strongest models that hold
+//! ```
+//!
 //! * [`files`] parses events from JSON, EDN, or Jepsen's `history.txt` and log.
 //! * [`notation`] maps those events to the operations of an object, such as a register or a queue.
 //! * [`read`] builds a history from a file, and [`FileHistory::judge`] checks it against a model.

@@ -3,6 +3,21 @@
 //! Start with [`ProtocolCheck`], which needs only a protocol, its requests and its properties. For an
 //! application of your own, build a [`System`] and pass it to [`explore`] or [`entry::in_system`].
 //!
+//! ```no_run
+//! use quorate::protocol::{ProcessId, Protocol};
+//! use quorate_system::ProtocolCheck;
+//!
+//! fn assert_responds<P>(protocol: P, request: P::Request)
+//! where
+//!     P: Protocol<State: Send + Sync, Durable: Sync> + Clone + Send + Sync + 'static,
+//! {
+//!     ProtocolCheck::new(protocol)
+//!         .request(ProcessId(0), request)
+//!         .sometimes("a process responds", |state| !state.view.outputs.is_empty())
+//!         .assert_properties();
+//! }
+//! ```
+//!
 //! A [`System`] combines three parts:
 //!
 //! * The [`Protocol`] is the same code that runs on nodes.

@@ -3,6 +3,17 @@
 //! Generic code is compiled in the package that instantiates it. This package instantiates the event
 //! loop for the main protocols, so that a release build optimises them for speed, and the much larger
 //! command line for size. Its items may change in any release.
+//!
+//! ```no_run
+//! use quorate_node::key_value::{MemberService, Protocol};
+//! use quorate_node::runtime::{Assembly, Readiness};
+//! use quorate_servers::{Run, Server};
+//! use tokio_util::sync::CancellationToken;
+//!
+//! fn serve(node: Assembly<Protocol, MemberService>, readiness: Readiness) -> Run {
+//!     Server::raft(node).run(CancellationToken::new(), readiness)
+//! }
+//! ```
 
 use std::fmt::{self, Debug};
 use std::pin::Pin;
