@@ -1,5 +1,5 @@
-//! What protocols of atomic commit have in common: names of transactions, votes and decisions, and what the
-//! application asks and is told.
+//! The types that the atomic commit protocols share: transaction ids, votes, decisions, requests
+//! and outputs.
 
 use alloc::borrow::ToOwned;
 use alloc::collections::BTreeSet;
@@ -12,18 +12,18 @@ use thiserror::Error;
 
 use crate::protocol::{Permute, ProcessId};
 
-/// The process that coordinates.
+/// The coordinator's id. Participants are numbered from 1.
 pub const COORDINATOR: ProcessId = ProcessId(0);
 
-/// A transaction's name, never reused: ordered by the coordinator's epoch, then by number.
+/// A transaction id. Ids are never reused, and are ordered by epoch, then by number.
 #[derive(
     Clone, Copy, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]
 #[permute(no_ids)]
 pub struct TransactionId {
-    /// The coordinator's start in which it was named, from 1.
+    /// The coordinator's epoch, from 1. Each restart of the coordinator begins a new epoch.
     pub epoch: u64,
-    /// The transaction within that epoch, from 1.
+    /// The sequence number within the epoch, from 1.
     pub number: u64,
 }
 
@@ -33,9 +33,9 @@ pub struct TransactionId {
 )]
 #[permute(no_ids)]
 pub enum Vote {
-    /// It will commit or abort as it is told, whatever happens.
+    /// The participant is prepared. It will follow the decision, even after a crash.
     Yes,
-    /// It has aborted.
+    /// The participant has aborted.
     No,
 }
 
@@ -45,86 +45,88 @@ pub enum Vote {
 )]
 #[permute(no_ids)]
 pub enum Decision {
-    /// Its effects stay.
+    /// The transaction's effects are permanent.
     Commit,
-    /// It never was.
+    /// The transaction has no effect.
     Abort,
 }
 
-/// A request of the application to a process.
+/// A request from the application to a process.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Request {
-    /// Coordinator: name a new transaction. Answered by [`Output::Begun`].
+    /// Coordinator: allocate a new transaction id. Answered by [`Output::Begun`].
     Begin,
-    /// Participant: the application begins to work for this transaction here. It says so with its first
-    /// operation only; work that a crash has lost is gone, unless the application redoes all of it.
-    /// It ends what it has begun: work that is never prepared is kept until [`Request::Abort`] or [`Request::Abandon`].
-    /// Answered by [`Output::Working`].
+    /// Participant: start working on this transaction. Answered by [`Output::Working`].
+    ///
+    /// Submit this only with the transaction's first operation at the participant. If a crash loses
+    /// the work, submit it again only to redo all of the work. The participant keeps work that is
+    /// never prepared until it receives [`Request::Abort`] or [`Request::Abandon`].
     Work(TransactionId),
     /// Coordinator: the work is done everywhere; commit it. Answered by [`Output::Decided`].
     Commit {
         /// The transaction.
         transaction: TransactionId,
-        /// Where its work was done: all participants that work for it, at least one. Whoever is left
-        /// out has no say and is not told. While votes are coming in, asking again changes nothing.
+        /// All participants that worked on the transaction, at least one. An omitted participant
+        /// does not vote, and is not sent the decision. Repeating the request while the coordinator
+        /// collects votes has no effect.
         participants: BTreeSet<ProcessId>,
     },
-    /// Either role: the application gives up. A coordinator aborts what is undecided, as long as it still
-    /// may; a participant what it still works on, and is bound once it is prepared.
+    /// Either role: abort the transaction. A coordinator aborts an undecided transaction if the
+    /// protocol still allows that. A participant aborts only if it is not yet prepared.
     Abort(TransactionId),
     /// Either role: the application has not requested a commit, and promises that it never will. Nobody will ask about the transaction,
     /// so the process forgets it without a record. Answered by [`Output::Decided`] if the process works on it.
     Abandon(TransactionId),
 }
 
-/// An output of a process to the application. A restart may repeat it.
+/// An output from a process to the application. It may be repeated after a restart.
 #[derive(
     Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]
 #[permute(no_ids)]
 pub enum Output {
-    /// Coordinator: a new transaction has this name.
+    /// Coordinator: the id of a new transaction.
     Begun(TransactionId),
-    /// Participant: it is working for the transaction.
+    /// Participant: work on the transaction has started.
     Working(TransactionId),
-    /// Participant: it has promised to follow the coordinator, and is in doubt until it hears: what
-    /// the transaction has locked stays locked.
+    /// Participant: the transaction is prepared. It must keep its locks until the participant
+    /// learns the decision.
     Prepared(TransactionId),
-    /// Either role: the outcome, never contradicted. An abort that a participant was told is not forced:
-    /// after a crash it may be in doubt again, and will be told abort again.
+    /// Either role: the final outcome. A participant does not force an abort decision that it
+    /// receives. After a crash, it may therefore be in doubt until it receives the decision again.
     Decided(TransactionId, Decision),
-    /// A request that cannot be met; nothing has changed.
+    /// The request was refused and has no effect.
     Refused(TransactionId, Refusal),
 }
 
-/// Why a request cannot be met.
+/// Why a request was refused.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Refusal {
     /// The transaction is not known here: never begun, lost in a crash, or finished and forgotten.
     Unknown,
-    /// The process is bound: only the outcome ends the transaction.
+    /// The process is prepared, so it can no longer abort unilaterally.
     Prepared,
     /// The transaction is finished here.
     Finished,
-    /// A commit needs at least one participant, and only participants of this system.
+    /// The set of participants is empty, or contains a process that is not a participant.
     Participants,
-    /// The request is one for the other role.
+    /// The request is meant for the other role.
     Role,
 }
 
-/// A configuration that makes no sense.
+/// An invalid configuration.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Error)]
 #[non_exhaustive]
 pub enum ConfigurationError {
-    /// There is nobody to commit anything.
+    /// The number of participants is zero.
     #[error("atomic commit needs at least 1 participant")]
     NoParticipants,
-    /// Ids of processes are 16 bits, and the coordinator has one.
+    /// Process ids have 16 bits, and the coordinator uses one id.
     #[error("atomic commit supports at most 65,535 participants")]
     TooManyParticipants,
 }
 
-/// As many participants, beside the coordinator, as ids allow, and at least one.
+/// Checks that the number of participants is between 1 and 65,535.
 pub(crate) fn participants(count: usize) -> Result<u16, ConfigurationError> {
     match u16::try_from(count) {
         Ok(0) => Err(ConfigurationError::NoParticipants),
@@ -133,7 +135,7 @@ pub(crate) fn participants(count: usize) -> Result<u16, ConfigurationError> {
     }
 }
 
-/// A process's name for people.
+/// The display name of a process, such as `participant 2`.
 pub fn name(process: ProcessId) -> String {
     match process {
         COORDINATOR => "coordinator".to_owned(),

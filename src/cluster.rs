@@ -1,9 +1,8 @@
-//! A cluster in memory: several processes in one thread, messages by function call, disks that are values, chance from a
-//! seed. For examples, tests and benchmarks.
+//! A single-threaded, in-memory cluster for examples, tests and benchmarks.
 //!
-//! The caller says what happens next: a request, a timer, a message that arrives, is lost or is duplicated, a crash, a
-//! restart. Or a seed says it ([`Cluster::happen`]): equal seeds give equal runs. Each process is driven by the same
-//! [`Driver`] as in the models and on a node.
+//! The caller chooses each event: a request, a timeout, a crash, a restart, or the delivery, loss
+//! or duplication of a message. Alternatively, [`Cluster::happen`] chooses an event at random, and
+//! the same seed gives the same run. Each process runs on the [`Driver`] that models and nodes use.
 //!
 //! ```
 //! use quorate::cluster::Cluster;
@@ -41,13 +40,13 @@ pub struct Envelope<M> {
     pub message: M,
 }
 
-/// Processes by id, with their disks, and what is in flight between them.
+/// The processes of a protocol, their disks, and the messages in flight.
 pub struct Cluster<P: Protocol> {
     protocol: P,
     processes: Vec<Machine<P>>,
-    /// In flight, oldest first.
+    /// The messages in flight, oldest first.
     pub in_flight: VecDeque<Envelope<P::Message>>,
-    /// Every output that was released, oldest first. The caller takes them out.
+    /// The released outputs, oldest first. They accumulate until the caller removes them.
     pub outputs: Vec<(ProcessId, P::Output)>,
     /// Whether records wait for [`Cluster::flush`]. Otherwise they are durable at once.
     pub disks_are_slow: bool,
@@ -55,19 +54,18 @@ pub struct Cluster<P: Protocol> {
     chance: Rng,
 }
 
-/// A process with its disk.
 struct Machine<P: Protocol> {
-    /// Nothing while it is down.
+    /// `None` while the process is down.
     driver: Option<Driver<P>>,
     disk: P::Durable,
 }
 
-/// The surroundings of one process while it takes a step.
+/// The environment of one process during a step.
 struct Around<'a, P: Protocol> {
     me: ProcessId,
     in_flight: &'a mut VecDeque<Envelope<P::Message>>,
     outputs: &'a mut Vec<(ProcessId, P::Output)>,
-    /// Nothing where disks are not kept.
+    /// `None` in a cluster without disks.
     disk: Option<&'a mut P::Durable>,
 }
 
@@ -81,7 +79,7 @@ impl<P: Protocol> Outside<P> for Around<'_, P> {
         self.outputs.push((self.me, output));
     }
 
-    // Timers are read off the state.
+    // The cluster derives the timers from the state instead.
     fn set_timer(&mut self, _: P::Timer) {}
 
     fn cancel_timer(&mut self, _: P::Timer) {}
@@ -93,27 +91,27 @@ impl<P: Protocol> Outside<P> for Around<'_, P> {
     }
 }
 
-/// How often each kind of event is chosen by [`Cluster::happen`], relative to the others. 0: never.
+/// The relative weight of each kind of event in [`Cluster::happen`]. A weight of 0 disables it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Weights {
-    /// A message arrives: any that is in flight.
+    /// A random message in flight is delivered.
     pub deliver: u32,
     /// A message is lost.
     pub lose: u32,
     /// A message is duplicated.
     pub duplicate: u32,
-    /// A timer expires: any that is set.
+    /// A random running timer expires.
     pub expire: u32,
     /// The oldest pending record of a process becomes durable.
     pub flush: u32,
-    /// A process goes down.
+    /// A process crashes.
     pub crash: u32,
-    /// A process that is down comes up.
+    /// A crashed process restarts.
     pub restart: u32,
 }
 
 impl Default for Weights {
-    /// Mostly progress, and now and then a fault.
+    /// Weights that favour progress, with occasional faults.
     fn default() -> Self {
         Self {
             deliver: 100,
@@ -130,29 +128,30 @@ impl Default for Weights {
 /// An event of a random run.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub enum Event<P: Protocol> {
-    /// This message has arrived; at a process that is down in vain.
+    /// The message was delivered, or dropped if its receiver was down.
     Delivered(Envelope<P::Message>),
     /// This message is lost.
     Lost(Envelope<P::Message>),
-    /// This message is in flight once more.
+    /// A copy of the message was added to the network.
     Duplicated(Envelope<P::Message>),
     /// This timer has expired.
     Expired(ProcessId, P::Timer),
     /// The oldest pending record is durable.
     Flushed(ProcessId),
-    /// This process has gone down.
+    /// The process crashed.
     Crashed(ProcessId),
-    /// This process has come up.
+    /// The process restarted.
     Restarted(ProcessId),
 }
 
 impl<P: Protocol> Cluster<P> {
-    /// All processes of a protocol, which have started with empty disks. Chance comes from the seed.
+    /// Starts all processes with empty disks. `seed` determines the choices of [`Self::happen`].
     pub fn new(protocol: P, seed: u64) -> Self {
         Self::start(protocol, seed, true)
     }
 
-    /// The same without disks, for benchmarks: records are dropped once they are durable, so that no process can restart.
+    /// Like [`Self::new`], but discards records once they are durable, so no process can restart.
+    /// Intended for benchmarks.
     pub fn without_disks(protocol: P, seed: u64) -> Self {
         Self::start(protocol, seed, false)
     }
@@ -208,16 +207,16 @@ impl<P: Protocol> Cluster<P> {
         state.map_or_else(Vec::new, |state| self.protocol.timers(state))
     }
 
-    /// A request is submitted to a process; to one that is down in vain.
+    /// Submits a request to a process. The request is dropped if the process is down.
     pub fn submit(&mut self, process: ProcessId, request: P::Request) {
         self.step(process, Input::Submit(request));
     }
 
-    /// A timer of a process expires.
+    /// Fires a timer of a process.
     ///
     /// # Panics
     ///
-    /// If it is not set.
+    /// If the timer is not set.
     pub fn expire(&mut self, process: ProcessId, timer: P::Timer) {
         assert!(
             self.timers(process).contains(&timer),
@@ -227,13 +226,13 @@ impl<P: Protocol> Cluster<P> {
         self.step(process, Input::Timeout(timer));
     }
 
-    /// A message arrives, whether it was in flight or not; at a process that is down in vain.
+    /// Delivers a message, which need not be in flight. It is dropped if the receiver is down.
     pub fn deliver(&mut self, envelope: Envelope<P::Message>) {
         let Envelope { from, to, message } = envelope;
         self.step(to, Input::Receive { from, message });
     }
 
-    /// The oldest message in flight arrives. Returns whether there was one.
+    /// Delivers the oldest message in flight. Returns `false` if there is none.
     pub fn deliver_next(&mut self) -> bool {
         let next = self.in_flight.pop_front();
         next.map(|envelope| self.deliver(envelope)).is_some()
@@ -244,7 +243,7 @@ impl<P: Protocol> Cluster<P> {
         while self.deliver_next() {}
     }
 
-    /// The `count` oldest pending records of a process become durable, or all if there are fewer.
+    /// Makes up to `count` pending records of a process durable, oldest first.
     pub fn flush(&mut self, process: ProcessId, count: usize) {
         self.drive(process, |protocol, driver, around| {
             if let Some(driver) = driver {
@@ -254,27 +253,28 @@ impl<P: Protocol> Cluster<P> {
         });
     }
 
-    /// A process goes down: its state and its pending records are gone.
+    /// Crashes a process, which loses its state and its pending records.
     pub fn crash(&mut self, process: ProcessId) {
         self.processes[process.index()].driver = None;
     }
 
-    /// A process that is down comes up, with what its disk holds. One that is up crashes first.
+    /// Restarts a process from its disk. A running process is crashed first.
     ///
     /// # Panics
     ///
-    /// If disks are not kept.
+    /// If the cluster was created by [`Self::without_disks`].
     pub fn restart(&mut self, process: ProcessId) {
         assert!(self.keeps_disks, "this cluster keeps no disks");
         self.crash(process);
         self.come_up(process);
     }
 
-    /// An event that the seed chooses happens: one of those that are possible now, by their weights. Nothing if none is.
+    /// Performs a random enabled event, chosen according to `weights`. Returns `None` if no event
+    /// with a positive weight is enabled.
     ///
     /// # Panics
     ///
-    /// If a process is to be restarted, and disks are not kept.
+    /// If the event is a restart, and the cluster was created by [`Self::without_disks`].
     pub fn happen(&mut self, weights: &Weights) -> Option<Event<P>> {
         let (up, down): (Vec<_>, Vec<_>) = self.ids().partition(|id| self.state(*id).is_some());
         let timers = up.iter().flat_map(|id| {
@@ -362,7 +362,7 @@ impl<P: Protocol> Cluster<P> {
         });
     }
 
-    /// Does something with a process. Afterwards all its records are durable, unless disks are slow.
+    /// Runs `act` on a process. Then makes all its records durable, unless disks are slow.
     #[inline(always)]
     fn drive(
         &mut self,
@@ -383,7 +383,7 @@ impl<P: Protocol> Cluster<P> {
     }
 }
 
-/// For people: a line per process, and per message in flight.
+/// Prints one line for each process and for each message in flight.
 impl<P: Protocol> Debug for Cluster<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for id in self.ids() {

@@ -1,4 +1,5 @@
-//! Paxos, Raft, and two-phase and three-phase commit as deterministic state machines.
+//! Consensus, atomic commit and replication protocols as deterministic state machines. They include
+//! Paxos, Multi-Paxos, Raft, two-phase commit and three-phase commit.
 //!
 //! The same code is model-checked with Stateright (`quorate-models`) and runs on real disks and
 //! sockets (`quorate-node`). This example runs Paxos in memory, with one acceptor down:
@@ -81,7 +82,7 @@
 #![no_std]
 
 extern crate alloc;
-// What `#[derive(Permute)]` writes names this crate, also here.
+// The code that `#[derive(Permute)]` generates refers to `quorate`, even inside this crate.
 extern crate self as quorate;
 
 pub mod atomic_commit;

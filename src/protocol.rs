@@ -1,8 +1,9 @@
 //! The vocabulary that every protocol shares: processes, inputs, effects, durability.
 //!
-//! A [`Protocol`] is rules and configuration. Its processes are plain values stepped by
-//! [`Protocol::step`], which only reads its arguments: time is a timer that fired, chance is an input.
-//! What a step wants done it tells as [`Effects`]; the [`HoldBack`] queue says when each may happen.
+//! A [`Protocol`] value holds the rules and the configuration. The state of each process is a plain
+//! value that [`Protocol::step`] updates. A step depends only on its arguments, so time and
+//! randomness reach it only through inputs. The step requests [`Effects`], and the [`HoldBack`]
+//! queue decides when each may be carried out.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -27,7 +28,7 @@ pub use process_set::ProcessSet;
 pub(crate) use step::Step;
 pub use timers::with_timers;
 
-/// A process of a protocol: its index, from zero.
+/// The id of a process, counted from 0.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct ProcessId(pub u16);
 
@@ -45,18 +46,20 @@ impl Debug for ProcessId {
     }
 }
 
-/// The highest number, be it a term, a ballot or an index, that a process takes from another. No cluster ever counts so far:
-/// whoever says more is mistaken, and to compute with it might overflow.
+/// The highest term, ballot or index that a process accepts from a peer. No real cluster reaches
+/// it. Rejecting higher numbers prevents arithmetic overflow.
 pub const NUMBER_MAX: u64 = 1 << 62;
 
-/// The most by which one message raises a term or a ballot. Without this limit, one forged message could exhaust the numbers, and stop a cluster for
-/// good. If forged messages have raised some processes above others, each further message closes a part of the gap.
+/// The most by which one message raises a term or a ballot. Without this limit, one forged message
+/// could exhaust the numbers, and stop a cluster permanently. If forged messages have raised some
+/// processes above others, each further message closes a part of the gap.
 pub const RAISE_MAX: u64 = 1 << 32;
 
 /// The most writes, or entries of a log, that a process may miss. A number that is further ahead is forged.
 pub(crate) const MISSED_MAX: u64 = 1 << 48;
 
-/// Plain data that can be compared, hashed, encoded, and given to other threads, such as messages, records, requests, outputs and timers.
+/// Plain data that can be compared, hashed, serialised and sent between threads. Messages, records,
+/// requests, outputs and timers are all `Data`.
 pub trait Data:
     Clone + Debug + Eq + Ord + Hash + Serialize + DeserializeOwned + Send + Sync + 'static
 {
@@ -66,13 +69,14 @@ impl<T> Data for T where
 {
 }
 
-/// A protocol: rules and configuration, and the one step function of all its processes.
+/// A protocol's rules and configuration, with the step function that all its processes run.
 ///
-/// Equal arguments give equal results: `step` has no other source of information.
+/// `step` must be deterministic: its result depends only on its arguments.
 ///
-/// No method has a default, so that a protocol around a protocol cannot forget to forward one.
+/// No method has a default, so a protocol that wraps another cannot forget to forward one.
 ///
-/// One process asks, the other doubles numbers. They have no disks, and wait for nothing:
+/// In this example, one process sends a number and the other doubles it. Neither uses a disk or a
+/// timer:
 ///
 /// ```
 /// use quorate::cluster::Cluster;
@@ -122,7 +126,8 @@ impl<T> Data for T where
 /// assert_eq!(cluster.outputs, [(ASKS, 42)]);
 /// ```
 pub trait Protocol {
-    /// The state of a process while it is up. A crash loses it. Small and canonical: its hash is what a checker explores.
+    /// The volatile state of a process, which a crash loses. Keep it small and canonical, because
+    /// the model checker identifies states by their hashes.
     type State: Clone + Debug + Eq + Hash;
     /// A message between processes.
     type Message: Data;
@@ -130,21 +135,21 @@ pub trait Protocol {
     type Timer: Data;
     /// The contents of a process's disk. A protocol without disks has `()`.
     type Durable: DiskState;
-    /// A request of the application to a process.
+    /// A request from the application to a process.
     type Request: Data;
-    /// An output of a process to the application.
+    /// An output from a process to the application.
     type Output: Data;
 
     /// The number of processes. Their ids are `0..processes()`.
     fn processes(&self) -> usize;
 
-    /// The process's name for people: its role, and a number where there are several.
+    /// The display name of a process: its role, with a number if several processes have that role.
     fn name(&self, process: ProcessId) -> String;
 
     /// The state of `me` before its [`Input::Start`].
     fn initial(&self, me: ProcessId) -> Self::State;
 
-    /// Takes one step of `me`: changes `state` and tells what is to be done, in order.
+    /// Handles one input at the process `me`. Updates `state`, and requests effects in order.
     fn step(
         &self,
         me: ProcessId,
@@ -153,41 +158,41 @@ pub trait Protocol {
         effects: &mut dyn Effects<Self>,
     );
 
-    /// The timers that are set in `state`, in order. A driver that follows
-    /// [`Effect::SetTimer`] and [`Effect::CancelTimer`] has exactly these running; a checker reads
-    /// them off the state, so that they are not part of what it explores.
+    /// The timers that are set in `state`, in order. A driver that obeys [`Effect::SetTimer`] and
+    /// [`Effect::CancelTimer`] has exactly these timers running. The model checker derives the
+    /// timers from the state, so that they do not enlarge the state space.
     fn timers(&self, state: &Self::State) -> Vec<Self::Timer>;
 
-    /// The meaning of a timer that is set in `state`. Only an environment with accurate timers asks for it; a driver with a clock
-    /// does not.
+    /// The meaning of a timer that is set in `state`. Only models with accurate timers call this
+    /// method. A driver with a real clock does not need it.
     fn timer_kind(&self, state: &Self::State, timer: &Self::Timer) -> TimerKind;
 
-    /// The contents that the disk has, according to `state`, once all records that the process has written are durable. Checked:
-    /// the fold of the pending records onto the durable ones equals this.
+    /// The contents of the disk that `state` implies, once all pending records are durable. The
+    /// model checker verifies that applying the pending records to the disk gives this value.
     fn durable(&self, state: &Self::State) -> Self::Durable;
 }
 
-/// The contents of a disk: the fold of the records that were written to it. The default is an empty disk.
+/// The contents of a disk, obtained by applying its records in order. The default is an empty disk.
 pub trait DiskState: Clone + Debug + Default + Eq + Hash + Send + 'static {
     /// A record that a process writes to its disk.
     type Record: Data;
 
-    /// Folds one record into it. Total: any record may follow any other.
+    /// Applies one record. This method must accept any sequence of records.
     fn apply(&mut self, record: &Self::Record);
 
-    /// The fewest records whose fold is this, in an order in which they may be written: what a disk may hold in place of all
-    /// that was written before.
+    /// A minimal sequence of records that rebuilds this value. A checkpoint may replace all earlier
+    /// records with this sequence.
     fn records(&self) -> Vec<Self::Record>;
 
-    /// Whether a record makes most of the earlier records needless: then it is time to replace the log by the fewest
-    /// records.
+    /// Whether a record makes most earlier records obsolete, as a snapshot does. The store should
+    /// then replace its log with [`Self::records`].
     fn sums_up(record: &Self::Record) -> bool;
 }
 
 /// The records of a protocol.
 pub type RecordOf<P> = <<P as Protocol>::Durable as DiskState>::Record;
 
-/// No record: of a protocol without disks.
+/// The uninhabited record type of a protocol without disks.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum NoRecord {}
 
@@ -245,19 +250,20 @@ impl<R: Data> DiskState for Option<R> {
 /// The meaning of a timer, for an environment whose timers are accurate.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum TimerKind {
-    /// Time has passed.
+    /// An ordinary timeout, which implies nothing about other processes.
     Plain,
-    /// A failure detector: nothing was heard of this process for too long. An accurate timer fires only if the process is
-    /// down, or cut off from the one that suspects it.
+    /// A failure detector that suspects the given process after a silence. An accurate timer fires
+    /// only if that process is down, or partitioned from the timer's owner.
     Suspects(ProcessId),
-    /// Begins a campaign: the process tries to lead, which may thwart others that try. Accurate timers begin one campaign at
-    /// a time.
+    /// An election timeout. The process tries to become leader, which may preempt other candidates.
+    /// Accurate timers start one campaign at a time.
     Campaigns {
         /// The epoch (a term) whose leader the process waits for; 0 where leaders send no heartbeats.
         epoch: u64,
     },
-    /// A heartbeat: it restarts, at each process that it reaches, a timer that would campaign in this epoch or in an earlier
-    /// one. An accurate such timer does not fire meanwhile: it is the longer one.
+    /// A leader's heartbeat interval. Each heartbeat restarts the receiver's election timer, if
+    /// that timer belongs to this epoch or an earlier one. An accurate election timer is longer
+    /// than the interval, so it does not fire while heartbeats arrive.
     Heartbeat {
         /// The epoch of the leader.
         epoch: u64,
@@ -265,7 +271,7 @@ pub enum TimerKind {
 }
 
 impl TimerKind {
-    /// Whether it begins a campaign.
+    /// Whether the timer starts a campaign.
     pub fn campaigns(self) -> bool {
         matches!(self, Self::Campaigns { .. })
     }
@@ -279,10 +285,10 @@ impl TimerKind {
     }
 }
 
-/// An input of a process: each makes it take one step.
+/// An input to a process. Each input causes one step.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub enum Input<P: Protocol + ?Sized> {
-    /// The process comes up, for the first time or after a crash, and finds this on its disk.
+    /// The process starts or restarts with these disk contents.
     Start(P::Durable),
     /// A message arrives.
     Receive {
@@ -291,36 +297,37 @@ pub enum Input<P: Protocol + ?Sized> {
         /// The message.
         message: P::Message,
     },
-    /// A timer that was set has fired, and is set no more.
+    /// A timer has fired, and is no longer set.
     Timeout(P::Timer),
-    /// The application asks for something.
+    /// The application submits a request.
     Submit(P::Request),
     /// All records that were written before [`Effects::report_durable`] was called with this position
     /// are durable.
     Durable(u64),
 }
 
-/// One thing that a step wants done.
+/// An action that a step requests from its driver.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub enum Effect<P: Protocol + ?Sized> {
     /// Write a *forced* record: nothing that follows may be sent or emitted before it is durable.
     Persist(RecordOf<P>),
-    /// Write a *lazy* record: durable some time, after all records before it; nothing waits for it.
+    /// Write a *lazy* record. It eventually becomes durable, after all earlier records. No message
+    /// or output waits for it.
     Append(RecordOf<P>),
     /// When all records so far are durable, step the process with [`Input::Durable`] of this position.
     ReportDurable(u64),
-    /// Send a message. It may be lost, duplicated or overtaken.
+    /// Send a message. It may be lost, duplicated or reordered.
     Send {
         /// The receiver.
         to: ProcessId,
         /// The message.
         message: P::Message,
     },
-    /// Tell the application. At least once: a restart may tell it again.
+    /// Emit an output to the application. The output may be repeated after a restart.
     Emit(P::Output),
-    /// Start a timer, or start it anew. At once, and forgotten in a crash.
+    /// Start or restart a timer immediately. Timers do not survive a crash.
     SetTimer(P::Timer),
-    /// Stop a timer. At once.
+    /// Cancel a timer immediately.
     CancelTimer(P::Timer),
 }
 
@@ -347,7 +354,7 @@ pub trait Effects<P: Protocol + ?Sized> {
     /// [`Effect::CancelTimer`].
     fn cancel_timer(&mut self, timer: P::Timer);
 
-    /// Any of these.
+    /// Passes an effect to the corresponding method.
     fn push(&mut self, effect: Effect<P>) {
         match effect {
             Effect::Persist(record) => self.persist(record),
@@ -375,7 +382,7 @@ impl<P: Protocol + ?Sized> dyn Effects<P> + '_ {
 pub struct EffectList<P: Protocol + ?Sized>(Vec<Effect<P>>);
 
 impl<P: Protocol + ?Sized> EffectList<P> {
-    /// No effects.
+    /// Creates an empty list.
     pub fn new() -> Self {
         Self::default()
     }
@@ -385,7 +392,7 @@ impl<P: Protocol + ?Sized> EffectList<P> {
         &self.0
     }
 
-    /// Takes the effects out, one after the other, and keeps the room for more.
+    /// Removes and yields the effects in order. The list keeps its capacity.
     pub fn drain(&mut self) -> impl Iterator<Item = Effect<P>> + use<'_, P> {
         self.0.drain(..)
     }

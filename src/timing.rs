@@ -28,7 +28,8 @@ use crate::{ledger, multi_paxos, paxos, raft, registers, three_phase_commit, two
 /// other traffic.
 pub const RATE_MIN: u32 = 200_000;
 
-/// The largest factor by which a node may stretch a resend timeout under load. It stretches no other.
+/// The largest factor by which a node may stretch a resend timeout under load. Other timeouts are
+/// never stretched.
 pub const STRETCH_MAX: u32 = 10;
 
 /// The shortest and the longest duration of a timer.
@@ -49,17 +50,17 @@ fn exactly(duration: Duration) -> Durations {
     duration..=duration
 }
 
-/// The timeouts of Raft and Multi-Paxos. With [back-off](multi_paxos::MultiPaxos::with_back_off), those of
-/// Multi-Paxos double after each ballot that has elected nobody, to at most 16 times.
+/// The timeouts of Raft and Multi-Paxos. With [back-off](multi_paxos::MultiPaxos::with_back_off),
+/// the Multi-Paxos timeouts double after each ballot that elects no leader, up to a factor of 16.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct LogTimeouts {
     /// The time between a leader's heartbeats.
     pub heartbeat: Duration,
-    /// The minimum election timeout. The longest is half as long again.
+    /// The minimum election timeout. The maximum is 1.5 times as long.
     pub election: Duration,
-    /// The time for which a server must not campaign yet, in addition to its election timeout. A new
-    /// node waits until the members of an existing cluster could have contradicted it.
+    /// An extra delay that is added to the election timeout. It keeps a new node from campaigning
+    /// before the members of an existing cluster have had time to reject it.
     pub probation: Duration,
 }
 
@@ -74,15 +75,16 @@ impl Default for LogTimeouts {
 }
 
 impl LogTimeouts {
-    /// The number of heartbeats after which a leader gives up a quorum or a transfer. They last longer
-    /// than any election timeout, so that a leader whose responses are late stays in office.
+    /// The number of heartbeats after which a leader without a quorum steps down, or aborts a
+    /// transfer. They span twice the minimum election timeout, so that late responses do not depose
+    /// the leader.
     pub fn heartbeats(&self) -> NonZeroU16 {
         let heartbeats = (2 * self.election.as_nanos()).div_ceil(self.heartbeat.as_nanos().max(1));
         let heartbeats = u16::try_from(heartbeats).ok().and_then(NonZeroU16::new);
         heartbeats.unwrap_or(NonZeroU16::MAX)
     }
 
-    /// The durations at a server that leads or not. A follower's heartbeat timer is the minimum
+    /// The range of a server's timer. At a follower, the heartbeat timer measures the minimum
     /// election timeout (Raft thesis §4.2.3).
     pub fn of_server(&self, leads: bool, timer: &replicated_log::Timer) -> Durations {
         match timer {
@@ -114,8 +116,8 @@ impl<M: StateMachine> Timeouts<multi_paxos::State<M>, replicated_log::Timer> for
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct PaxosTimeouts {
-    /// The least time for which a rejected proposer waits. The longest is twice that. Both double
-    /// with each round after the first, up to [`PaxosTimeouts::DOUBLINGS_MAX`] times, so that a duel
+    /// The minimum back-off of a rejected proposer. The maximum is twice as long. Both double with
+    /// each round after the first, up to [`PaxosTimeouts::DOUBLINGS_MAX`] times, so that a duel
     /// ends even if a ballot takes longer than this.
     pub campaign: Duration,
     /// The time after which a process repeats a message that may have been lost.
@@ -132,7 +134,8 @@ impl Default for PaxosTimeouts {
 }
 
 impl PaxosTimeouts {
-    /// With the default settings, the longest back-off outlasts a ballot for 1 MiB at [`RATE_MIN`].
+    /// The maximum number of times that the back-off doubles. With the default settings, the
+    /// longest back-off outlasts a ballot for a 1 MiB value at [`RATE_MIN`].
     pub const DOUBLINGS_MAX: u32 = 7;
 
     fn of_round(&self, round: u64, timer: paxos::Timer) -> Durations {
@@ -177,11 +180,11 @@ impl<K: Data, V: Data> Timeouts<registers::State<K, V>, registers::Timer<K>> for
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct CommitTimeouts {
-    /// The time for a transaction's work, and again for its votes.
+    /// The time allowed for a transaction's work. The same time is allowed for its votes.
     pub deadline: Duration,
     /// The time after which a process repeats a message that may have been lost.
     pub resend: Duration,
-    /// The time after which three-phase commit takes a silent process for failed.
+    /// The time after which three-phase commit suspects that a silent process has failed.
     pub suspect: Duration,
 }
 
@@ -196,8 +199,9 @@ impl Default for CommitTimeouts {
 }
 
 impl CommitTimeouts {
-    /// The durations in a ledger. `commitment` has those of its protocol of atomic commit. A coordinator's
-    /// deadline for work grows by the transmission of the largest shard's changes.
+    /// The range of a ledger's timer. `commitment` gives the ranges for the underlying commit
+    /// protocol. A coordinator's deadline for work is extended by the time needed to transmit the
+    /// largest set of changes for one shard.
     pub fn of_ledger<T: Any>(
         &self,
         role: Option<&ledger::Role>,
@@ -228,7 +232,7 @@ impl<S> Timeouts<S, two_phase_commit::Timer> for CommitTimeouts {
     fn range(&self, _: &S, timer: &two_phase_commit::Timer) -> Durations {
         use two_phase_commit::Timer::{Deadline, Inquire, Resend};
         exactly(match timer {
-            // It covers the work and the votes.
+            // One deadline covers both the work and the votes.
             Deadline(_) => self.deadline.saturating_mul(2),
             Resend(_) | Inquire(_) => self.resend,
         })
@@ -250,8 +254,8 @@ impl<S> Timeouts<S, three_phase_commit::Timer> for CommitTimeouts {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct ReplicationTimeouts {
-    /// The time after which a process repeats a message that may have been lost. A process of
-    /// t-connected registers then also responds without the centre.
+    /// The time after which a process repeats a message that may have been lost. In the t-connected
+    /// protocol, the process then also responds without waiting for the central node.
     pub resend: Duration,
 }
 

@@ -1,11 +1,12 @@
-//! The acceptor: it promises and accepts. Either is durable before it responds (§2.2).
+//! The acceptor. It makes each promise and vote durable before it responds (§2.2).
 
 use super::{Ballot, Message, Phase, Record, Role, Rules, ServerStep, Slot, State};
 use crate::protocol::{ProcessId, RAISE_MAX};
 use crate::replicated_log::{Entries, Refusal, Request, StateMachine, Timer, size};
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// Phase 1b: promises to accept nothing in a lower ballot, and reports the votes behind `after`.
+    /// Phase 1b: promises to accept nothing in a lower ballot, and reports the votes that follow
+    /// `after`.
     pub(super) fn on_prepare(&mut self, from: ProcessId, ballot: Ballot, after: Slot, chunk: u64) {
         if !self.protocol.rules.promises(self.state.promised, ballot) {
             return self.reject(from);
@@ -34,7 +35,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, promise);
     }
 
-    /// Phase 2b: accepts entries for the slots behind `after`, unless that would skip a slot.
+    /// Phase 2b: accepts entries for the slots that follow `after`, unless that would skip a slot.
     pub(super) fn on_accept(
         &mut self,
         from: ProcessId,
@@ -97,8 +98,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         true
     }
 
-    /// Raises the promise to a ballot, and abandons the server's own (§2.2). Returns false if that
-    /// takes several messages, because one may raise it by at most [`RAISE_MAX`].
+    /// Raises the promise to `ballot`, and abandons the server's own ballot (§2.2). One message may
+    /// raise the promise by at most [`RAISE_MAX`]. Returns `false` if that is not enough to reach
+    /// `ballot`.
     pub(super) fn promise(&mut self, phase: Phase, ballot: Ballot) -> bool {
         let before = self.state.promised;
         let reached = ballot.min(before + RAISE_MAX);

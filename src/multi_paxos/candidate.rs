@@ -8,12 +8,13 @@ use super::{Ballot, Candidate, Message, Phase, Role, Rules, ServerStep, Slot, Sp
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 use crate::replicated_log::{Entries, StateMachine, size};
 
-/// A download is long if it exceeds the largest message divided by this. With the default limits,
-/// that takes about an election timeout on the slowest supported link.
+/// A download counts as long if it exceeds `message_bytes_max / LONG_DOWNLOAD` bytes. With the
+/// default limits, that takes about an election timeout on the slowest supported link.
 const LONG_DOWNLOAD: usize = 16;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The election timeout has elapsed: the server begins phase 1, after a pre-vote if that is on.
+    /// The election timeout has elapsed: the server begins phase 1, after a pre-vote if that is
+    /// enabled.
     pub(super) fn campaign(&mut self) {
         if !self.protocol.has_pre_vote {
             return self.prepare();
@@ -29,7 +30,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.on_pre_vote(self.me, ballot);
     }
 
-    /// A pre-vote changes no state. A pre-candidate may say which votes it holds.
+    /// Handles a pre-vote request without changing any state. `held` identifies the votes in the
+    /// pre-candidate's log, if it has reported them.
     pub(super) fn on_request_pre_vote(
         &mut self,
         from: ProcessId,
@@ -87,7 +89,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.count_promise(self.me);
     }
 
-    /// Requests the next part of a server's promise. `chunk` matters only if that is a snapshot.
+    /// Requests the next part of a server's promise. `chunk` matters only if the server responds
+    /// with a snapshot.
     pub(super) fn request_votes(&mut self, from: ProcessId, chunk: u64) {
         if let Role::Candidate(candidate) = &self.state.role {
             let after = candidate.received[from].max(self.state.commit);
@@ -99,8 +102,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Requests more from one server. The others would campaign while this phase 1 makes progress, so
-    /// they get a Prepare too.
+    /// Requests the next part of one server's promise. The other servers get a keep-alive Prepare,
+    /// so that they do not campaign while phase 1 is making progress.
     pub(super) fn continue_with(&mut self, from: ProcessId, chunk: u64) {
         self.postpone_campaign();
         self.request_votes(from, chunk);
@@ -109,7 +112,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A long promise is arriving. Its sender is alive, and no server need campaign meanwhile.
+    /// Handles the keep-alive for a large promise that is still arriving. A candidate postpones all
+    /// servers' elections. A leader counts the sender as alive.
     pub(super) fn on_promising(&mut self, from: ProcessId, ballot: Ballot) {
         if self.awaits_promise(from, ballot) {
             self.postpone_campaign();
@@ -137,8 +141,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             && (self.protocol.rules).counts_promise(self.state.promised, ballot)
     }
 
-    /// An acceptor reports its votes behind `after`. Those of an incomplete promise are adopted too,
-    /// which is safe: the highest vote among more than a quorum satisfies P2c as well.
+    /// Merges the votes that an acceptor reports. Adopting votes from an incomplete promise is
+    /// safe, because the highest vote in a superset of a quorum also satisfies P2c.
     pub(super) fn on_promise(
         &mut self,
         from: ProcessId,

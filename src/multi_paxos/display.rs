@@ -1,4 +1,4 @@
-//! The texts of the Explorer, of counterexamples and of logs. A vote is written `ballot:value`.
+//! Formatting for the Explorer, counterexamples and logs. A vote is written `ballot:value`.
 
 use alloc::vec::Vec;
 use core::fmt::{self, Debug};

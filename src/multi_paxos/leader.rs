@@ -1,4 +1,5 @@
-//! Phase 2: a leader proposes entries for consecutive slots, ahead of the responses (§2.2, §3).
+//! Phase 2: a leader proposes entries for consecutive slots, without waiting for responses (§2.2,
+//! §3).
 //!
 //! Logs have no gaps, so the adopted slots have none either, and the leader needs no no-ops.
 
@@ -76,8 +77,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.peers().for_each(|peer| self.send_ahead(peer));
     }
 
-    /// The leader's votes are durable up to a slot. Reports from an earlier ballot cannot arrive here,
-    /// because they precede this ballot's promise, for which Prepare has waited.
+    /// The leader's votes are durable up to `slot`. A report from an earlier ballot cannot arrive
+    /// here. Its records precede this ballot's promise, which was durable before Prepare was sent.
     pub(super) fn on_durable(&mut self, slot: Slot) {
         if let Role::Leader(leader) = &mut self.state.role {
             leader.durable = leader.durable.max(slot);
@@ -164,7 +165,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             matches!(progress.sending, Sending::Snapshot(_)),
         );
         match response {
-            // A follower needs the whole snapshot, unless the log has what it lacks.
+            // A snapshot transfer continues unless the log has all entries that the follower lacks.
             Message::Accepted { through, .. } if is_sent_snapshot && through < log.begin() => {}
             Message::Accepted { through, .. } if through <= log.last() => {
                 let rules = &self.protocol.rules;
@@ -197,8 +198,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A leader sends heartbeats, or steps down without a quorum (thesis §6.2). Another server forgets a
-    /// leader or candidate that was silent for the minimum election timeout.
+    /// A leader sends heartbeats, or steps down without a quorum (thesis §6.2). Any other server
+    /// forgets a leader or candidate that was silent for the minimum election timeout.
     pub(super) fn on_heartbeat(&mut self) {
         let Role::Leader(leader) = &mut self.state.role else {
             return self.become_follower(None);

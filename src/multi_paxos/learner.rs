@@ -8,8 +8,9 @@ use crate::replicated_log::{
     Applied, ClientId, Sending, SessionRules, StateMachine, reached_by_quorum, size,
 };
 
-/// The size of newly chosen entries, in bytes, from which on a server marks them at once. After a
-/// restart, an unmarked slot that the leader has compacted costs the server a whole snapshot.
+/// A server persists its commit index whenever it commits at least this many bytes at once. If a
+/// restarted server has forgotten that a slot is chosen, and the leader has compacted that slot,
+/// the server must download a whole snapshot.
 const MARKED_BYTES: usize = 1 << 12;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
@@ -47,7 +48,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         true
     }
 
-    /// Informs a follower of the chosen slots: with the entries that it lacks, or else with Commit.
+    /// Sends the new commit index to a follower: in an Accept if there are unsent entries, and
+    /// otherwise in a Commit.
     pub(super) fn send_commit(&mut self, to: ProcessId) {
         if let Role::Leader(leader) = &self.state.role
             && let Sending::Pipeline { .. } = leader.progress[to].sending
@@ -96,7 +98,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 }
 
-/// The rules that decide about sessions.
+/// Adapts `Rules` to `SessionRules`.
 struct ForSessions<'a, R>(&'a R);
 
 impl<R: Rules> SessionRules for ForSessions<'_, R> {

@@ -15,7 +15,7 @@ use derive_where::derive_where;
 use super::{Ballot, Slot};
 use crate::replicated_log::{Batch, Entries, Entry, Runs};
 
-/// The votes behind a snapshot. A leader may also keep a tail of those that the snapshot covers.
+/// The votes after a snapshot. A leader may also keep a tail of those that the snapshot covers.
 #[derive_where(Clone, Default)]
 #[derive(Eq, Hash, PartialEq)]
 pub struct Log<C> {
@@ -37,7 +37,7 @@ impl<C> Log<C> {
         self.before
     }
 
-    /// The slot up to which the log is marked as chosen, on disk as well. More may be chosen.
+    /// The commit index that is written to disk. Later slots may also be chosen.
     pub fn committed(&self) -> Slot {
         self.committed
     }
@@ -52,7 +52,7 @@ impl<C> Log<C> {
         self.runs.term(slot)
     }
 
-    /// The votes behind the snapshot.
+    /// The votes after the snapshot.
     pub fn votes(&self) -> impl Iterator<Item = (Slot, Ballot, &Entry<C>)> {
         let runs = self.runs.range(self.before + 1, self.last);
         runs.flat_map(|(first, ballot, entries)| {
@@ -60,7 +60,7 @@ impl<C> Log<C> {
         })
     }
 
-    /// The size of the entries behind `after`, up to `through`, in bytes.
+    /// The size of the entries in `after + 1..=through`, in bytes.
     pub fn bytes(&self, after: Slot, through: Slot, size: impl Fn(&Entry<C>) -> usize) -> usize {
         self.runs.bytes(after, through, size)
     }
@@ -74,7 +74,7 @@ impl<C> Log<C> {
         batches.map(|(_, batch)| batch).collect()
     }
 
-    /// The log behind a snapshot that ends at this slot, without a tail.
+    /// A copy of the log that has only the slots after `before`.
     pub(super) fn behind(&self, before: Slot) -> Self {
         let mut log = Self::default();
         log.compact(before, before);
@@ -87,8 +87,8 @@ impl<C> Log<C> {
         self.committed = slot.min(self.last).max(self.committed);
     }
 
-    /// Overwrites the slots behind `after`, except for those that the snapshot covers. Entries that
-    /// would leave a gap are ignored.
+    /// Overwrites the slots that follow `after`, except for those that the snapshot covers. Entries
+    /// that would leave a gap are ignored.
     pub(super) fn write(&mut self, after: Slot, entries: Entries<C>) {
         if after == self.last {
             return entries.into_batches().for_each(|batch| self.push(batch));
@@ -112,8 +112,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// Takes the offered votes for the slots behind `after`: in each slot that is empty, and in each
-    /// for whose two ballots, the held one and the offered one, `adopts` is true.
+    /// Merges `votes` into the slots that follow `after`. An empty slot takes the offered vote. An
+    /// occupied slot takes it if `adopts(held_ballot, offered_ballot)` is true.
     pub(super) fn merge(
         &mut self,
         after: Slot,
@@ -138,7 +138,8 @@ impl<C> Log<C> {
         self.write(after, merged);
     }
 
-    /// Puts the log behind a snapshot that ends at `before`. The slots behind `begin` stay in memory.
+    /// Compacts the log for a snapshot that ends at `before`. The slots after `begin` stay in
+    /// memory.
     pub(super) fn compact(&mut self, before: Slot, begin: Slot) {
         self.runs.drop_through(begin);
         // Only a wrong rule installs a snapshot that ends before the first slot in memory.

@@ -18,26 +18,27 @@ pub(super) const NO_VOTES: Slot = NUMBER_MAX;
 #[non_exhaustive]
 #[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Message<M: StateMachine> {
-    /// Phase 1a: a candidate requests a promise, and the votes in the slots behind `after`. If those
-    /// are compacted, it requests the snapshot's chunk with the number `chunk` instead.
+    /// Phase 1a: a candidate requests a promise, and the votes in the slots that follow `after`. If
+    /// those are compacted, it requests the snapshot's chunk with the number `chunk` instead.
     Prepare {
         ballot: Ballot,
         after: Slot,
         chunk: u64,
     },
-    /// Phase 1b: a promise, with as many of the votes behind `after` as fit into a message. The
-    /// acceptor's log ends at `last`. If `after` exceeds the request's, the acceptor shares the
-    /// candidate's votes up to there.
+    /// Phase 1b: a promise, with as many votes as fit in a message, starting at slot `after + 1`.
+    /// The acceptor's log ends at `last`. If `after` is higher than in the request, the acceptor
+    /// has the same votes as the candidate in the skipped slots.
     Promise {
         ballot: Ballot,
         after: Slot,
         votes: Entries<M::Command>,
         last: Slot,
     },
-    /// Phase 1b: a promise of an acceptor whose snapshot has replaced some requested votes.
+    /// Phase 1b: a promise with a snapshot chunk, because some requested slots are compacted.
     Compacted { ballot: Ballot, part: Part<M> },
-    /// Phase 2a: a leader proposes entries for the slots behind `after`. The slots up to `commit` are
-    /// chosen. Without entries, this is a heartbeat or a [probe](replicated_log::is_probe).
+    /// Phase 2a: a leader proposes entries for the slots that follow `after`. The slots up to
+    /// `commit` are chosen. Without entries, this is a heartbeat or a
+    /// [probe](replicated_log::is_probe).
     Accept {
         ballot: Ballot,
         after: Slot,
@@ -52,15 +53,15 @@ pub enum Message<M: StateMachine> {
         through: Slot,
         round: u64,
     },
-    /// The acceptor has ignored an Accept of the slots behind `after`, because it can acknowledge
-    /// only those up to `through`.
+    /// The acceptor has ignored an Accept of the slots that follow `after`, because it can
+    /// acknowledge only those up to `through`.
     Missing {
         ballot: Ballot,
         after: Slot,
         through: Slot,
         round: u64,
     },
-    /// The slots up to `commit` are chosen. It has no response.
+    /// The slots up to `commit` are chosen. This message has no response.
     Commit { ballot: Ballot, commit: Slot },
     /// The sender has promised this ballot, which is higher than that of the request (§2.2).
     Rejected { ballot: Ballot },
@@ -81,13 +82,16 @@ pub enum Message<M: StateMachine> {
     RequestPreVote { ballot: Ballot },
     /// The sender has no leader. It echoes the ballot of the request, and promises nothing.
     PreVote { ballot: Ballot },
-    /// `RequestPreVote` of a server that has committed the slots before `held`, and holds these votes.
+    /// A `RequestPreVote` that also describes the sender's log. The sender has committed up to
+    /// `held.after`, and holds the votes in `held`.
     RequestPreVoteHolding { ballot: Ballot, held: Span },
-    /// `Prepare` for the slots behind `held.after`, of a candidate that holds these votes.
+    /// A `Prepare` for the slots that follow `held.after`. The candidate already holds the votes in
+    /// `held`, so the promise may omit them.
     PrepareHolding { ballot: Ballot, held: Span },
     /// A part of a promise has arrived. This is the [keep-alive](Message::keep_alive) of a promise.
     Promising { ballot: Ballot },
-    /// A leader says that these votes of an earlier ballot are chosen. It has no response.
+    /// A leader announces that these votes of an earlier ballot are chosen. This message has no
+    /// response.
     Learn { ballot: Ballot, chosen: Span },
     /// A leader transfers leadership: the receiver begins phase 1 at once (thesis §3.10).
     TimeoutNow { ballot: Ballot },
@@ -116,8 +120,9 @@ impl<M: StateMachine> Message<M> {
         *ballot
     }
 
-    /// The input that stands for this message while it is arriving, or if its receiver cannot store
-    /// it. The ballot then goes on, but no log changes. `None` if this kind of message is never long.
+    /// A substitute to deliver while this message is still arriving, or if the receiver cannot
+    /// store it. The substitute keeps the ballot from timing out, and changes no log. Returns
+    /// `None` for kinds of message that are always small.
     pub fn keep_alive(&self) -> Option<Self> {
         match *self {
             Self::Accept { ballot, round, .. } | Self::Install { ballot, round, .. } => {
@@ -130,8 +135,9 @@ impl<M: StateMachine> Message<M> {
         }
     }
 
-    /// The message for a server of version 0.1.1, which cannot decode the later variants. Such a
-    /// server is sent values that it may have, and cannot be the target of a transfer.
+    /// Converts the message for a server of version 0.1.1, which cannot decode the newer variants.
+    /// Returns `None` if there is no equivalent. Such a server may be sent values that it already
+    /// has, and cannot be the target of a leadership transfer.
     pub fn without_additions(self) -> Option<Self> {
         match self {
             Self::RequestPreVoteHolding { ballot, .. } => Some(Self::RequestPreVote { ballot }),
@@ -191,7 +197,7 @@ pub enum Output<M: StateMachine> {
     Common(replicated_log::Output<M>),
 }
 
-/// Turns `Chosen` into `Committed`, whose terms are both the ballot of the entries.
+/// Converts `Chosen` to `Committed`, with both `by` and `term` set to the ballot of the entries.
 impl<M: StateMachine> From<Output<M>> for replicated_log::Output<M> {
     fn from(output: Output<M>) -> Self {
         match output {

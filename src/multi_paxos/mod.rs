@@ -1,7 +1,7 @@
 //! Multi-Paxos: one instance of Paxos for each slot of a log, and a state machine that applies them.
 //!
-//! *Sources.* L. Lamport: *Paxos Made Simple*, 2001; a section without a source is one of it.
-//! H. Howard, R. Mortier: *Paxos vs Raft*, 2020. D. Ongaro's thesis, 2014, for reads and Pre-Vote.
+//! *Sources.* L. Lamport: *Paxos Made Simple*, 2001, to which plain section numbers refer. H.
+//! Howard, R. Mortier: *Paxos vs Raft*, 2020. D. Ongaro's thesis, 2014, for reads and Pre-Vote.
 //!
 //! Every server is a proposer, an acceptor and a learner. One ballot covers all slots, so a leader
 //! runs phase 1 once, and then only phase 2 (§3).
@@ -103,7 +103,8 @@ impl<M: StateMachine> MultiPaxos<M> {
     ///
     /// # Errors
     ///
-    /// If there are no servers, or more than a [`ProcessSet`] holds, or if a limit is zero.
+    /// If there are no servers, or more than a [`ProcessSet`] holds, or if a limit that must be
+    /// positive is zero.
     pub fn new(servers: usize, limits: Limits) -> Result<Self, ConfigurationError> {
         Ok(Self {
             servers: server_ids(servers, &limits)?,
@@ -119,12 +120,12 @@ impl<M: StateMachine> MultiPaxos<M> {
 }
 
 impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
-    /// Makes a server begin phase 1 only once a quorum has no leader (thesis §9.6). A server that
-    /// returns then does not depose a working leader, and one that would have to download a log leads only
-    /// if the others fail to.
+    /// Enables Pre-Vote (thesis §9.6): a server begins phase 1 only if a quorum has no leader. A
+    /// rejoining server then does not depose a working leader. A server that would need a long
+    /// download becomes leader only if better candidates fail.
     ///
-    /// A server that has heard a leader or a candidate sets [`Timer::Heartbeat`], which must run for
-    /// the minimum election timeout.
+    /// A server that has heard from a leader or a candidate sets [`Timer::Heartbeat`], which must
+    /// run for the minimum election timeout.
     #[must_use]
     pub fn with_pre_vote(mut self) -> Self {
         self.has_pre_vote = true;
@@ -139,9 +140,9 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
         self
     }
 
-    /// Counts [ballots without a leader](State::leaderless), with each of which the
-    /// [timeouts](crate::timing::LogTimeouts) double. Phase 1 then ends even if its two syncs and its
-    /// round trip take longer than an election timeout.
+    /// Enables exponential back-off. The [timeouts](crate::timing::LogTimeouts) double after each
+    /// [ballot without a leader](State::leaderless). Phase 1 can then finish even if its two syncs
+    /// and its round trip take longer than the initial election timeout.
     #[must_use]
     pub fn with_back_off(mut self) -> Self {
         self.has_back_off = true;
@@ -156,7 +157,7 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
         self
     }
 
-    /// This protocol with the same settings, by other rules.
+    /// Replaces the rules, and keeps all other settings.
     pub fn by_rules<Other: Rules>(self, rules: Other) -> MultiPaxos<M, Other> {
         MultiPaxos {
             servers: self.servers,
@@ -176,7 +177,6 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
     }
 }
 
-/// A step of a server.
 type ServerStep<'a, M, R> = Step<'a, MultiPaxos<M, R>, &'a mut State<M>>;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {

@@ -1,4 +1,5 @@
-//! The records on a server's disk, and their fold. No record removes a vote, unless a snapshot covers it.
+//! The records on a server's disk, and the state that is recovered from them. No record removes a
+//! vote, unless a snapshot covers it.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -20,8 +21,8 @@ pub enum Record<M: StateMachine> {
     Promised {
         /// The server accepts nothing in a lower ballot.
         ballot: Ballot,
-        /// The slots up to here are chosen. Acknowledgements in this ballot cover them, and a restart
-        /// must not take those back.
+        /// The commit index. Acknowledgements in this ballot include the committed slots, so the
+        /// server must still know after a restart that they are chosen.
         commit: Slot,
     },
     /// Votes. They overwrite their own slots, and leave later ones alone.
@@ -43,7 +44,7 @@ pub enum Record<M: StateMachine> {
 pub struct Durable<M: StateMachine> {
     /// The highest ballot that the server has promised.
     pub promised: Ballot,
-    /// The latest vote in each slot behind the snapshot.
+    /// The latest vote in each slot after the snapshot.
     pub log: Log<M::Command>,
     /// The latest snapshot.
     pub snapshot: Option<Arc<Snapshot<M>>>,

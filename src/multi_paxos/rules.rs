@@ -1,7 +1,7 @@
-//! Every decision of Multi-Paxos, each under its name and with its source.
+//! The rules of Multi-Paxos, as named functions with their sources.
 //!
-//! The default methods are the published protocol. The model checker overrides each of them, to show
-//! that it would notice.
+//! The default methods implement the published protocol. Mutation tests override them to plant bugs
+//! that the model checker must detect.
 
 use auto_impl::auto_impl;
 
@@ -9,139 +9,140 @@ use super::{Ballot, Phase, Slot};
 use crate::protocol::ProcessId;
 use crate::replicated_log::{ClientId, Position};
 
-/// The decisions of Multi-Paxos, as pure functions. Sections are those of Lamport's *Paxos Made
-/// Simple*, or of Ongaro's thesis where that is said.
+/// The rules of Multi-Paxos, as pure functions. Section numbers refer to Lamport's *Paxos Made
+/// Simple*, or to Ongaro's thesis if they are marked "thesis".
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The next ballot of `server`: the lowest of its own above the one that it has promised (§2.5:
-    /// proposers choose from disjoint sets of numbers, and never use one again).
+    /// The lowest ballot above `promised` that `server` owns. Proposers choose from disjoint sets
+    /// of ballots, and never reuse one (§2.5).
     fn ballot(&self, promised: Ballot, server: ProcessId, servers: u64) -> Ballot {
         promised + 1 + (u64::from(server.0) + servers - promised % servers) % servers
     }
 
-    /// Whether an acceptor answers Prepare (§2.2, phase 1b): unless it has promised a higher ballot.
-    /// A proposer sends Prepare again in the same ballot for each further chunk.
+    /// An acceptor answers Prepare with a promise unless it has promised a higher ballot (§2.2,
+    /// phase 1b). An equal ballot is allowed, because a proposer repeats Prepare for each chunk.
     fn promises(&self, promised: Ballot, ballot: Ballot) -> bool {
         promised <= ballot
     }
 
-    /// Whether an acceptor accepts in a ballot (§2.2, P1a): unless it has promised a higher one. It
-    /// need not have received that ballot's Prepare.
+    /// An acceptor accepts a proposal unless it has promised a higher ballot (§2.2, P1a). It need
+    /// not have received the proposal's Prepare.
     fn accepts(&self, promised: Ballot, ballot: Ballot) -> bool {
         promised <= ballot
     }
 
-    /// An acceptor's promise after it has heard of a ballot in this phase. To accept is to promise
-    /// too (§2.2), and one promise covers all slots (§3).
+    /// An acceptor's promise after it handles `ballot` in either phase. Accepting implies promising
+    /// (§2.2), and one promise covers all slots (§3).
     fn promised(&self, phase: Phase, before: Ballot, ballot: Ballot) -> Ballot {
         let _ = phase;
         before.max(ballot)
     }
 
-    /// Whether a candidate counts a promise (§2.2, phase 2a): only one of its current ballot. An
-    /// earlier promise does not report what was accepted since.
+    /// A candidate counts only promises for its current ballot (§2.2, phase 2a). An earlier promise
+    /// does not report the votes that were cast since.
     fn counts_promise(&self, current: Ballot, ballot: Ballot) -> bool {
         ballot == current
     }
 
-    /// Whether a promise is complete, when the votes up to `received` have arrived from an acceptor
-    /// whose log ends at `last` (§3): it must report all slots.
+    /// A promise is complete once the candidate has received all the acceptor's votes (§3). The
+    /// acceptor's log ends at `last`.
     fn is_complete(&self, received: Slot, last: Slot) -> bool {
         received >= last
     }
 
-    /// Whether a candidate replaces a slot's vote of ballot `held` by one of ballot `offered` (§2.2,
-    /// P2c): the highest wins. This is decided for each slot, because ballots need not ascend along a log.
+    /// A candidate adopts the vote with the highest ballot (§2.2, P2c). It compares each slot
+    /// separately, because ballots need not ascend along a log.
     fn adopts(&self, held: Ballot, offered: Ballot) -> bool {
         held < offered
     }
 
-    /// Whether two servers' votes in one slot, of these ballots, are known to have the same value
-    /// (§2.2, phase 2a): only if the ballots are equal, because a ballot has one value for each slot.
+    /// Two votes in one slot are known to have the same value only if their ballots are equal. A
+    /// ballot proposes one value per slot (§2.2, phase 2a).
     fn is_same_vote(&self, own: Ballot, other: Ballot) -> bool {
         own == other
     }
 
-    /// The ballot with which a new leader records a value that it has adopted from a vote of ballot
-    /// `adopted` (§2.2, phase 2b): its own, because it counts itself among this ballot's acceptors.
+    /// A new leader records an adopted value under its own ballot, because it counts itself among
+    /// that ballot's acceptors (§2.2, phase 2b).
     fn ballot_of_vote(&self, own: Ballot, adopted: Ballot) -> Ballot {
         let _ = adopted;
         own
     }
 
-    /// Whether `count` of the servers suffice in a phase (§2.2): a majority.
+    /// Both phases require a majority of the servers (§2.2).
     fn is_quorum(&self, phase: Phase, count: usize, servers: usize) -> bool {
         let _ = phase;
         count > servers / 2
     }
 
-    /// Whether an acceptor's acknowledgement in `ballot` covers a slot that it accepted in `accepted`,
-    /// and does not know to be chosen (§2.3): only if that is the same ballot.
+    /// An acceptor acknowledges an uncommitted slot in `ballot` only if it accepted the slot's
+    /// value in that same ballot (§2.3).
     fn acknowledges(&self, accepted: Ballot, ballot: Ballot) -> bool {
         accepted == ballot
     }
 
-    /// Whether a leader counts a response, for a commit or for a read (§2.3): only one of its ballot.
+    /// A leader counts only responses of its current ballot, both for commits and for reads (§2.3).
     fn counts_response(&self, current: Ballot, ballot: Ballot) -> bool {
         ballot == current
     }
 
-    /// Whether a response that acknowledges the log up to `acknowledged` frees the window's room
-    /// of a message that ends at `last` (thesis §10.2.2): it frees those of all earlier messages too,
-    /// because their own responses may be lost.
+    /// Whether an acknowledgement removes the message that ends at `last` from the flow control
+    /// window (thesis §10.2.2). Acknowledgements are cumulative, because earlier ones may be lost.
     fn frees_window(&self, last: Slot, acknowledged: Slot) -> bool {
         last <= acknowledged
     }
 
-    /// The slot up to which a follower commits, when its leader has committed up to `leader` (§2.3):
-    /// no further than it acknowledges. Its later slots may have values that were not chosen.
+    /// A follower commits up to the leader's commit index, but not beyond the slots that it
+    /// acknowledges (§2.3). Its later slots may hold values that were not chosen.
     fn commits_to(&self, leader: Slot, acknowledged: Slot) -> Slot {
         leader.min(acknowledged)
     }
 
-    /// The slot that must be applied before a leader reads (§3): every slot that phase 1 has
-    /// recovered, because an earlier leader may have acknowledged it to a client.
+    /// The slot that a leader must apply before it answers a read (§3). The read waits for all
+    /// slots recovered in phase 1, because an earlier leader may have acknowledged them to clients.
     fn read_slot(&self, commit: Slot, recovered: Slot) -> Slot {
         commit.max(recovered)
     }
 
-    /// Whether a read of round `round` may be answered, when a quorum has confirmed the ballot in
-    /// round `confirmed` (thesis §6.4): if that round began no earlier than the read.
+    /// A read may be answered once a quorum has confirmed the ballot in the read's round or a later
+    /// one (thesis §6.4).
     fn is_confirmed(&self, round: u64, confirmed: u64) -> bool {
         confirmed >= round
     }
 
-    /// Whether a server grants a pre-vote (thesis §9.6): unless it is, or has lately heard, a leader or
-    /// a candidate. Candidates count because phase 1 may take long, and must not be preempted forever.
+    /// A server grants a pre-vote unless it is *engaged* (thesis §9.6). It is engaged if it is a
+    /// leader or candidate, or has recently heard from one. Candidates count because phase 1 may be
+    /// slow, and must not be preempted forever.
     fn grants_pre_vote(&self, is_engaged: bool) -> bool {
         !is_engaged
     }
 
-    /// Whether a server without a leader supports a pre-candidate that would need a long download from
-    /// it: only once its own campaign has failed. It is the better candidate, but may reach no quorum.
+    /// If a pre-candidate would need a long download from this server, this server is the better
+    /// candidate. It then grants the pre-vote only after its own campaign has failed, which
+    /// suggests that it cannot reach a quorum.
     fn supports(&self, is_long_download: bool, has_failed: bool) -> bool {
         !is_long_download || has_failed
     }
 
-    /// Whether the target of a transfer, which has acknowledged the slots up to `acknowledged`, is
-    /// told to take over (thesis §3.10): once it has the leader's whole log, which ends at `last`.
+    /// The target of a leadership transfer may take over once it has acknowledged the leader's
+    /// whole log, which ends at `last` (thesis §3.10).
     fn may_take_over(&self, acknowledged: Slot, last: Slot) -> bool {
         acknowledged >= last
     }
 
-    /// Whether a server obeys the `TimeoutNow` of a ballot (thesis §3.10): only if that is the one
-    /// that it has promised. A late one would depose a later leader.
+    /// A server obeys `TimeoutNow` only for the ballot that it has promised (thesis §3.10). A
+    /// delayed message would otherwise depose a later leader.
     fn takes_over(&self, promised: Ballot, ballot: Ballot) -> bool {
         ballot == promised
     }
 
-    /// Whether a leader aborts a transfer that has lasted for `heartbeats` (thesis §3.10): at `max`.
+    /// A leader aborts a transfer after `max` heartbeats (thesis §3.10).
     fn gives_up_transfer(&self, heartbeats: u16, max: u16) -> bool {
         heartbeats >= max
     }
 
-    /// Whether a leader stays after `unanswered` heartbeats in a row without responses from a quorum
-    /// (thesis §6.2): while these are fewer than `max`.
+    /// Whether a leader stays in office. It steps down after `max` consecutive heartbeats without
+    /// responses from a quorum (thesis §6.2).
     fn leads_on(&self, unanswered: u16, max: u16) -> bool {
         unanswered < max
     }
@@ -151,25 +152,26 @@ pub trait Rules: Send + Sync {
         last <= commit
     }
 
-    /// Whether a chunk of the snapshot that ends at `last` continues the chunks received so far,
-    /// whose snapshot ends at `so_far`: only if both are the same snapshot.
+    /// A chunk extends a partly received snapshot only if both belong to the same snapshot.
+    /// Snapshots are identified by their last positions.
     fn continues_snapshot(&self, so_far: Position, last: Position) -> bool {
         so_far == last
     }
 
-    /// Whether the session of the client `owner` takes a command of `client`: only of the same.
+    /// Only the client that opened a session may use it.
     fn may_use(&self, owner: ClientId, client: ClientId) -> bool {
         owner == client
     }
 
-    /// Whether a session skips the command `sequence`, when `applied` was its last (thesis §6.3). This
-    /// includes earlier numbers, because an old proposal can be chosen after a newer one.
+    /// A command is a duplicate unless its sequence number exceeds `applied`, the last one that its
+    /// session applied (thesis §6.3). Lower numbers count too, because an old proposal can be
+    /// chosen after a newer one.
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
         sequence <= applied
     }
 }
 
-/// The published rules: the default of each.
+/// The published protocol, which overrides no rule.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Published;
 

@@ -14,7 +14,7 @@ use crate::replicated_log::{
 };
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The application requests a snapshot: it covers all that is applied.
+    /// Takes a snapshot of the applied state, unless the latest snapshot already covers it.
     pub(super) fn on_take_snapshot(&mut self) {
         let (index, log) = (self.state.commit, &self.state.log);
         if let Some(term) = log.ballot(index).filter(|_| index > log.before()) {
@@ -23,7 +23,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// The snapshot that was taken replaces its slots. A leader keeps a tail for lagging followers.
+    /// Replaces a prefix of the log with the held snapshot. A leader retains some of the covered
+    /// entries for lagging followers.
     pub(super) fn on_compact(&mut self) {
         if self.state.taken.is_none() {
             self.on_take_snapshot();
@@ -52,7 +53,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.persist(Record::Snapshot(snapshot));
     }
 
-    /// An acceptor answers Prepare with a chunk. A number beyond the end belongs to an earlier snapshot.
+    /// Answers Prepare with a snapshot chunk. An out-of-range `chunk` refers to an earlier
+    /// snapshot, so the acceptor sends the first chunk instead.
     pub(super) fn report_snapshot(&mut self, to: ProcessId, ballot: Ballot, chunk: u64) {
         let snapshot = self.state.snapshot.as_ref();
         if let Some(part) = snapshot.and_then(|it| it.part(chunk).or_else(|| it.part(0))) {
@@ -60,7 +62,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A candidate fetches the snapshot of one acceptor at a time, and then goes on with all promises.
+    /// A candidate fetches a snapshot from one acceptor at a time. After installing it, the
+    /// candidate requests the remaining votes from all acceptors.
     pub(super) fn on_compacted(&mut self, from: ProcessId, ballot: Ballot, part: Part<M>) {
         let so_far = |step: &Self| {
             (step.state.installing.as_ref()).map(|(sender, it)| (*sender, it.last, it.chunks.len()))
@@ -205,7 +208,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Sends the next chunk, if the follower is being sent a snapshot and `is_due` agrees.
+    /// Sends the next chunk, if the follower is being sent a snapshot and `is_due` returns `true`.
+    /// Returns whether a chunk was sent.
     fn send_chunk(
         &mut self,
         to: ProcessId,

@@ -1,11 +1,12 @@
-//! Names for votes, so that a value is not sent to a server that has it.
+//! Spans identify votes by ballot and slot, to avoid sending values that the receiver already has.
 //!
-//! A ballot proposes one value for each slot, so two votes of the same slot and ballot have the same
-//! value. After a failover or a restart, most servers hold the same votes behind their commit index.
+//! A ballot proposes one value for each slot, so two votes of the same slot and ballot have the
+//! same value. After a failover or a restart, most servers hold the same votes after their commit
+//! index.
 //!
-//! * A candidate names the votes that it holds, and a promise omits those that the acceptor shares.
+//! * A candidate sends the span of its votes, and a promise omits those that the acceptor shares.
 //! * Votes that a quorum shares are chosen (§2.3), so the new leader does not propose them again.
-//! * The leader names its latest chosen votes, and a follower that shares them commits them.
+//! * The leader sends the span of its latest chosen votes. A follower that has them commits them.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +27,8 @@ pub struct Span {
 }
 
 impl<C> Log<C> {
-    /// The last slot up to which `is_same` holds for the ballot of each vote behind `after`.
+    /// The last slot of the run that starts at `after + 1` and whose ballots all satisfy `is_same`.
+    /// Returns `after` if the run is empty.
     pub(super) fn end_of_run(&self, after: Slot, is_same: impl Fn(Ballot) -> bool) -> Slot {
         let mut runs = self.runs().range(after + 1, self.last());
         let other = runs.find(|(_, ballot, _)| !is_same(*ballot));
@@ -35,7 +37,7 @@ impl<C> Log<C> {
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The first votes behind the commit index.
+    /// The longest span that starts directly after the commit index.
     pub(super) fn held(&self) -> Span {
         let (log, after) = (&self.state.log, self.state.commit);
         let ballot = log.ballot(after + 1).unwrap_or(0);
@@ -46,7 +48,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// The slot up to which this server's votes behind `after` are those of the span.
+    /// The slot up to which this server's votes match `span`, starting at `after + 1`.
     pub(super) fn shared(&self, span: Span, after: Slot) -> Slot {
         let (log, rules) = (&self.state.log, &self.protocol.rules);
         if after < span.after.max(log.before()) {
@@ -67,7 +69,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         reached_by_quorum(protocol.servers, held.after, shared, is_quorum).unwrap_or(held.after)
     }
 
-    /// The last votes up to the commit index.
+    /// The longest span that ends at the commit index, or `None` if that slot is compacted.
     pub(super) fn last_chosen(&self) -> Option<Span> {
         let (log, through) = (&self.state.log, self.state.commit);
         Some(Span {
@@ -77,8 +79,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         })
     }
 
-    /// Names the inherited votes to a follower that has not acknowledged them. This precedes each
-    /// Accept, because the follower may have been down until now.
+    /// Sends `Learn` with the leader's `inherited` span, unless the follower has acknowledged those
+    /// slots. It precedes each Accept, because the follower may have been down until now.
     #[inline(always)]
     pub(super) fn send_inherited(&mut self, to: ProcessId) {
         if let Role::Leader(leader) = &self.state.role
@@ -90,8 +92,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// The leader says that these votes are chosen. The record is forced, because acknowledgements in
-    /// this ballot cover the slots from now on, and a restart must not take those back.
+    /// Commits this server's votes that match `chosen`. The record is forced, because later
+    /// acknowledgements in this ballot include these slots, and must remain valid after a restart.
     pub(super) fn on_learn(&mut self, from: ProcessId, ballot: Ballot, chosen: Span) {
         if !self.follow(from, ballot) {
             return;

@@ -18,19 +18,19 @@ pub struct State<M: StateMachine> {
     /// The highest ballot that the server has promised. A candidate or leader has promised its own.
     /// On disk.
     pub promised: Ballot,
-    /// The latest vote in each slot behind the snapshot. On disk.
+    /// The latest vote in each slot after the snapshot. On disk.
     pub log: Log<M::Command>,
     /// The latest snapshot. On disk.
     pub snapshot: Option<Arc<Snapshot<M>>>,
     /// The slots up to here are known to be chosen, and are applied.
     pub commit: Slot,
-    /// The result of applying them.
+    /// The result of applying the chosen entries.
     pub applied: Applied<M>,
-    /// The snapshot that the server has taken, and that does not replace its log yet.
+    /// A snapshot that the server has taken, but has not yet used to compact its log.
     pub taken: Option<Arc<Snapshot<M>>>,
     /// The snapshot that the server is receiving in this ballot, and its sender.
     pub installing: Option<(ProcessId, Installing<M>)>,
-    /// The server's part as a proposer.
+    /// The server's role as a proposer.
     pub role: Role<M>,
     /// With Pre-Vote: whether a campaign of this server has timed out since it last knew a leader.
     pub has_failed: bool,
@@ -39,7 +39,7 @@ pub struct State<M: StateMachine> {
     pub leaderless: u8,
 }
 
-/// A server's part as a proposer. It is an acceptor and a learner in every role.
+/// A server's role as a proposer. It is an acceptor and a learner in every role.
 #[derive_where(Clone, Default, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub enum Role<M: StateMachine> {
@@ -111,7 +111,7 @@ impl<M: StateMachine> State<M> {
         }
     }
 
-    /// The contents of the server's disk once a snapshot that it has taken has replaced its slots.
+    /// The contents that the disk will have once the log is compacted with `snapshot`.
     pub fn durable_with(&self, snapshot: &Arc<Snapshot<M>>) -> Durable<M> {
         Durable {
             promised: self.promised,

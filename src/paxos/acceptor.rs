@@ -1,4 +1,4 @@
-//! An acceptor: it promises and accepts. Either is durable before it responds (Lamport 2001, §2.2).
+//! The acceptor. It makes each promise and vote durable before it responds (Lamport 2001, §2.2).
 
 use derive_where::derive_where;
 
@@ -15,7 +15,6 @@ pub struct Acceptor<V> {
     pub accepted: Option<Vote<V>>,
 }
 
-/// A step of an acceptor.
 pub(super) type AcceptorStep<'a, V, R> = Step<'a, Paxos<V, R>, &'a mut Acceptor<V>>;
 
 impl<V: Data, R: Rules> AcceptorStep<'_, V, R> {
@@ -29,7 +28,7 @@ impl<V: Data, R: Rules> AcceptorStep<'_, V, R> {
                 Message::Prepare { ballot } => self.on_prepare(from, ballot),
                 Message::Accept { ballot, value } => self.on_accept(from, ballot, value),
                 Message::Inquire => self.on_inquire(from),
-                // For the other roles.
+                // These messages are meant for other roles.
                 Message::Promise { .. }
                 | Message::Accepted { .. }
                 | Message::Rejected { .. }
@@ -53,7 +52,7 @@ impl<V: Data, R: Rules> AcceptorStep<'_, V, R> {
             self.persist(Record::Promised { ballot: raised });
         }
         if raised != ballot {
-            // The proposer resends its request, unless it was forged.
+            // The ballot is too far ahead to reach in one step. A genuine proposer will resend it.
             return;
         }
         let accepted = self.state.accepted.clone();
@@ -83,7 +82,7 @@ impl<V: Data, R: Rules> AcceptorStep<'_, V, R> {
         self.send_all(learners, &Message::Accepted { ballot, value });
     }
 
-    /// A learner may have missed an acceptance.
+    /// Repeats the latest vote for a learner that may have missed it.
     fn on_inquire(&mut self, from: ProcessId) {
         if let Some((ballot, value)) = self.state.accepted.clone() {
             self.send(from, Message::Accepted { ballot, value });

@@ -1,4 +1,4 @@
-//! What a person reads: in the Explorer, in counterexamples, in logs.
+//! Formatting for the Explorer, counterexamples and logs.
 
 use alloc::borrow::ToOwned;
 use alloc::format;
@@ -13,7 +13,7 @@ impl Debug for Ballot {
     }
 }
 
-/// A vote in words.
+/// Formats a vote as `value in ballot`.
 struct In<'a, V>(&'a Vote<V>);
 
 impl<V: Debug> Debug for In<'_, V> {

@@ -7,11 +7,11 @@ use alloc::vec::Vec;
 use super::{Message, Output, Paxos, Phase, Refusal, Request, Rules, Timer, Vote};
 use crate::protocol::{Data, Input, Permute, ProcessId, ProcessSet, Protocol, Step};
 
-/// A learner's state. Nothing of it is on disk: a restarted learner asks.
+/// A learner's state. It is volatile, so a restarted learner must query the other processes.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 pub enum Learner<V> {
-    /// The latest vote of each acceptor. Earlier ones are forgotten, so that memory is bounded: a value that was chosen by them
-    /// is chosen again in higher ballots.
+    /// The latest vote of each acceptor. Earlier votes are discarded to bound memory. This is safe,
+    /// because all higher ballots propose a value that is already chosen.
     Counting(BTreeMap<ProcessId, Vote<V>>),
     /// The chosen value.
     Learned(V),
@@ -32,7 +32,6 @@ impl<V> Learner<V> {
     }
 }
 
-/// A step of a learner.
 pub(super) type LearnerStep<'a, V, R> = Step<'a, Paxos<V, R>, &'a mut Learner<V>>;
 
 impl<V: Data, R: Rules> LearnerStep<'_, V, R> {
@@ -42,7 +41,7 @@ impl<V: Data, R: Rules> LearnerStep<'_, V, R> {
                 Message::Accepted { ballot, value } => self.on_accepted(from, (ballot, value)),
                 Message::Decision { value } => self.on_decision(from, value),
                 Message::Inquire => self.on_inquire(from),
-                // For the other roles.
+                // These messages are meant for other roles.
                 Message::Prepare { .. }
                 | Message::Promise { .. }
                 | Message::Accept { .. }
@@ -74,7 +73,7 @@ impl<V: Data, R: Rules> LearnerStep<'_, V, R> {
         let votes = match &mut *self.state {
             Learner::Counting(votes) => votes,
             Learner::Learned(value) => {
-                // The proposer still asks acceptors: it has missed the decision.
+                // The proposer may still be sending Accept because it has missed the decision.
                 let (proposer, value) = (vote.0.proposer, value.clone());
                 if self.protocol.is_proposer(proposer) {
                     self.send(proposer, Message::Decision { value });

@@ -1,8 +1,9 @@
 //! Paxos: agreement on one value in an asynchronous network.
 //!
-//! *Sources.* L. Lamport: *The Part-Time Parliament*, TOCS 16(2), 1998; *Paxos Made Simple*, 2001, whose names and
-//! section 2 are followed here; H. Howard, D. Malkhi, A. Spiegelman: *Flexible Paxos: Quorum Intersection
-//! Revisited*, 2016, for quorums that differ between the phases.
+//! *Sources.* L. Lamport: *The Part-Time Parliament*, TOCS 16(2), 1998; *Paxos Made Simple*, 2001,
+//! whose terminology and section 2 this module follows; H. Howard, D. Malkhi, A. Spiegelman:
+//! *Flexible Paxos: Quorum Intersection Revisited*, 2016, for quorums that differ between the
+//! phases.
 //!
 //! # One decree
 //!
@@ -15,27 +16,29 @@
 //!                 Chosen                        ←                                      Decision, Chosen
 //! ```
 //!
-//! The value is the one of the highest ballot that a promise reports, and the proposer's own only if none reports
-//! any. So once a value is chosen, every higher ballot proposes it: a quorum of promises has an acceptor in common
-//! with the quorum that chose it.
+//! The proposer adopts the value of the highest-ballot vote that the promises report. It uses its
+//! own value only if they report no vote. Once a value is chosen, every higher ballot proposes it,
+//! because each phase 1 quorum intersects the quorum that chose the value.
 //!
-//! An acceptor that has promised a higher ballot rejects, and names that ballot; the proposer tries again above it
-//! after a time-out. What may have been lost is said again. A learner that has heard nothing asks.
+//! An acceptor that has promised a higher ballot rejects the request, and reports that ballot.
+//! After a timeout, the proposer retries with a still higher ballot. Proposers resend unanswered
+//! requests, and a learner queries the other processes until it learns the decision.
 //!
-//! # What is assumed, and what for
+//! # Assumptions
 //!
-//! Agreement assumes nothing of time: messages may be lost, repeated and late, processes may crash and come up
-//! again with their disks. That something is chosen cannot be had without assumptions (Fischer, Lynch, Paterson,
-//! 1985): two proposers can reject each other for ever. It is chosen if from some moment on one proposer campaigns
-//! at a time, long enough, and a quorum of acceptors stays up.
+//! Agreement needs no timing assumptions. Messages may be lost, duplicated and delayed, and
+//! processes may crash and recover from their disks.
+//!
+//! Termination does need assumptions (Fischer, Lynch, Paterson, 1985), because two proposers can
+//! preempt each other forever. A value is chosen if a quorum of acceptors stays up, and eventually
+//! one proposer runs for long enough without competition.
 //!
 //! # Roles
 //!
-//! Proposers, acceptors and learners are processes of their own. A node that combines roles hosts several, on one
-//! disk. One decree is one instance of this protocol, so that a log is a sequence of them.
+//! Proposers, acceptors and learners are separate processes. A node that combines roles hosts
+//! several processes on one disk. Each instance of the protocol decides one decree.
 //!
-//! The modules, in the order in which to read them: [`Rules`] names every decision with its source, [`Quorums`] who
-//! has to answer, `proposer`, `acceptor` and `learner` are the roles.
+//! Read [`Rules`] and [`Quorums`] first. The handlers are in `proposer`, `acceptor` and `learner`.
 
 use alloc::format;
 use alloc::string::String;
@@ -62,7 +65,8 @@ pub use quorums::{ConfigurationError, Phase, Quorums};
 pub use records::{Durable, Record};
 pub use rules::{Published, Rules};
 
-/// A ballot: totally ordered, and owned by its proposer, which never uses it again.
+/// A ballot number. Ballots are totally ordered. Each belongs to one proposer, which never reuses
+/// it.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub struct Ballot {
     /// Grows with each attempt, from 1.
@@ -72,7 +76,7 @@ pub struct Ballot {
 }
 
 impl Ballot {
-    /// This ballot, or a lower one if it is more than [`RAISE_MAX`] above the ballot that a process has reached.
+    /// Caps this ballot's round at [`RAISE_MAX`] above the round of `reached`.
     fn within_reach(self, reached: Option<Ballot>) -> Self {
         let highest = reached.map_or(0, |reached| reached.round) + RAISE_MAX;
         Self {
@@ -82,35 +86,34 @@ impl Ballot {
     }
 }
 
-/// A value that an acceptor has accepted, and in which ballot.
+/// A ballot, and the value that an acceptor accepted in it.
 pub type Vote<V> = (Ballot, V);
 
-/// A message. In *Paxos Made Simple* the first four are prepare requests and their responses, accept requests, and the acceptors'
-/// messages to learners.
+/// A message between processes. The first four variants are phases 1a to 2b of *Paxos Made Simple*.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Message<V> {
     /// A proposer asks an acceptor for a promise (1a).
     Prepare {
-        /// To accept nothing below this ballot.
+        /// The ballot to promise.
         ballot: Ballot,
     },
     /// An acceptor promises (1b).
     Promise {
-        /// To accept nothing below this ballot.
+        /// The acceptor will accept nothing below this ballot.
         ballot: Ballot,
         /// The last vote of the acceptor, if it has voted.
         accepted: Option<Vote<V>>,
     },
     /// A proposer asks an acceptor to accept (2a).
     Accept {
-        /// In this ballot.
+        /// The ballot of the proposal.
         ballot: Ballot,
         /// The proposed value.
         value: V,
     },
     /// An acceptor has accepted (2b).
     Accepted {
-        /// In this ballot.
+        /// The ballot of the vote.
         ballot: Ballot,
         /// The accepted value.
         value: V,
@@ -132,7 +135,7 @@ pub enum Message<V> {
 }
 
 impl<V> Message<V> {
-    /// Whether its ballots are such as proposers come to.
+    /// Whether no round in the message exceeds [`NUMBER_MAX`].
     fn is_possible(&self) -> bool {
         let highest = match self {
             Message::Prepare { ballot }
@@ -155,57 +158,60 @@ impl<V> Message<V> {
 )]
 #[permute(no_ids)]
 pub enum Timer {
-    /// Proposer, rejected or restarted: tries again, in a higher ballot. Of random length.
+    /// Proposer: the random back-off after a rejection or a restart. When it expires, the proposer
+    /// retries with a higher ballot.
     Campaign,
-    /// Proposer: something may have been lost.
+    /// Proposer: resend the current phase's request, which may have been lost.
     Resend,
-    /// Learner: has not learned a decision.
+    /// Learner: query the other processes for the decision.
     Inquire,
 }
 
-/// A request of the application to a process.
+/// A request from the application to a process.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Request<V> {
-    /// Proposer: have a value chosen, this one if no other is. Answered by [`Output::Chosen`], with the value that
-    /// was chosen. A proposer proposes once.
+    /// Proposer: propose this value. Answered by [`Output::Chosen`], possibly with a different
+    /// value. A proposer takes only one value from the application.
     Propose(V),
-    /// Learner: tell what is chosen. Answered by [`Output::Chosen`], at once if it is known here, or else when it is.
+    /// Learner: report the chosen value. Answered by [`Output::Chosen`] as soon as the learner
+    /// knows the value.
     Read,
 }
 
-/// An output of a process to the application. A restart may repeat it.
+/// An output from a process to the application. It may be repeated after a restart.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Output<V> {
-    /// Proposer or learner: the value that was chosen, for ever.
+    /// Proposer or learner: the chosen value, which never changes.
     Chosen(V),
-    /// A request that cannot be met; nothing has changed.
+    /// The request was refused and has no effect.
     Refused(Refusal),
 }
 
-/// Why a request cannot be met.
+/// Why a request was refused.
 #[derive(
     Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]
 #[permute(no_ids)]
 pub enum Refusal {
-    /// The proposer is busy with another value; it will tell which is chosen.
+    /// The proposer is already proposing another value. It will still output the chosen value.
     Busy,
-    /// The request is one for another role.
+    /// The request is meant for another role.
     Role,
 }
 
 /// The state of a process, by its role.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 pub enum State<V> {
-    /// Wants a value chosen.
+    /// A proposer, which runs ballots.
     Proposer(Proposer<V>),
-    /// Chooses, together with others.
+    /// An acceptor, which promises and votes.
     Acceptor(Acceptor<V>),
-    /// Wants to know what is chosen.
+    /// A learner, which counts votes.
     Learner(Learner<V>),
 }
 
-/// Paxos for one decree: how many of each role, quorums, and the rules. Production uses the [`Published`] rules.
+/// Single-decree Paxos: the number of processes in each role, the quorums and the rules. Nodes use
+/// the [`Published`] rules.
 ///
 /// Ids are in the order of roles: proposers, acceptors, learners.
 #[derive(Clone, Debug)]
@@ -218,11 +224,12 @@ pub struct Paxos<V, R = Published> {
 }
 
 impl<V: Data> Paxos<V> {
-    /// So many proposers and learners, and the acceptors of these quorums, by the published rules.
+    /// Creates the published protocol. `quorums` determines the number of acceptors.
     ///
     /// # Errors
     ///
-    /// If there would be no proposer, or more processes than ids.
+    /// If there is no proposer, if proposers and acceptors together exceed
+    /// [`ProcessSet::PROCESSES_MAX`], or if there are more than 65,535 processes.
     pub fn new(
         proposers: usize,
         learners: usize,
@@ -233,7 +240,7 @@ impl<V: Data> Paxos<V> {
 }
 
 impl<V: Data, R: Rules> Paxos<V, R> {
-    /// The same by other rules.
+    /// Like [`Paxos::new`], but with custom rules.
     ///
     /// # Errors
     ///

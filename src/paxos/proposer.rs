@@ -1,4 +1,4 @@
-//! A proposer: two phases in a ballot of its own (Lamport 2001, §2.2).
+//! The proposer. It runs both phases in a ballot that it owns (Lamport 2001, §2.2).
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -38,7 +38,8 @@ pub enum Progress<V> {
     },
     /// The proposer was rejected, or has restarted. It waits before it campaigns again.
     Waiting {
-        /// The ballot that an acceptor has promised instead, or the proposer's own: the next one is higher.
+        /// The ballot that the next attempt must exceed. It comes from the rejection, or is the
+        /// proposer's own last ballot after a restart.
         heard: Ballot,
     },
     /// A value is chosen.
@@ -63,7 +64,6 @@ impl<V> Proposer<V> {
     }
 }
 
-/// A step of a proposer.
 pub(super) type ProposerStep<'a, V, R> = Step<'a, Paxos<V, R>, &'a mut Proposer<V>>;
 
 impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
@@ -72,7 +72,7 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
             Input::Start(durable) => {
                 self.state.campaign = durable.campaign;
                 if let Some(ballot) = self.state.ballot() {
-                    // The responses in this ballot are lost.
+                    // The crash lost this ballot's responses, so the proposer needs a new ballot.
                     self.state.progress = Progress::Waiting { heard: ballot };
                 }
             }
@@ -98,12 +98,11 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
                     self.send(from, Message::Decision { value });
                 }
             }
-            // For the other roles.
+            // These messages are meant for other roles.
             Message::Prepare { .. } | Message::Accept { .. } | Message::Accepted { .. } => {}
         }
     }
 
-    /// The application proposes a value.
     fn on_propose(&mut self, value: V) {
         match (&self.state.progress, &self.state.campaign) {
             (Progress::Decided { value }, _) => {
@@ -118,8 +117,8 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         }
     }
 
-    /// Phase 1a: requests promises in a new ballot, above `heard`. The ballot is durable before anyone hears of it, so that the
-    /// proposer uses a higher one after a restart.
+    /// Phase 1a: requests promises in a new ballot, above `heard`. The ballot is durable before
+    /// Prepare is sent, so that the proposer uses a higher one after a restart.
     fn campaign(&mut self, proposal: V, heard: Option<Ballot>) {
         let rules = &self.protocol.rules;
         let ballot = rules.ballot(self.state.ballot(), heard, self.me);
@@ -137,7 +136,7 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         self.check_promises();
     }
 
-    /// The proposer has waited long enough since it was rejected, or has restarted.
+    /// Retries with a higher ballot once the back-off has elapsed.
     fn campaign_again(&mut self) {
         if let (Some((_, proposal)), Progress::Waiting { heard }) =
             (&self.state.campaign, &self.state.progress)
@@ -169,7 +168,8 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         self.check_promises();
     }
 
-    /// Phase 2a, once a quorum has promised: the value of the highest ballot that was reported, or else the proposer's own.
+    /// Phase 2a: once a quorum has promised, proposes the value of the highest reported vote. If no
+    /// vote was reported, the proposer uses its own value.
     fn check_promises(&mut self) {
         let Progress::Preparing { promises, adopted } = &self.state.progress else {
             return;
@@ -190,7 +190,7 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         self.send_all(acceptors, &Message::Accept { ballot, value });
     }
 
-    /// An acceptor has promised a higher ballot. One rejection is enough to give this ballot up: it is not going to be the last.
+    /// Abandons the ballot at the first rejection, because a higher ballot has already started.
     fn on_rejected(&mut self, from: ProcessId, ballot: Ballot, promised: Ballot) {
         let is_busy = matches!(
             self.state.progress,
@@ -212,7 +212,7 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         }
     }
 
-    /// Responses are missing: messages may have been lost.
+    /// Resends the current phase's request, because it or its responses may have been lost.
     fn resend(&mut self) {
         let Some(ballot) = self.state.ballot() else {
             return;

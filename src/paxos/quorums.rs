@@ -1,7 +1,7 @@
-//! Who has to answer: quorums of acceptors, one system of them for each phase.
+//! Quorum systems for the two phases of Paxos.
 //!
-//! What Paxos needs is that a quorum that promises and a quorum that accepts have an acceptor in common; two of one
-//! phase need not (Howard, Malkhi, Spiegelman 2016).
+//! Every phase 1 quorum must intersect every phase 2 quorum. Two quorums of the same phase need not
+//! intersect (Howard, Malkhi, Spiegelman 2016).
 
 use alloc::vec::Vec;
 use core::fmt::{self, Debug, Display};
@@ -13,17 +13,17 @@ use crate::protocol::{ProcessId, ProcessSet};
 /// A phase of a ballot. Each may have quorums of its own.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Phase {
-    /// Promises.
+    /// Prepare and Promise.
     One,
-    /// Acceptances.
+    /// Accept and Accepted.
     Two,
 }
 
-/// The quorums of a set of acceptors. Each quorum of the first phase has an acceptor in common with each of the second: the
-/// constructors check that.
+/// The quorums of a set of acceptors. The constructors check that every phase 1 quorum intersects
+/// every phase 2 quorum.
 ///
-/// Acceptors are processes with successive ids: from 0, until the quorums are part of a [`Paxos`](super::Paxos), whose
-/// acceptors come behind its proposers.
+/// Acceptors have consecutive ids, initially from 0. [`Paxos`](super::Paxos) renumbers them to
+/// follow its proposers.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Quorums {
     first: ProcessId,
@@ -47,45 +47,45 @@ enum Kind {
     },
 }
 
-/// Quorums, or processes, that make no sense.
+/// An invalid quorum system or number of processes.
 #[derive(Clone, Debug, Eq, PartialEq, Error)]
 #[non_exhaustive]
 pub enum ConfigurationError {
-    /// There is nobody to propose anything.
+    /// The number of proposers is zero.
     #[error("Paxos needs at least 1 proposer")]
     NoProposers,
-    /// A set of acceptors holds ids below [`ProcessSet::PROCESSES_MAX`], and those of proposers come first.
+    /// Acceptor ids follow the proposers' ids, and must be below [`ProcessSet::PROCESSES_MAX`].
     #[error(
         "too many proposers ({proposers}) for this number of acceptors: use at most {proposers_max}"
     )]
     TooManyProposers {
         /// The number of proposers.
         proposers: usize,
-        /// The most that there can be beside these acceptors.
+        /// The maximum number of proposers for this number of acceptors.
         proposers_max: usize,
     },
     /// Ids of processes are 16 bits.
     #[error("too many processes ({processes}): use at most 65,535")]
     TooManyProcesses {
-        /// How many there would be.
+        /// The requested number of processes.
         processes: usize,
     },
-    /// There is nobody to accept anything.
+    /// The number of acceptors is zero.
     #[error("Paxos needs at least 1 acceptor")]
     NoAcceptors,
-    /// That quorums intersect is checked on every set of acceptors.
+    /// The number of acceptors exceeds [`Quorums::ACCEPTORS_MAX`].
     #[error(
         "too many acceptors ({acceptors}): use at most {}",
         Quorums::ACCEPTORS_MAX
     )]
     TooManyAcceptors {
-        /// How many there would be.
+        /// The requested number of acceptors.
         acceptors: usize,
     },
-    /// All acceptors together are no quorum.
+    /// Even the set of all acceptors is not a quorum.
     #[error("even all acceptors do not form a phase {phase} quorum: use a smaller quorum")]
     NoQuorum {
-        /// Of which phase.
+        /// The phase that has no quorum.
         phase: Phase,
     },
     /// A grid whose rows are not full.
@@ -94,9 +94,9 @@ pub enum ConfigurationError {
          that divides the number of acceptors"
     )]
     NoGrid {
-        /// How many acceptors.
+        /// The number of acceptors.
         acceptors: usize,
-        /// In how many columns.
+        /// The number of columns.
         columns: usize,
     },
     /// Two quorums without a common acceptor: two values could be chosen.
@@ -105,50 +105,54 @@ pub enum ConfigurationError {
          could be chosen: use larger quorums in either phase"
     )]
     Disjoint {
-        /// One of the first phase.
+        /// The phase 1 quorum.
         one: ProcessSet,
-        /// One of the second.
+        /// The phase 2 quorum.
         two: ProcessSet,
     },
 }
 
 impl Quorums {
-    /// The most acceptors that are taken.
+    /// The maximum number of acceptors. It is small because the intersection check enumerates all
+    /// subsets.
     pub const ACCEPTORS_MAX: usize = 16;
 
     /// Majorities, in both phases.
     ///
     /// # Errors
     ///
-    /// If there are none, or too many.
+    /// If `acceptors` is zero or exceeds [`Self::ACCEPTORS_MAX`].
     pub fn majorities(acceptors: usize) -> Result<Self, ConfigurationError> {
         let majority = acceptors / 2 + 1;
         Self::counts(acceptors, majority, majority)
     }
 
-    /// Any so many in the first phase, any so many in the second.
+    /// Quorums of any `one` acceptors in phase 1, and any `two` acceptors in phase 2.
     ///
     /// # Errors
     ///
-    /// If they need not intersect, or can never be had.
+    /// If quorums of the two phases can be disjoint, a phase has no quorum, or the number of
+    /// acceptors is out of range.
     pub fn counts(acceptors: usize, one: usize, two: usize) -> Result<Self, ConfigurationError> {
         Self::checked(acceptors, Kind::Counts { one, two })
     }
 
-    /// Those whose weights sum to at least so much in the first phase, and in the second.
+    /// Weighted quorums. The acceptors' weights must sum to at least `one` in phase 1, and to at
+    /// least `two` in phase 2.
     ///
     /// # Errors
     ///
-    /// If they need not intersect, or can never be had.
+    /// See [`Self::counts`].
     pub fn weights(weights: Vec<u64>, one: u64, two: u64) -> Result<Self, ConfigurationError> {
         Self::checked(weights.len(), Kind::Weights { weights, one, two })
     }
 
-    /// In a grid, filled row by row: a full row in the first phase, a full column in the second.
+    /// Grid quorums: a full row in phase 1, and a full column in phase 2. The acceptors fill the
+    /// grid row by row.
     ///
     /// # Errors
     ///
-    /// If a row would not be full.
+    /// If `columns` does not divide `acceptors`, or the number of acceptors is out of range.
     pub fn grid(acceptors: usize, columns: usize) -> Result<Self, ConfigurationError> {
         if columns == 0 || !acceptors.is_multiple_of(columns) {
             return Err(ConfigurationError::NoGrid { acceptors, columns });
@@ -175,8 +179,8 @@ impl Quorums {
                 return Err(ConfigurationError::NoQuorum { phase });
             }
         }
-        // More acceptors only help, so that there are two disjoint quorums if and only if some set and the rest
-        // are.
+        // Every superset of a quorum is a quorum, so it suffices to test each set against its
+        // complement.
         for set in 0..1_u32 << acceptors {
             let is_in_set = |acceptor: &ProcessId| set >> acceptor.0 & 1 == 1;
             let one: ProcessSet = all().filter(is_in_set).collect();
@@ -188,7 +192,7 @@ impl Quorums {
         Ok(quorums)
     }
 
-    /// The same quorums of acceptors whose ids begin with `first`.
+    /// Renumbers the acceptors so that their ids start at `first`.
     pub(super) fn from(self, first: ProcessId) -> Self {
         Self { first, ..self }
     }
@@ -212,7 +216,7 @@ impl Quorums {
                 let place = |acceptor: ProcessId| acceptor.0.checked_sub(self.first.0);
                 let places = set.iter().filter_map(place);
                 let sum = places.filter_map(|place| weights.get(usize::from(place)));
-                // Sums of weights may exceed what one weight may be.
+                // The sum may overflow `u64`.
                 let sum: u128 = sum.map(|&weight| u128::from(weight)).sum();
                 sum >= u128::from(*by_phase(phase, one, two))
             }

@@ -1,4 +1,4 @@
-//! The records on a process's disk, and their fold.
+//! The records on a process's disk, and the state that is recovered from them.
 
 use alloc::vec::Vec;
 
@@ -8,24 +8,24 @@ use serde::{Deserialize, Serialize};
 use super::{Ballot, Vote};
 use crate::protocol::{Data, DiskState, Permute};
 
-/// A record of the log. All are forced.
+/// A record on a process's disk. All records are forced.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Record<V> {
-    /// Proposer, before it uses a ballot: no other attempt will have the same.
+    /// Written by a proposer before it sends Prepare, so that it never reuses the ballot.
     Campaign {
         /// The ballot.
         ballot: Ballot,
         /// The value that the application proposed. After a restart the proposer goes on with it.
         proposal: V,
     },
-    /// Acceptor, before it answers.
+    /// Written by an acceptor before it sends Promise.
     Promised {
-        /// To accept nothing below this ballot.
+        /// The acceptor will accept nothing below this ballot.
         ballot: Ballot,
     },
-    /// Acceptor, before it answers.
+    /// Written by an acceptor before it sends Accepted.
     Accepted {
-        /// In this ballot, below which it will accept nothing.
+        /// The ballot of the vote. The record also counts as a promise for this ballot.
         ballot: Ballot,
         /// The value.
         value: V,
@@ -36,11 +36,11 @@ pub enum Record<V> {
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 #[derive_where(Default)]
 pub struct Durable<V> {
-    /// Proposer: its last ballot, and what it wants.
+    /// Proposer: its latest ballot, and the value that the application proposed.
     pub campaign: Option<Vote<V>>,
     /// Acceptor: the highest ballot that it has promised.
     pub promised: Option<Ballot>,
-    /// Acceptor: what it has accepted last.
+    /// Acceptor: its latest vote.
     pub accepted: Option<Vote<V>>,
 }
 

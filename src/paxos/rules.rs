@@ -1,18 +1,17 @@
-//! Every decision of Paxos, each under its name and with its source.
+//! The rules of Paxos, as named functions with their sources.
 //!
-//! The default methods are the published protocol. Whoever overrides one has another protocol: the
-//! model checker does so on purpose, to show that it would notice.
+//! The default methods implement the published protocol. Mutation tests override them to plant bugs
+//! that the model checker must detect.
 
 use super::{Ballot, Phase, Quorums};
 use crate::protocol::{ProcessId, ProcessSet};
 use auto_impl::auto_impl;
 
-/// The decisions of Paxos: pure functions that return what to do, so that any thread may ask. Sections are those of
-/// Lamport 2001.
+/// The rules of Paxos, as pure functions. Section numbers refer to Lamport's *Paxos Made Simple*.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The next ballot of `proposer`, whose last one was `last`, and that has heard of `heard`: its lowest above
-    /// both (§2.2: proposers choose from disjoint sets of numbers; §2.3: a higher one than any that it has used).
+    /// The lowest ballot that `proposer` owns above both `last`, its previous ballot, and `heard`.
+    /// Proposers choose from disjoint sets of ballots, and never reuse one (§2.5).
     fn ballot(&self, last: Option<Ballot>, heard: Option<Ballot>, proposer: ProcessId) -> Ballot {
         let Some(above) = last.max(heard) else {
             return Ballot { round: 1, proposer };
@@ -21,47 +20,47 @@ pub trait Rules: Send + Sync {
         Ballot { round, proposer }
     }
 
-    /// Whether an acceptor that has promised `promised` answers Prepare with a promise (§2.2, phase 1b): if it has
-    /// promised no higher ballot. An equal one it has promised already, and says so again. (To promise a lower one
-    /// would be in vain and not wrong: it would not accept in it.)
+    /// An acceptor answers Prepare with a promise unless it has promised a higher ballot (§2.2,
+    /// phase 1b). For an equal ballot, it repeats its promise. Promising a lower ballot would be
+    /// safe but useless, because the acceptor would not vote in it.
     fn promises(&self, promised: Option<Ballot>, ballot: Ballot) -> bool {
         promised <= Some(ballot)
     }
 
-    /// Whether an acceptor that has promised `promised`, and accepted last in `accepted`, accepts in `ballot`
-    /// (§2.2, phase 2b, P1a): unless it has promised a higher one.
+    /// An acceptor accepts a proposal unless it has promised a higher ballot (§2.2, phase 2b, P1a).
+    /// `accepted` is the ballot of its latest vote.
     fn accepts(&self, promised: Option<Ballot>, accepted: Option<Ballot>, ballot: Ballot) -> bool {
         let _ = accepted;
         promised <= Some(ballot)
     }
 
-    /// The ballot that an acceptor has promised once it has promised (phase 1) or accepted (phase 2) in `ballot`: it accepts
-    /// nothing in a lower one. To accept is to promise, too (P1a).
+    /// An acceptor's promise after it handles `ballot` in either phase. Accepting a proposal
+    /// implies promising its ballot (P1a).
     fn promised(&self, phase: Phase, before: Option<Ballot>, ballot: Ballot) -> Option<Ballot> {
         let _ = phase;
         before.max(Some(ballot))
     }
 
-    /// Whether a promise reports what was accepted in `accepted` (§2.2, phase 1b): always.
+    /// A promise always reports the acceptor's latest vote, whatever its ballot (§2.2, phase 1b).
     fn reports(&self, accepted: Ballot) -> bool {
         let _ = accepted;
         true
     }
 
-    /// Whether a proposer whose last ballot is `current` counts a promise of `promised` (§2.2, phase 2a: responses to its
-    /// prepare requests numbered n): one of this ballot only. An earlier promise does not report what was accepted since.
+    /// A proposer counts only promises for its current ballot (§2.2, phase 2a). An earlier promise
+    /// does not report the votes that were cast since.
     fn counts_promise(&self, current: Option<Ballot>, promised: Ballot) -> bool {
         current == Some(promised)
     }
 
-    /// Whether a proposer whose last ballot is `current` gives it up because `rejected` was rejected (§2.5: a proposer
-    /// should abandon its proposal if some proposer has begun a higher-numbered one): if that is this ballot.
+    /// A proposer abandons its current ballot when an acceptor rejects that ballot (§2.2). It
+    /// ignores rejections of earlier ballots.
     fn gives_up(&self, current: Option<Ballot>, rejected: Ballot) -> bool {
         current == Some(rejected)
     }
 
-    /// Whether a proposer that holds a value reported of ballot `held`, or none, takes the one of `offered` instead,
-    /// when `earlier` have promised before (§2.2, phase 2a, P2c): that of the highest ballot.
+    /// A proposer adopts the reported vote with the highest ballot (§2.2, phase 2a, P2c). `held` is
+    /// the highest ballot so far, and `earlier` is the number of promises already counted.
     fn adopts(&self, held: Option<Ballot>, offered: Ballot, earlier: usize) -> bool {
         let _ = earlier;
         held < Some(offered)
@@ -72,14 +71,14 @@ pub trait Rules: Send + Sync {
         quorums.is_quorum(phase, acceptors)
     }
 
-    /// Whether a learner counts an acceptance in ballot `vote` towards a value's being chosen in `ballot` (§2.3):
-    /// in that ballot only.
+    /// A learner counts a vote towards a quorum for `ballot` only if the vote was cast in that
+    /// ballot (§2.3).
     fn counts(&self, vote: Ballot, ballot: Ballot) -> bool {
         vote == ballot
     }
 }
 
-/// The published rules: the default of each.
+/// The published protocol, which overrides no rule.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Published;
 

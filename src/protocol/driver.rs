@@ -1,19 +1,20 @@
-//! The one loop around a process: step it, hold back what waits for its disk, release that when records are durable.
+//! The driver steps a process, and holds back its effects until the records that they depend on are
+//! durable.
 //!
-//! The models' environment, the runtime, tests and benchmarks all drive processes by this type, so that the loop that a
-//! server runs is the loop that is checked. It does no I/O and has no clock. Records come out as records: to encode them, to
-//! store them, and to count those that a disk was given is its caller's.
+//! Models, nodes, tests and benchmarks all use this driver, so the loop that a server runs is the
+//! loop that is checked. The driver performs no I/O and has no clock. The caller encodes and stores
+//! the records, and tracks how many it has passed to the disk.
 
 use derive_where::derive_where;
 use smallvec::SmallVec;
 
 use super::{CarryOut, Effect, EffectList, HoldBack, Input, ProcessId, Protocol, RecordOf};
 
-/// A process that is up: its state, and the records that are not durable with all that waits for them.
+/// A running process: its state and its hold-back queue.
 ///
-/// There is nothing else in it, and its hash is what a checker explores.
+/// The driver has no other state, so the model checker can identify it by its hash.
 ///
-/// An acceptor of Paxos promises nothing before its disk has the promise:
+/// In this example, a Paxos acceptor sends its promise only after the promise is durable:
 ///
 /// ```
 /// use quorate::paxos::{Ballot, Durable, Message, Output, Paxos, Quorums, Timer};
@@ -52,13 +53,14 @@ use super::{CarryOut, Effect, EffectList, HoldBack, Input, ProcessId, Protocol, 
 pub struct Driver<P: Protocol> {
     /// The process's state.
     pub state: P::State,
-    /// The records that are not durable, and what waits for them.
+    /// The pending records, and the effects that wait for them.
     pub hold_back: HoldBack<P>,
 }
 
-/// The surroundings of a driven process: they carry out its sends, outputs and timers, and may look at each step first.
+/// The environment of a process. It sends messages, delivers outputs and runs timers. It may also
+/// inspect each step.
 pub trait Outside<P: Protocol> {
-    /// Sends a message. It may be lost, duplicated or overtaken.
+    /// Sends a message. It may be lost, duplicated or reordered.
     fn send(&mut self, to: ProcessId, message: P::Message);
 
     /// Hands an output to the application.
@@ -70,7 +72,8 @@ pub trait Outside<P: Protocol> {
     /// Stops a timer.
     fn cancel_timer(&mut self, timer: P::Timer);
 
-    /// A record has become durable. Called oldest record first, each before what waited for it is released.
+    /// Called for each record that becomes durable, oldest first, before the effects that waited
+    /// for the record are released.
     fn record_durable(&mut self, _record: RecordOf<P>) {}
 
     /// Whether [`Outside::look`] and [`Outside::admits`] are called for each step.
@@ -78,17 +81,18 @@ pub trait Outside<P: Protocol> {
         false
     }
 
-    /// A step was taken. Called before any of its effects enters the queue.
+    /// Inspects a step, before any of its effects enters the queue.
     fn look(&mut self, _input: &Input<P>, _state: &P::State, _effects: &[Effect<P>]) {}
 
-    /// Whether an effect enters the queue as it is now. One that does not has no effect.
+    /// Whether an effect may enter the queue. If not, the driver drops the effect.
     fn admits(&mut self, _queue: &HoldBack<P>, _effect: &Effect<P>) -> bool {
         true
     }
 }
 
 impl<P: Protocol> Driver<P> {
-    /// Comes up with what is on its disk: step 1 of [the driver contract](crate#the-driver-contract).
+    /// Starts a process from the contents of its disk. This is rule 1 of [the driver
+    /// contract](crate#the-driver-contract).
     pub fn start(
         protocol: &P,
         me: ProcessId,
@@ -103,7 +107,7 @@ impl<P: Protocol> Driver<P> {
         driver
     }
 
-    /// Steps the process with an input, and then with each report of durability that this released.
+    /// Steps the process with an input, and then with each durability report that is released.
     #[inline(always)]
     pub fn step(
         &mut self,
@@ -117,12 +121,12 @@ impl<P: Protocol> Driver<P> {
         self.step_reports(protocol, me, &mut reports, outside);
     }
 
-    /// The `count` oldest pending records have become durable: releases what waited for them, and then steps the process with
-    /// the reports of durability among that.
+    /// Reports that the `count` oldest pending records are durable. Carries out the effects that
+    /// waited for them, and then steps the process with the released durability reports.
     ///
     /// # Panics
     ///
-    /// If fewer records are pending: the caller has lost count of its disk.
+    /// If fewer than `count` records are pending.
     pub fn durable(
         &mut self,
         protocol: &P,
@@ -146,8 +150,8 @@ impl<P: Protocol> Driver<P> {
         self.step_reports(protocol, me, &mut reports, outside);
     }
 
-    /// Every pending record has become durable, and every record that the process writes thereupon: for a disk that takes no
-    /// time.
+    /// Reports that all pending records are durable, including any that the process writes as a
+    /// result. This models a disk without latency.
     #[inline]
     pub fn all_durable(&mut self, protocol: &P, me: ProcessId, outside: &mut impl Outside<P>) {
         while !self.hold_back.is_empty() {
@@ -188,7 +192,7 @@ impl<P: Protocol> Driver<P> {
         let looked_at = outside.looks().then(|| input.clone());
         let mut releasing = Releasing { outside, reports };
         let Some(input_before) = looked_at else {
-            // The effects go straight into the queue, without a list on the way.
+            // The effects go straight into the queue, which avoids an intermediate list.
             let effects = &mut hold_back.taking(&mut releasing);
             return protocol.step(me, state, input, effects);
         };
@@ -204,10 +208,10 @@ impl<P: Protocol> Driver<P> {
     }
 }
 
-/// Positions that are durable, in the order in which the process is stepped with them. Mostly there is one.
+/// The positions of released durability reports, in delivery order. There is rarely more than one.
 type Reports = SmallVec<[u64; 1]>;
 
-/// Carries out what is released, and collects the reports of durability.
+/// Carries out released effects, and collects the durability reports.
 struct Releasing<'a, O> {
     outside: &'a mut O,
     reports: &'a mut Reports,

@@ -1,7 +1,7 @@
-//! "Durable before told": the queue of records that are not yet durable, each with what waits for it.
+//! The hold-back queue, which delays messages and outputs until earlier forced records are durable.
 //!
-//! Write-ahead logging in one place. The model's environment and the runtime drive the same queue, so
-//! that the rule is checked and not only intended.
+//! The queue enforces the write-ahead rule for all protocols. Models and nodes use the same queue,
+//! so the model checker covers this code too.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -11,7 +11,7 @@ use smallvec::SmallVec;
 
 use super::{Effect, Effects, Permute, ProcessId, Protocol, RecordOf};
 
-/// Something that may happen now.
+/// An effect that the queue can hold back and later release.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 pub enum Release<P: Protocol + ?Sized> {
@@ -22,30 +22,30 @@ pub enum Release<P: Protocol + ?Sized> {
         /// The message.
         message: P::Message,
     },
-    /// Tell the application.
+    /// Emit this output to the application.
     Emit(P::Output),
     /// Step the process with [`Input::Durable`](super::Input::Durable) of this position, after
     /// everything else that was released with it.
     Durable(u64),
 }
 
-/// Carries out effects, each as soon as it may happen.
+/// Carries out the effects that the queue releases.
 pub trait CarryOut<P: Protocol + ?Sized> {
     /// Sends a message.
     fn send(&mut self, to: ProcessId, message: P::Message);
-    /// Tells the application.
+    /// Emits an output to the application.
     fn emit(&mut self, output: P::Output);
     /// Steps the process with [`Input::Durable`](super::Input::Durable) of this position, after everything else that is
     /// carried out with it.
     fn report_durable(&mut self, position: u64);
-    /// Starts a timer, or starts it anew.
+    /// Starts or restarts a timer.
     fn set_timer(&mut self, timer: P::Timer);
     /// Stops a timer.
     fn cancel_timer(&mut self, timer: P::Timer);
 }
 
 impl<P: Protocol + ?Sized> Release<P> {
-    /// Lets it happen.
+    /// Passes the effect to `driver`.
     pub fn carry_out(self, driver: &mut impl CarryOut<P>) {
         match self {
             Release::Send { to, message } => driver.send(to, message),
@@ -55,7 +55,7 @@ impl<P: Protocol + ?Sized> Release<P> {
     }
 }
 
-/// Carries nothing out: for whoever looks at it first. Timers, which are never held back, such a one sees among the effects.
+/// Collects released effects for inspection. Ignores timers, which are never held back.
 impl<P: Protocol + ?Sized> CarryOut<P> for Vec<Release<P>> {
     fn send(&mut self, to: ProcessId, message: P::Message) {
         self.push(Release::Send { to, message });
@@ -86,11 +86,12 @@ pub struct Pending<P: Protocol + ?Sized> {
     pub releases: SmallVec<[Release<P>; 1]>,
 }
 
-/// The hold-back queue of one process: pending records, oldest first, and what waits behind them.
+/// The hold-back queue of one process: its pending records, and the effects that wait for them.
 ///
-/// While a forced record is pending, whatever the process sends or emits, in later steps too, waits for
-/// the *last* such record; so effects are released in the order in which the process had them. A
-/// lazy record keeps its place among the records and holds nothing back. A crash drops the queue.
+/// Every message and output waits for the *last* pending forced record, even if an earlier step
+/// wrote that record. Messages and outputs are therefore released in the order in which they were
+/// requested. A lazy record is written in order, but delays no message or output. A crash drops the
+/// queue.
 #[derive_where(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct HoldBack<P: Protocol + ?Sized> {
     pending: VecDeque<Pending<P>>,
@@ -102,7 +103,8 @@ impl<P: Protocol + ?Sized> HoldBack<P> {
         Self::default()
     }
 
-    /// Takes in what a step wants done, and has carried out what may happen now.
+    /// Returns a sink for a step's effects. The sink queues records and any effects that must wait,
+    /// and passes the other effects to `driver` immediately.
     pub fn taking<'a, D: CarryOut<P>>(&'a mut self, driver: &'a mut D) -> Holding<'a, P, D> {
         Holding {
             hold_back: self,
@@ -110,17 +112,18 @@ impl<P: Protocol + ?Sized> HoldBack<P> {
         }
     }
 
-    /// Takes in one effect, and has carried out what may happen now.
+    /// Queues one effect, or passes it to `driver` if it need not wait.
     pub fn push(&mut self, effect: Effect<P>, driver: &mut impl CarryOut<P>) {
         self.taking(driver).push(effect);
     }
 
     /// Reports that the `count` oldest pending records have become durable. Returns them, oldest
-    /// first, each with what it releases: it is pending until it is taken.
+    /// first, with the effects that they release. A record stays in the queue until the iterator
+    /// yields it.
     ///
     /// # Panics
     ///
-    /// If fewer than `count` records are pending: the driver has lost count of its disk.
+    /// If fewer than `count` records are pending.
     pub fn durable(&mut self, count: usize) -> impl Iterator<Item = Pending<P>> + use<'_, P> {
         assert!(
             count <= self.pending.len(),
@@ -161,14 +164,14 @@ impl<P: Protocol + ?Sized> HoldBack<P> {
     }
 }
 
-/// A hold-back queue that takes in what a step wants done, and a driver that carries out what may happen now.
+/// A sink for a step's effects, returned by [`HoldBack::taking`].
 #[derive(Debug)]
 pub struct Holding<'a, P: Protocol + ?Sized, D> {
     hold_back: &'a mut HoldBack<P>,
     driver: &'a mut D,
 }
 
-// A release is made of what is held back only: a message is large.
+// Only an effect that must wait is wrapped in a `Release`, because messages are expensive to move.
 impl<P: Protocol + ?Sized, D: CarryOut<P>> Effects<P> for Holding<'_, P, D> {
     fn persist(&mut self, record: RecordOf<P>) {
         self.hold_back.write(record, true);

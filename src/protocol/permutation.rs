@@ -1,7 +1,7 @@
-//! Processes that change places: the same data with other ids in it.
+//! Permutations of process ids, for symmetry reduction.
 //!
-//! If a protocol treats some processes alike, a model checker need not look at two states that differ only in which of them is which. To
-//! compare such states, it permutes the ids in one of them.
+//! If some processes are interchangeable, states that differ only by a permutation of their ids are
+//! equivalent. The model checker needs to visit only one of these states.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::sync::Arc;
@@ -18,11 +18,11 @@ use super::{NoRecord, ProcessId, ProcessSet};
 pub struct Permutation(Vec<ProcessId>);
 
 impl Permutation {
-    /// The permutation that takes each process, in the order of ids, to the one at its place in `to`.
+    /// Creates the permutation that maps process `i` to `to[i]`.
     ///
     /// # Panics
     ///
-    /// If the ids in `to` are not those of so many processes, each once.
+    /// If `to` does not contain each id in `0..to.len()` exactly once.
     pub fn new(to: Vec<ProcessId>) -> Self {
         let all: BTreeSet<usize> = to.iter().map(|process| process.index()).collect();
         assert!(
@@ -32,7 +32,7 @@ impl Permutation {
         Self(to)
     }
 
-    /// The process that takes the place of this one. A process beyond those that are permuted stays.
+    /// The image of `process`. An id outside the permutation's range maps to itself.
     pub fn of(&self, process: ProcessId) -> ProcessId {
         let to = self.0.get(process.index());
         to.copied().unwrap_or(process)
@@ -49,10 +49,11 @@ impl Permutation {
     }
 }
 
-/// Data in which processes may be named by their ids.
+/// Data that may contain process ids.
 ///
-/// `#[derive(Permute)]` permutes each field. It sees neither numbers that are computed from ids, nor an order that follows them. So a checker
-/// that relies on it has to compare steps: of a state that is permuted, and of the state itself.
+/// `#[derive(Permute)]` permutes each field. It cannot detect numbers or orderings that are derived
+/// from ids. A checker that relies on it must therefore verify that a state and its permutation
+/// have corresponding transitions.
 ///
 /// ```
 /// use quorate::protocol::{Permutation, Permute, ProcessId, ProcessSet};
@@ -72,7 +73,7 @@ impl Permutation {
 /// assert_eq!(others.permuted(&permutation.inverse()), ballots);
 /// ```
 pub trait Permute {
-    /// The same with each id replaced.
+    /// Returns a copy in which each id is replaced by its image.
     #[must_use]
     fn permuted(&self, permutation: &Permutation) -> Self;
 }
@@ -100,7 +101,7 @@ macro_rules! have_no_ids {
 }
 have_no_ids!((), bool, char, u8, u16, u64, usize, NoRecord);
 
-/// Collections: of each element.
+/// Implements `Permute` for collections, element by element.
 macro_rules! of_elements {
     ($($of:ident: $($bound:ident)?),*) => {
         $(impl<T: Permute $(+ $bound)?> Permute for $of<T> {
@@ -157,14 +158,14 @@ impl<T> PerProcess<T> {
         self.0.iter()
     }
 
-    /// The value of a process, if it is one of them.
+    /// The value for a process, or `None` if its id is out of range.
     pub fn get(&self, process: ProcessId) -> Option<&T> {
         self.0.get(process.index())
     }
 }
 
 impl<T: Clone> PerProcess<T> {
-    /// The same value for each of this number of processes.
+    /// Gives each process a clone of `value`.
     pub fn new(processes: usize, value: T) -> Self {
         Self(alloc::vec![value; processes])
     }
@@ -193,7 +194,7 @@ impl<T> IndexMut<ProcessId> for PerProcess<T> {
     }
 }
 
-/// Each value moves to the place of the process that it then belongs to.
+/// Permutes each value, and moves it to the image of its process.
 impl<T: Permute> Permute for PerProcess<T> {
     fn permuted(&self, permutation: &Permutation) -> Self {
         let from = permutation.inverse();

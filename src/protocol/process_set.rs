@@ -6,12 +6,13 @@ use serde::{Deserialize, Serialize};
 
 use super::ProcessId;
 
-/// A set of processes whose ids are below [`PROCESSES_MAX`](Self::PROCESSES_MAX): a word, that is copied.
+/// A set of processes whose ids are below [`PROCESSES_MAX`](Self::PROCESSES_MAX), stored as a
+/// 64-bit mask.
 #[derive(Clone, Copy, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct ProcessSet(u64);
 
 impl ProcessSet {
-    /// The number of processes that a set can tell apart.
+    /// The exclusive upper bound on the ids in a set.
     pub const PROCESSES_MAX: usize = u64::BITS as usize;
 
     /// Adds a process.

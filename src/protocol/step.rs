@@ -1,13 +1,13 @@
-//! The context of one step: a handler borrows it once, so that its arguments say what has happened, and nothing else.
+//! The context that all handlers of a step share. A handler's arguments then only describe its
+//! input.
 
 use super::{Effects, ProcessId, Protocol, RecordOf};
 
 /// One step of a process.
 ///
-/// `S` is what the step may change: the whole state of the process, or, for a handler that only one role has, that role's
-/// part of it.
+/// `S` is the state that the step may change: either the whole state of the process, or the part
+/// that belongs to one role.
 pub(crate) struct Step<'a, P: Protocol + ?Sized, S> {
-    /// Rules and configuration.
     pub protocol: &'a P,
     /// The process that takes the step.
     pub me: ProcessId,
@@ -37,7 +37,6 @@ impl<'a, P: Protocol + ?Sized, S> Step<'a, P, S> {
         self.effects.append(record);
     }
 
-    /// Sends a message to one process.
     pub fn send(&mut self, to: ProcessId, message: P::Message) {
         self.effects.send(to, message);
     }

@@ -1,16 +1,17 @@
-//! Timers as a function of the state: set and cancelled by the difference that a step makes, so that no rule has to think of
-//! them.
+//! Derives timer effects from changes of state, so that handlers need not set or cancel timers.
 
 use super::{Effects, Input, Protocol};
 
-/// Takes a step, and sets and cancels timers by the difference: those that `timers` names afterwards are set. A timer that
-/// expires is set no more, so that it is set again if it is named again; one that was not set expires too late, and nothing
-/// happens. Before its start a process has no timers.
+/// Runs `step`, then sets and cancels timers so that exactly those in `timers(state)` are running.
 ///
-/// A protocol above another one forwards the effects of the inner protocol, timers included, and sets its few own timers by hand:
-/// the difference would be that of all transactions, or registers, at each step.
+/// A timer that has just fired is set again if the new state still lists it. A timeout for a timer
+/// that is not set is stale, and is ignored. No timer is set before [`Input::Start`].
 ///
-/// A rule that *restarts* a timer which stays set does so itself, by [`Effects::set_timer`].
+/// A protocol that wraps another should forward the inner protocol's timer effects, and set its own
+/// timers explicitly. Otherwise each step would compare the timers of all transactions or
+/// registers.
+///
+/// To *restart* a timer that stays set, a handler must call [`Effects::set_timer`] itself.
 #[inline]
 pub fn with_timers<P: Protocol + ?Sized, S, T: AsRef<[P::Timer]>>(
     state: &mut S,

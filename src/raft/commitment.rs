@@ -35,7 +35,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let Some(index) = reached.filter(is_committed) else {
             return false;
         };
-        // These include the servers whose removal is committed next.
+        // List the followers before committing, to include any whose removal is about to commit.
         let followers = self.peers();
         self.commit_through(index, index, true);
         for follower in followers {
@@ -60,8 +60,9 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
-    /// Advances the commit index to `index`, as far as the log goes, and applies the entries up to there. Only a leader
-    /// responds to the clients that have proposed them. `leader` is the leader's commit index.
+    /// Advances the commit index to `index`, or to the end of a shorter log, and applies the newly
+    /// committed entries. `leader` is the leader's commit index. Clients get responses only if
+    /// `responds` is set, which it is at the leader.
     pub(super) fn commit_through(&mut self, index: Index, leader: Index, responds: bool) {
         let InRole {
             term: by,
@@ -99,7 +100,7 @@ impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
     }
 }
 
-/// The rules that decide about sessions.
+/// Adapts `Rules` to `SessionRules`.
 struct ForSessions<'a, R: ?Sized>(&'a R);
 
 impl<R: Rules + ?Sized> SessionRules for ForSessions<'_, R> {
@@ -113,7 +114,7 @@ impl<R: Rules + ?Sized> SessionRules for ForSessions<'_, R> {
 }
 
 impl<Reply: Clone> Sessions<Reply> {
-    /// Applies a command, the entry at `index`, unless it is repeated.
+    /// Applies the command at `index`, unless it is a duplicate or its session is invalid.
     pub fn apply<R: Rules + ?Sized>(
         &mut self,
         rules: &R,

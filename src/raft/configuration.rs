@@ -1,18 +1,18 @@
-//! Who takes part: a value, so that it can come from the log.
+//! Majority quorums over a set of voters.
 
 use serde::{Deserialize, Serialize};
 
 use crate::protocol::ProcessSet;
 
-/// The servers of a cluster, and which of them are enough.
+/// A set of voters, any majority of which is a quorum.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Configuration {
-    /// Those that vote.
+    /// The servers that count towards a quorum.
     pub voters: ProcessSet,
 }
 
 impl Configuration {
-    /// Whether these are a majority of the voters.
+    /// Whether `servers` contains a majority of the voters.
     pub fn is_quorum(&self, servers: ProcessSet) -> bool {
         servers.both(self.voters).len() > self.voters.len() / 2
     }

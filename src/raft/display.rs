@@ -1,4 +1,4 @@
-//! What a person reads: in the Explorer, in counterexamples, in logs.
+//! Formatting for the Explorer, counterexamples and logs.
 
 use alloc::vec::Vec;
 use core::fmt::{self, Debug};

@@ -15,8 +15,8 @@ fn request_vote<M: StateMachine>(term: Term, last: Position) -> Message<M> {
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The server starts, or restarts, as a follower. Of the entries behind the snapshot, it applies those that are marked as committed. A leader tells it
-    /// which others are.
+    /// Starts the server as a follower. It restores the snapshot, and applies the entries up to the
+    /// persisted commit index. It learns of later commits from a leader.
     pub(super) fn start(&mut self, durable: Durable<M>) {
         let Durable {
             term,
@@ -40,8 +40,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// *If a request or response contains a higher term: adopt it, and convert to follower* (§5.1). Returns whether it was
-    /// higher. The new term is not persisted yet: a vote that the server grants in the same step belongs into the same record.
+    /// *If a request or response contains a higher term: adopt it, and convert to follower* (§5.1).
+    /// Returns whether the term changed. The new term is not persisted yet, because a vote that the
+    /// server grants in the same step belongs in the same record.
     pub(super) fn adopt_term(&mut self, heard: Term) -> bool {
         let rules = &self.protocol.rules;
         let term = rules.term(self.state.term, heard);
@@ -77,8 +78,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// The election timeout has elapsed: the server campaigns, after a pre-vote if that is on.
-    /// A server that is no member only forgets its leader, so that it considers candidates.
+    /// Starts an election after the election timeout, with a pre-vote first if that is enabled. A
+    /// non-member only forgets its leader, so that it can vote for candidates again.
     pub(super) fn campaign(&mut self) {
         if !self.may_campaign() {
             return self.become_follower(None);
@@ -115,8 +116,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, Message::PreVote { term, granted });
     }
 
-    /// A server responds to a request for its pre-vote. That may be an earlier one of the same term: at worst the server campaigns as if there
-    /// were no pre-vote.
+    /// Handles a pre-vote response. The response may belong to an earlier request in the same term.
+    /// At worst, the server then campaigns as it would without pre-vote.
     pub(super) fn on_pre_vote(&mut self, voter: ProcessId, term: Term, granted: bool) {
         let rules = &self.protocol.rules;
         if let Role::PreCandidate { votes } = &mut self.state.role
@@ -132,8 +133,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Whether the message requests a vote or pre-vote that this server rejects because it has a leader (thesis §4.2.3, §9.6).
-    /// It always rejects a candidate that is no voter: that may be a removed server.
+    /// Whether the server rejects this vote or pre-vote request because it has a leader (thesis
+    /// §4.2.3, §9.6). For a candidate that is not a voter, this applies even without
+    /// `ignores_candidates`, because the candidate may have been removed.
     #[inline]
     pub(super) fn ignores(&self, from: ProcessId, message: &Message<M>) -> bool {
         let may_ignore = match message {

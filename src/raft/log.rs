@@ -1,4 +1,4 @@
-//! Raft's log: entries behind a snapshot, whose terms never decrease.
+//! Raft's log. The terms of its entries never decrease.
 
 use core::fmt::{self, Debug};
 use core::hash::{Hash, Hasher};
@@ -9,16 +9,17 @@ use super::{Batch, Entries, Entry, Index, Position, Term};
 use crate::protocol::Permute;
 use crate::replicated_log::{Runs, write_entries};
 
-/// The log behind its last snapshot. It may keep a tail: the last entries that the snapshot covers, for followers that lack them.
+/// The entries after the latest snapshot. The log may also keep a *tail* for lagging followers,
+/// which consists of the last entries that the snapshot covers.
 #[derive_where(Clone)]
 #[derive(Permute)]
 #[permute(no_ids)]
 pub struct Log<C> {
-    /// Where the entries in memory begin: at the end of the snapshot, or earlier if there is a tail.
+    /// The position before the first entry in memory. Equal to `before` unless there is a tail.
     begin: Position,
     before: Position,
     last: Position,
-    /// The index up to which it is marked as committed: at least where the snapshot ends.
+    /// The persisted commit index, at least `before.index`.
     committed: Index,
     runs: Runs<C>,
 }
@@ -30,7 +31,7 @@ impl<C> Default for Log<C> {
 }
 
 impl<C> Log<C> {
-    /// A log without entries, behind a snapshot that ends there.
+    /// Creates an empty log that follows a snapshot ending at `before`.
     pub fn after(before: Position) -> Self {
         Self {
             begin: before,
@@ -46,7 +47,7 @@ impl<C> Log<C> {
         self.begin
     }
 
-    /// Where the snapshot ends: the position before the first entry that only the log has.
+    /// The position of the last entry that the snapshot covers.
     pub fn before(&self) -> Position {
         self.before
     }
@@ -56,17 +57,17 @@ impl<C> Log<C> {
         self.last
     }
 
-    /// The index up to which the log is marked as committed, on disk as well. More may be committed.
+    /// The commit index that is written to disk. It may be lower than the server's commit index.
     pub fn committed(&self) -> Index {
         self.committed
     }
 
-    /// Marks the log as committed up to this index, or as far as it goes.
+    /// Raises the persisted commit index to `index`, but not beyond the end of the log.
     pub(super) fn mark_committed(&mut self, index: Index) {
         self.committed = index.min(self.last.index).max(self.committed);
     }
 
-    /// The term of the entry at this index, if it is known: that at the end of the snapshot is.
+    /// The term of the entry at `index`. It is known from [`Self::begin`] through [`Self::last`].
     pub fn term(&self, index: Index) -> Option<Term> {
         if index == self.last.index {
             return Some(self.last.term);
@@ -77,7 +78,7 @@ impl<C> Log<C> {
         self.runs.term(index)
     }
 
-    /// The first index behind the snapshot of the run of entries that have the same term as the one at this index.
+    /// The first index after the snapshot whose entry has the same term as the entry at `index`.
     pub fn first_of_run(&self, index: Index) -> Option<Index> {
         let first = self.runs.first_of_run(index)?;
         Some(first.max(self.before.index + 1))
@@ -88,8 +89,8 @@ impl<C> Log<C> {
         self.runs.last_of_term(term)
     }
 
-    /// The first index at which this log and these entries, the first of which comes at `first`, have entries of
-    /// different terms.
+    /// The first index at which the log and `entries` have different terms. `entries` starts at the
+    /// index `first`.
     pub fn conflict(&self, first: Index, entries: &Entries<C>) -> Option<Index> {
         if first > self.last.index {
             return None;
@@ -98,7 +99,7 @@ impl<C> Log<C> {
         for batch in entries.batches() {
             let next = index + batch.len() as Index;
             for index in index..next.min(self.last.index + 1) {
-                // What the snapshot covers is committed, and the same everywhere.
+                // Entries in the snapshot are committed, so they cannot conflict.
                 if index > self.before.index && self.term(index) != Some(batch.term()) {
                     return Some(index);
                 }
@@ -108,7 +109,7 @@ impl<C> Log<C> {
         None
     }
 
-    /// Puts a batch at the end.
+    /// Appends a batch. An empty batch is ignored.
     #[inline]
     pub fn append(&mut self, batch: Batch<C>) {
         if batch.is_empty() {
@@ -122,25 +123,25 @@ impl<C> Log<C> {
         self.runs.push(first, batch);
     }
 
-    /// Puts entries at the end.
+    /// Appends entries without copying them.
     pub fn extend(&mut self, entries: &Entries<C>) {
         (entries.batches()).for_each(|batch| self.append(batch.clone()));
     }
 
-    /// Drops what comes behind this index.
+    /// Drops the entries after `index`.
     pub fn truncate(&mut self, index: Index) {
         self.runs.truncate(index);
         self.last = self.runs.last().unwrap_or(self.before);
-        // Only wrong rules drop what is committed.
+        // Only faulty rules truncate committed entries.
         self.committed = self.committed.min(self.last.index);
     }
 
-    /// Drops what a snapshot covers that ends there. What comes behind is kept.
+    /// Drops the entries up to and including `before`, where a new snapshot ends.
     pub fn compact(&mut self, before: Position) {
         self.compact_behind(before, before.index);
     }
 
-    /// The same, but the entries behind `begin` stay as the log's tail.
+    /// Like [`Self::compact`], but keeps the covered entries after `begin` as the log's tail.
     pub fn compact_behind(&mut self, before: Position, begin: Index) {
         let tail = (self.term(begin)).filter(|_| begin < before.index);
         let begin = tail.map_or(before, |term| Position { term, index: begin });
@@ -153,7 +154,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// The log behind a snapshot that ends there: the same as a copy that is [compacted](Self::compact), without copying what the snapshot covers.
+    /// Returns a copy of the log that is [compacted](Self::compact) up to `before`. This is cheaper
+    /// than cloning and then compacting.
     pub fn behind(&self, before: Position) -> Self {
         let mut log = Self::after(before);
         log.extend(&self.slice(before.index + 1, usize::MAX, |_| 0).0);
@@ -161,14 +163,14 @@ impl<C> Log<C> {
         log
     }
 
-    /// The log as it is on disk, where the snapshot replaces all that it covers.
+    /// The log as it is on disk, where no tail is kept.
     pub fn without_tail(&self) -> Self {
         let mut log = self.clone();
         log.compact(self.before);
         log
     }
 
-    /// The entries from this index on, up to `through`, each run in its batches.
+    /// The entries in `from..=through`, batch by batch, with each batch's first index and term.
     pub fn range(
         &self,
         from: Index,
@@ -177,7 +179,8 @@ impl<C> Log<C> {
         self.runs.range(from, through)
     }
 
-    /// The entries from this index on: as many as fit in so many bytes, and at least one; and how many bytes they are.
+    /// Returns the entries starting at `from` that fit in `bytes_max`, and their size in bytes. The
+    /// first entry is included even if it exceeds the limit.
     pub fn slice(
         &self,
         from: Index,
@@ -187,12 +190,12 @@ impl<C> Log<C> {
         self.runs.slice(from, bytes_max, size)
     }
 
-    /// The size of the entries behind `after`, up to `through`, in bytes.
+    /// The size of the entries in `after + 1..=through`, in bytes.
     pub fn bytes(&self, after: Index, through: Index, size: impl Fn(&Entry<C>) -> usize) -> usize {
         self.runs.bytes(after, through, size)
     }
 
-    /// All entries behind the snapshot, each with its term.
+    /// All entries after the snapshot, each with its term.
     pub fn entries(&self) -> impl Iterator<Item = (Term, &Entry<C>)> {
         let runs = self.range(self.before.index + 1, self.last.index);
         runs.flat_map(|(_, term, entries)| entries.iter().map(move |entry| (term, entry)))

@@ -12,7 +12,7 @@ use crate::protocol::ProcessSet;
 pub struct Members {
     /// The last membership in the log, committed or not.
     pub latest: Membership,
-    /// The membership before `latest`, until that is known to be committed. Then `latest` itself.
+    /// The membership before `latest`. Equal to `latest` once `latest` is known to be committed.
     pub previous: Membership,
     /// The last membership that is known to be committed.
     pub committed: Membership,
@@ -21,7 +21,8 @@ pub struct Members {
 }
 
 impl Members {
-    /// The memberships in a log that is applied to `machine` through `commit`.
+    /// Derives the memberships from the log and from `machine`, which has applied the entries up to
+    /// `commit`.
     #[inline]
     pub(super) fn of<M: StateMachine>(
         first_voters: ProcessSet,

@@ -41,8 +41,9 @@ pub enum Message<M: StateMachine> {
         /// The leader's latest read round, which the response echoes (thesis §6.4).
         round: u64,
     },
-    /// The leader's commit index has advanced, and the follower lacks no entries. The next [`Message::AppendEntries`] would
-    /// carry the same; a follower responds to this message only if the logs do not agree, or if the leader's term is stale.
+    /// Announces a new commit index to a follower that has been sent all entries, without waiting
+    /// for the next [`Message::AppendEntries`]. The follower responds only if the logs do not
+    /// match, or if the leader's term is stale.
     Commit {
         /// The leader's term.
         term: Term,
@@ -66,9 +67,10 @@ pub enum Message<M: StateMachine> {
         term: Term,
         /// The index of `previous` in the request.
         rejected: Index,
-        /// The term of the follower's entry at that index. Nothing if the follower's log is shorter.
+        /// The term of the follower's entry at that index. `None` if the follower's log is shorter.
         conflict: Option<Term>,
-        /// The first index of the term `conflict` in the follower's log. If its log is shorter: the index behind its last entry.
+        /// The first index of the term `conflict` in the follower's log. If the log is too short,
+        /// this is the index after its last entry.
         first: Index,
         /// The round of the request.
         round: u64,
@@ -102,7 +104,7 @@ pub enum Message<M: StateMachine> {
     },
     /// A pre-candidate requests a pre-vote (thesis §9.6).
     RequestPreVote {
-        /// The pre-candidate's term. It would campaign in the next.
+        /// The pre-candidate's current term, not the term in which it would campaign.
         term: Term,
         /// The position of the last entry in the server's log.
         last: Position,
@@ -111,7 +113,7 @@ pub enum Message<M: StateMachine> {
     PreVote {
         /// The term of the server that responds.
         term: Term,
-        /// Whether it would vote.
+        /// Whether the server would vote for the pre-candidate.
         granted: bool,
     },
     /// A leader transfers leadership: the receiver campaigns at once (thesis §3.10).
@@ -125,7 +127,8 @@ pub enum Message<M: StateMachine> {
         /// The term of the server that responds.
         term: Term,
     },
-    /// [`Message::RequestVote`] of the target of a leadership transfer. Servers that have a leader grant it, too (thesis §4.2.3).
+    /// A [`Message::RequestVote`] from the target of a leadership transfer. A server may grant it
+    /// even if it has a leader (thesis §4.2.3).
     RequestVoteInTransfer {
         /// The candidate's term.
         term: Term,
@@ -154,9 +157,9 @@ impl<M: StateMachine> Message<M> {
         }
     }
 
-    /// The input that stands for this message while it is arriving, or if its receiver cannot store
-    /// it. The follower then keeps its leader, and the leader its quorum, but no log changes. `None`
-    /// if this kind of message is never long.
+    /// A substitute to deliver while this message is still arriving, or if the receiver cannot
+    /// store it. The substitute acts as a heartbeat, and changes no log. Returns `None` for kinds
+    /// of message that are always small.
     pub fn keep_alive(&self) -> Option<Self> {
         match *self {
             Self::AppendEntries { term, round, .. } | Self::InstallSnapshot { term, round, .. } => {

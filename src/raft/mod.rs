@@ -1,8 +1,8 @@
 //! Raft: a replicated log, and a state machine that applies it.
 //!
-//! *Sources.* D. Ongaro, J. Ousterhout: *In Search of an Understandable Consensus Algorithm (Extended Version)*, 2014,
-//! "the paper": a section without a source is one of it; D. Ongaro: *Consensus: Bridging Theory and Practice*, Stanford, 2014,
-//! "the thesis".
+//! *Sources.* Section numbers refer to "the paper": D. Ongaro, J. Ousterhout, *In Search of an
+//! Understandable Consensus Algorithm (Extended Version)*, 2014. "The thesis" is D. Ongaro,
+//! *Consensus: Bridging Theory and Practice*, Stanford, 2014.
 //!
 //! ```text
 //! client      leader                          follower
@@ -13,34 +13,41 @@
 //!             Commit                       →  commits, applies
 //! ```
 //!
-//! # What a driver owes the core, in this order
+//! # Driving a server
 //!
-//! 1. *One process, one thread of control.* Step the server with [`Input::Start`] and what its disk holds (the fold of all
-//!    its records, [`DiskState::apply`](crate::protocol::DiskState::apply)) before anything else; then with one input at a time.
-//! 2. *Batches.* Put commands that arrive meanwhile into one [`Request::Propose`], and queries into one [`Request::Read`]: a
-//!    step costs one message to each follower and one record, however many entries there are.
-//! 3. *Effects, in order, through one [`HoldBack`](crate::protocol::HoldBack) queue.* A follower's response waits for its
-//!    record. A leader's messages do not wait for the leader's record: the leader overlaps its disk with the network (thesis
-//!    §10.2.1), and requests an [`Input::Durable`] when its record is durable.
-//! 4. *One sync for many records*; then the effects that waited for them.
-//! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) has their durations, and the number of heartbeats for [`Extensions`].
-//!    The heartbeat must be well above the time of a message and its response, and the election timeout is random (§5.6, §9.3).
-//! 6. *Messages* may be lost, duplicated and delayed. They should rarely overtake each other: a leader takes that for loss.
-//!    While a long message is arriving, step its receiver with its [keep-alive](Message::keep_alive).
-//! 7. *Outputs.* [`Output::Replied`] answers a session's command, [`Output::Answered`] a query. [`Output::Refused`] returns a
-//!    rejected request with the reason. A client without an answer retries, at any server; its command is applied once if it has
-//!    a session.
-//! 8. *Snapshots.* When the log has grown too long, submit [`Request::Compact`]. If the state is large: submit [`Request::TakeSnapshot`]
-//!    first, write the snapshot to the disk in the background, and submit [`Request::Compact`] once it is there.
+//! 1. *Start.* Rebuild the durable state from all records with
+//!    [`DiskState::apply`](crate::protocol::DiskState::apply), and pass it to the server in
+//!    [`Input::Start`]. Then step the server with one input at a time.
+//! 2. *Batches.* Combine waiting commands into one [`Request::Propose`], and waiting queries into
+//!    one [`Request::Read`]. A batch of commands costs one record, and one message per follower if
+//!    it fits in a message.
+//! 3. *Effects.* Pass them in order through one [`HoldBack`](crate::protocol::HoldBack) queue. A
+//!    follower's response waits for its record. A leader writes to its disk in parallel with
+//!    replication (thesis §10.2.1), and requests an [`Input::Durable`] for its record.
+//! 4. *Group commit.* Sync many records at once, and then release the effects that waited for them.
+//! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) gives their durations, and the number
+//!    of heartbeats for [`Extensions`]. The heartbeat interval must be well above the round-trip
+//!    time, and the election timeout must be randomised (§5.6, §9.3).
+//! 6. *Messages.* They may be lost, duplicated and delayed. Reordering should be rare, because a
+//!    leader treats it as loss. While a large message is arriving, step the receiver with the
+//!    message's [keep-alive](Message::keep_alive).
+//! 7. *Outputs.* [`Output::Replied`] answers a session's command, and [`Output::Answered`] answers
+//!    a query. [`Output::Refused`] returns a rejected request with the reason. A client that gets
+//!    no response may retry at any server. A command with a session is applied only once.
+//! 8. *Snapshots.* When the log has grown too long, submit [`Request::Compact`]. If the state is
+//!    large, first submit [`Request::TakeSnapshot`] and write the snapshot in the background.
+//!    Submit [`Request::Compact`] once the snapshot is on disk.
 //!
-//! # The modules, in the order in which to read them
+//! # Reading order
 //!
-//! [`Rules`] names every decision with its source. [`Message`], [`Record`], [`Request`] and [`Output`] are the interface. `state`
-//! is Figure 2's state, `log` the log, `roles` the context of a handler. Then come the handlers: `election`, `replication`,
-//! `commitment`, `snapshot`, `reads`, `transfer` and `reconfiguration`. The dispatch is
-//! at the end of this module. [`Membership`] says which servers vote, and [`WithMembers`] shows how
-//! to change it. [`Limits`] bounds everything that may pile up. [`Extensions`] are the thesis's
-//! optional ones. [`replicated_log`](crate::replicated_log) has the parts that Multi-Paxos uses too, such as sessions.
+//! [`Rules`] names every decision with its source. [`Message`], [`Record`], [`Request`] and
+//! [`Output`] are the interface. The modules `state` and `log` hold the state of Figure 2, and
+//! `roles` defines the context of a handler. Then come the handlers: `election`, `replication`,
+//! `commitment`, `snapshot`, `reads`, `transfer` and `reconfiguration`. The dispatch is at the end
+//! of this module. [`Membership`] says which servers vote, and [`WithMembers`] shows how to change
+//! it. [`Limits`] bounds queues and buffers. [`Extensions`] enables the optional features from the
+//! thesis. [`replicated_log`](crate::replicated_log) has the parts that Multi-Paxos uses too, such
+//! as sessions.
 
 use alloc::format;
 use alloc::string::String;
@@ -115,14 +122,15 @@ impl<M: StateMachine> Raft<M> {
     ///
     /// # Errors
     ///
-    /// If there are no servers, or more than a [`ProcessSet`] holds, or if a limit lets nothing happen.
+    /// If there are no servers, or more than a [`ProcessSet`] holds, or if a limit that must be
+    /// positive is zero.
     pub fn new(servers: usize, limits: Limits) -> Result<Self, ConfigurationError> {
         Self::with_rules(servers, limits, Published)
     }
 }
 
 impl<M: StateMachine, R: Rules> Raft<M, R> {
-    /// The protocol by other rules.
+    /// Like [`Raft::new`], but with custom rules.
     ///
     /// # Errors
     ///
@@ -146,7 +154,7 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         })
     }
 
-    /// This protocol with these extensions.
+    /// Sets the extensions. By default, all are disabled.
     #[must_use]
     pub fn with_extensions(self, extensions: Extensions) -> Self {
         Self { extensions, ..self }
@@ -191,7 +199,7 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         }
     }
 
-    /// This protocol with the same settings, by other rules.
+    /// Replaces the rules, and keeps all other settings.
     pub fn by_rules<Other: Rules>(self, rules: Other) -> Raft<M, Other> {
         Raft {
             servers: self.servers,
@@ -302,7 +310,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// A server responds to a message of this leader, or of an earlier leader's term.
+    /// Handles a follower's response, which may be from an earlier term.
     fn on_response(&mut self, from: ProcessId, term: Term, round: u64, response: Message<M>) {
         if M::CHANGES_MEMBERS && !self.members().replicas().contains(from) {
             return;

@@ -1,4 +1,5 @@
-//! The default encoding of [`WithMembers`](super::WithMembers): each value says whose it is.
+//! The default encoding of [`WithMembers`](super::WithMembers). It tags each value as either a
+//! membership or a value of the wrapped state machine.
 
 use core::fmt::{self, Debug};
 

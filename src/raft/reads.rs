@@ -1,9 +1,9 @@
 //! Reads without an entry in the log: ReadIndex (§8; thesis §6.4).
 //!
-//! A read must see every write that was acknowledged before the read was requested. Two things may prevent that. A leader that
-//! was deposed may not know it yet: so a quorum must respond to a message that the leader has sent after the request. And a new
-//! leader does not know its predecessor's commit index until an entry of its own term is committed: so the read waits for the
-//! index of that entry to be applied.
+//! A read must see every write that was acknowledged before the read began. This requires two
+//! precautions. First, the leader may have been deposed without knowing it, so it waits until a
+//! quorum responds to a message sent after the read began. Second, a new leader does not know the
+//! latest commit index, so it waits until an entry of its own term is committed and applied.
 //!
 //! Each request begins a *round*, a number that the leader's messages carry and responses echo.
 
@@ -14,7 +14,7 @@ use super::{Output, PendingReads, Purpose, Request, Rules, StateMachine, Ticket}
 use crate::protocol::ProcessId;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// Clients request reads.
+    /// Queues the reads, and starts a round of heartbeats to confirm leadership.
     pub(super) fn on_read(&mut self, reads: Vec<(Ticket, M::Query)>) {
         let leader = &mut *self.state.role;
         if let Err(why) = self.protocol.limits.admit_reads(&leader.reads, reads.len()) {

@@ -36,7 +36,7 @@ pub(super) fn change_in<M: StateMachine>(proposal: &Proposal<M::Command>) -> Opt
     }
 }
 
-/// Whether an entry after one index, up to another, concerns the members.
+/// Whether any entry in `after + 1..=through` changes the membership or the members' metadata.
 pub(crate) fn concern_members<M: StateMachine>(
     log: &Log<M::Command>,
     after: Index,
@@ -74,7 +74,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     fn continue_change(&mut self, members: &Members) {
         let (rules, leader) = (&self.protocol.rules, &*self.state.role);
         let is_new_leader = self.state.log.last().index == leader.first;
-        // The target of a transfer must be able to receive the whole log.
+        // The log must not grow during a leadership transfer, so that the target can catch up.
         if leader.transfer.is_some() || !rules.continues_change(members, is_new_leader) {
             return;
         }
@@ -89,7 +89,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Whether a learner lacks so little that it may become a voter.
+    /// Whether a learner is close enough to the commit index to become a voter.
     fn is_caught_up(&self, learner: ProcessId) -> bool {
         let (rules, commit) = (&self.protocol.rules, *self.state.commit);
         let progress = self.state.role.progress.get(learner);
@@ -156,8 +156,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// Ends each step: a leader continues the change that is under way, or resigns if a change
-    /// has removed it.
+    /// Runs at the end of each step. A leader continues the current membership change, or steps
+    /// down if the change has removed it.
     pub(super) fn reconfigure(&mut self) {
         let Some(mut leader) = self.as_leader() else {
             return;

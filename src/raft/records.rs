@@ -1,4 +1,4 @@
-//! The records on a server's disk, and their fold.
+//! The records on a server's disk, and the state that is recovered from them.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -21,7 +21,7 @@ pub enum Record<M: StateMachine> {
         /// The candidate that received the server's vote in this term.
         voted_for: Option<ProcessId>,
     },
-    /// Entries are appended. They replace all entries behind `after`.
+    /// Entries are appended. They replace all entries that follow `after`.
     Append {
         /// The index of the last entry that stays.
         after: Index,
@@ -32,10 +32,11 @@ pub enum Record<M: StateMachine> {
     Snapshot {
         /// The snapshot.
         snapshot: Arc<Snapshot<M>>,
-        /// Whether the entries behind the snapshot stay. Otherwise the log is empty afterwards.
+        /// Whether the entries after the snapshot stay. Otherwise the log is empty afterwards.
         keeps_suffix: bool,
     },
-    /// Lazy: the log is committed up to here. A server that restarts need not hear from a leader to know it.
+    /// The commit index, written lazily. A restarted server can apply the entries up to it without
+    /// waiting for a leader.
     Committed {
         /// The index.
         index: Index,
@@ -50,7 +51,7 @@ pub struct Durable<M: StateMachine> {
     pub term: Term,
     /// The candidate that received the server's vote in that term.
     pub voted_for: Option<ProcessId>,
-    /// The entries behind the snapshot.
+    /// The entries after the snapshot.
     pub log: Log<M::Command>,
     /// The latest snapshot.
     pub snapshot: Option<Arc<Snapshot<M>>>,

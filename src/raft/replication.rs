@@ -1,6 +1,7 @@
 //! Log replication: a leader makes its followers' logs agree with its own (§5.3; Figure 2, AppendEntries).
 //!
-//! In the order of a message's way: a client proposes, the leader sends, a follower appends, the leader hears of it.
+//! The leader's handlers come first: proposals, sending, and responses. The follower's handlers
+//! come last.
 //!
 //! # When the logs disagree
 //!
@@ -14,7 +15,7 @@
 //!
 //! previous    response of the follower                                      next entry to send
 //! 9, term 4   rejected 9, no entry there, first 8                           8
-//! 7, term 4   rejected 7, conflict: term 2, which begins at 4 (first)       6: behind the leader's own last entry of term 2
+//! 7, term 4   rejected 7, conflict: term 2, which begins at 4 (first)       6: after the leader's own last entry of term 2
 //! 5, term 2   the logs agree: entries 6 to 9 replace the follower's 6 and 7
 //! ```
 //!
@@ -80,8 +81,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.advance_commit_index(index);
     }
 
-    /// Sends each follower a message that it responds to, so that it does not campaign, and lost messages are noticed. A follower that is
-    /// being sent a snapshot responds to its chunks, or to probes.
+    /// Sends heartbeats, which prevent elections and reveal lost messages. A follower that is
+    /// receiving a snapshot gets chunks or probes instead.
     pub(super) fn send_heartbeats(&mut self) {
         for follower in self.peers() {
             match self.state.role.progress[follower].sending {
@@ -118,7 +119,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send_behind(previous, entries, to);
     }
 
-    /// Sends no entries even if the follower lacks some: it may be down.
+    /// A heartbeat carries no entries even if the follower lacks some, because the follower may be
+    /// down.
     fn send_heartbeat(&mut self, to: ProcessId) {
         let previous = self.state.role.progress[to].next - 1;
         match previous < self.state.log.begin().index {
@@ -143,7 +145,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send(to, message);
     }
 
-    /// The commit index has advanced: a follower that is sent entries ahead gets those that it lacks, or just the commit index.
+    /// Sends the new commit index to a follower in pipeline mode, together with any unsent entries.
     pub(super) fn send_commit_index(&mut self, to: ProcessId) {
         let Progress { next, sending, .. } = &self.state.role.progress[to];
         let Sending::Pipeline { .. } = sending else {
@@ -165,7 +167,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let InRole { log, role, .. } = &mut self.state;
         let progress = &mut role.progress[from];
         let is_piped = matches!(progress.sending, Sending::Pipeline { .. });
-        // A follower that is being sent a snapshot needs all of it, unless the log has what the follower lacks.
+        // A snapshot transfer continues unless the log has all the entries that the follower lacks.
         let is_sent_snapshot = matches!(progress.sending, Sending::Snapshot(_));
         if is_sent_snapshot && matched < log.begin().index || matched > log.last().index {
             return;
@@ -179,8 +181,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// A follower's log does not agree with the leader's at `rejected`: the leader probes where the follower's hint says. See
-    /// the picture at the top.
+    /// Handles a failed consistency check at `rejected`. The leader probes at the index that the
+    /// follower's hint suggests, as shown in the module documentation.
     pub(super) fn on_not_appended(
         &mut self,
         from: ProcessId,
@@ -203,8 +205,10 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine> State<M> {
-    /// Whether a follower rejects entries that it has acknowledged to this leader. The leader ignores such a response, because a later one may
-    /// have overtaken it. On links that keep the order of messages it means that the follower has lost these entries: its disk is an older copy.
+    /// Whether a follower rejects entries that it has acknowledged to this leader. The leader
+    /// ignores such a response, because a later one may have overtaken it. On FIFO links, the
+    /// response shows that the follower has lost the entries, for example because its disk was
+    /// restored from an older copy.
     pub fn shows_lost_entries(&self, follower: ProcessId, response: &Message<M>) -> bool {
         let (Role::Leader(leader), Message::NotAppended { term, rejected, .. }) =
             (&self.role, response)
@@ -253,7 +257,8 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         let rules = &self.protocol.rules;
         let log = &mut *self.state.log;
         let last_new = previous.index + entries.len() as Index;
-        // The leader has the entries that this server's snapshot covers, because they are committed: the rest counts.
+        // Skip the entries that this server's snapshot covers. They are committed, so they match
+        // the leader's.
         let covered = log.before().index.saturating_sub(previous.index);
         if covered > 0 {
             (previous, entries) = (log.before(), entries.skip(covered as usize));
@@ -293,8 +298,7 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         self.commit_through(rules.commits_to(commit, last.index), commit, false);
     }
 
-    /// The log disagrees with the leader's at `index`. The response carries the hint that is drawn at
-    /// the top.
+    /// Reports a mismatch at `index`, with the hint that the module documentation describes.
     fn reject_entries(&mut self, leader: ProcessId, index: Index, round: u64) {
         let log = &*self.state.log;
         let first = log.first_of_run(index);

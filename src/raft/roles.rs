@@ -1,4 +1,4 @@
-//! A server's step, and what its role adds: the role is matched here, once.
+//! Role-specific views of a step, so that each handler need not match on the role.
 
 use alloc::sync::Arc;
 
@@ -64,14 +64,14 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         Some(Step::new(self.protocol, self.me, state, self.effects))
     }
 
-    /// Rejects a request that only a leader meets.
+    /// Rejects a request that only a leader can serve, and names the leader if it is known.
     pub(super) fn redirect(&mut self, request: Request<M>) {
         let leader = self.state.leader(self.me);
         self.reject(request, Refusal::NotLeader { leader });
     }
 }
 
-/// The state of a step, in any role.
+/// Access to the memberships from a step in any role.
 pub(crate) trait HasMembers {
     /// See [`State::members`].
     fn members(&self, first_voters: ProcessSet) -> Members;
@@ -114,7 +114,7 @@ impl<M: StateMachine, R: Rules, S: HasMembers> Step<'_, Raft<M, R>, S> {
         self.others(self.membership().voting())
     }
 
-    /// These servers without this one, and without ids that the protocol does not have.
+    /// Removes this server and any out-of-range ids from `servers`.
     fn others(&self, servers: ProcessSet) -> ProcessSet {
         let mut others = servers.both(self.protocol.ids);
         others.remove(self.me);

@@ -8,15 +8,18 @@
 //!            the snapshot
 //! ```
 //!
-//! The log keeps the position at which the snapshot ends, for the consistency check of the entry behind it.
+//! The log keeps the position at which the snapshot ends, for the consistency check of the entry
+//! after it.
 //!
-//! To write a large snapshot takes long, and meanwhile the server goes on committing. So a snapshot may be taken first, and replace the log later.
-//! It still covers what was applied when it was taken.
+//! Writing a large snapshot is slow, and the server keeps committing meanwhile. Taking a snapshot
+//! and compacting the log are therefore separate requests. The snapshot covers the entries that
+//! were applied when it was taken.
 //!
-//! # Snapshots that arrive
+//! # Compaction during a transfer
 //!
-//! A leader may take its next snapshot before a follower has received the last one. If the transfer began anew each time, the follower
-//! would never catch up. So the leader goes on sending the earlier snapshot, and its log keeps a tail: the entries between the two.
+//! A leader may take its next snapshot before a follower has received the last one. If the transfer
+//! restarted each time, the follower would never catch up. So the leader keeps sending the earlier
+//! snapshot, and its log keeps a tail: the entries between the two snapshots.
 //!
 //! ```text
 //! index       1  2  3  4  5  6  7  8  9
@@ -28,9 +31,9 @@
 //!                               before()
 //! ```
 //!
-//! The tail is at most as large as the latest snapshot. A follower needs more only if clients write faster than it receives: then it
-//! cannot catch up. So a follower that is down costs its leader a bounded amount of memory. The tail is volatile: on disk, a snapshot
-//! replaces all entries that it covers.
+//! The tail is at most as large as the latest snapshot, so a follower that is down costs the leader
+//! a bounded amount of memory. A follower needs a longer tail only if clients write faster than it
+//! receives, in which case it cannot catch up anyway. The tail is not kept on disk.
 
 use alloc::sync::Arc;
 
@@ -43,7 +46,8 @@ use crate::protocol::ProcessId;
 use crate::replicated_log::{Resend, keep_tail, may_have_missed, size};
 
 impl<C> Log<C> {
-    /// Drops the entries that a snapshot covers, whose last entry is at `last`. The entries behind it stay, or go as well.
+    /// Drops the entries up to `last`, where a snapshot ends. Also drops all later entries, unless
+    /// `keeps_suffix` is set.
     pub(super) fn put_behind(&mut self, last: Position, keeps_suffix: bool) {
         match keeps_suffix {
             true => self.compact(last),
@@ -53,7 +57,7 @@ impl<C> Log<C> {
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The application requests a snapshot: it covers all that is applied.
+    /// Takes a snapshot of the applied state, unless the latest snapshot already covers it.
     pub(super) fn on_take_snapshot(&mut self) {
         let state = &mut *self.state;
         let index = state.commit;
@@ -65,7 +69,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// The snapshot that was taken replaces the log, as far as it covers it. Entries that were committed since then stay.
+    /// Replaces a prefix of the log with the held snapshot. Takes a snapshot first if none is held.
     pub(super) fn on_compact(&mut self) {
         if self.state.taken.is_none() {
             self.on_take_snapshot();
@@ -87,7 +91,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// Returns the index behind which the log keeps entries although `snapshot` covers them.
+    /// Returns the index after which the log keeps entries although `snapshot` covers them.
     fn keep_tail(&mut self, snapshot: &Arc<Snapshot<M>>) -> Index {
         let (followers, limits) = (self.peers(), &self.protocol.limits);
         let InRole { log, role, .. } = &mut self.state;
@@ -153,8 +157,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// A follower has received chunks, and lacks the one with the number `next`. It is sent more, as far as flow control allows. A
-    /// follower that has restarted lacks all of them again.
+    /// Handles a follower's request for the chunk `next`, and sends as many chunks as flow control
+    /// allows. A follower that has restarted requests the first chunk again.
     pub(super) fn on_received(&mut self, from: ProcessId, last: Position, next: u64) {
         let sending = &mut self.state.role.progress[from].sending;
         let Sending::Snapshot(sent) = sending else {
@@ -235,7 +239,7 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         *self.state.snapshot = Some(Arc::clone(&snapshot));
         *self.state.applied = applied;
         *self.state.commit = last.index;
-        // It covers less.
+        // Any snapshot that awaits compaction is older than the installed one.
         *self.state.taken = None;
         self.persist(Record::Snapshot {
             snapshot,

@@ -19,15 +19,15 @@ pub struct State<M: StateMachine> {
     pub term: Term,
     /// The candidate that received the server's vote in that term. On disk.
     pub voted_for: Option<ProcessId>,
-    /// The entries behind the snapshot. On disk.
+    /// The entries after the snapshot. On disk.
     pub log: Log<M::Command>,
     /// The latest snapshot. On disk.
     pub snapshot: Option<Arc<Snapshot<M>>>,
     /// The commit index: entries up to it are known to be committed, and are applied.
     pub commit: Index,
-    /// The result of applying them.
+    /// The result of applying the committed entries.
     pub applied: Applied<M>,
-    /// The snapshot that the server has taken, and that does not replace its log yet.
+    /// A snapshot that the server has taken, but has not yet used to compact its log.
     pub taken: Option<Arc<Snapshot<M>>>,
     /// The snapshot that the leader of this term is sending.
     pub installing: Option<Installing<M>>,
@@ -36,7 +36,7 @@ pub struct State<M: StateMachine> {
 }
 
 impl<M: StateMachine> State<M> {
-    /// The contents of the server's disk once this snapshot, which it has taken, has replaced the log as far as it covers it.
+    /// The contents that the disk will have once the log is compacted with `snapshot`.
     pub fn durable_with(&self, snapshot: &Arc<Snapshot<M>>) -> Durable<M> {
         Durable {
             term: self.term,
@@ -68,8 +68,9 @@ impl<M: StateMachine> State<M> {
         }
     }
 
-    /// Whether the state's parts fit together. This is true under any [`Rules`](super::Rules), wrong ones included. What the
-    /// protocol guarantees beyond that is left to the model checker, which must be able to report that a wrong rule breaks it.
+    /// Checks the structural invariants that hold under any [`Rules`](super::Rules), even faulty
+    /// ones. Safety properties are left to the model checker, so that a faulty rule produces a
+    /// counterexample instead of a panic.
     pub(super) fn is_consistent(&self) -> bool {
         let covered = self.snapshot.as_ref().map(|snapshot| snapshot.last);
         let role_fits = match &self.role {
@@ -125,7 +126,8 @@ pub struct Follower {
 pub struct Leader<M: StateMachine> {
     /// The index of the no-op that begins the leader's term.
     pub first: Index,
-    /// The index up to which the leader's own log is durable; 0 until an entry of this term is.
+    /// The index up to which the leader's own log is durable. It is 0 until an entry of this term
+    /// is durable.
     pub durable: Index,
     /// The progress of each server. The leader's own is unused.
     pub progress: PerProcess<Progress<M>>,

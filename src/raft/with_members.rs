@@ -13,7 +13,8 @@ use crate::protocol::Data;
 /// To change the members, propose the result of [`Membership::change_to`] to the leader, alone and
 /// without a session. [`State::members`](super::State::members) shows the progress. The leader
 /// refuses with [`Refusal::Full`](super::Refusal::Full) if the proposal was not derived from its
-/// latest membership, or that is not committed yet. So a delayed proposal cannot undo a later one.
+/// latest membership, or if that membership is not committed yet. So a delayed proposal cannot undo
+/// a later one.
 ///
 /// ```
 /// use quorate::cluster::Cluster;
@@ -40,13 +41,13 @@ use crate::protocol::Data;
 pub struct WithMembers<M, S = Option<Membership>> {
     /// The wrapped state machine.
     pub machine: M,
-    /// The default, such as `None`, until the first change.
+    /// The replicated state about the members. It has its default value until the first change.
     pub membership: S,
 }
 
 /// The replicated facts about a cluster's members. The default is a cluster that has not changed.
 pub trait MemberState: Clone + Debug + Default + Eq + Hash + 'static {
-    /// A change of these facts. Every [`Membership`] is one.
+    /// An update to the member state. Every [`Membership`] converts into an update.
     type Update: From<Membership>;
 
     /// Applies a committed update.
@@ -76,7 +77,8 @@ impl MemberState for Option<Membership> {
 }
 
 /// How a [`MemberState`] shares commands, replies and snapshots with the state machine `M`. An
-/// encoding makes no decisions. In each `Result`, `Ok` belongs to `M` and `Err` to the members.
+/// encoding only converts values, and contains no protocol logic. In each `Result`, `Ok` belongs to
+/// `M` and `Err` to the members.
 pub trait Encoding<M: StateMachine>: MemberState {
     /// A command of `M`, or an update.
     type Command: Data;

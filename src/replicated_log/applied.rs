@@ -7,7 +7,8 @@ use derive_where::derive_where;
 use super::{Chunk, Entry, Index, Outcome, Output, SessionRules, Sessions, StateMachine};
 use crate::protocol::Permute;
 
-/// The result of applying committed entries: equal on all servers that have applied the same.
+/// The result of applying committed entries. It is equal on all servers that have applied the same
+/// prefix of the log.
 #[derive_where(Clone, Debug, Default, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 #[permute(no_ids)]
@@ -19,8 +20,9 @@ pub struct Applied<M: StateMachine> {
 }
 
 impl<M: StateMachine> Applied<M> {
-    /// Applies one committed entry. Returns the response to its client.
-    // A call for each entry costs a fifth of all instructions in large batches of small commands.
+    /// Applies one committed entry, and returns the response for its client.
+    ///
+    /// This is inlined, because call overhead is significant in large batches of small commands.
     #[inline(always)]
     pub(crate) fn apply(
         &mut self,
@@ -57,7 +59,7 @@ impl<M: StateMachine> Applied<M> {
                 let outcome = sessions.apply_by(rules, index, origin, || machine.apply(command));
                 match outcome {
                     Outcome::Applied(reply) => Some(Output::Replied { origin, reply }),
-                    // The client has sent a later command, so that it does not wait for this response.
+                    // The client has sent a later command, so it no longer waits for this response.
                     Outcome::Past => None,
                     Outcome::Ended => Some(Output::Ended { origin }),
                 }

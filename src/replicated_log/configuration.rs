@@ -1,33 +1,33 @@
-//! The settings under which no cluster can run.
+//! Validation of a cluster's size and limits.
 
 use thiserror::Error;
 
 use super::Limits;
 use crate::protocol::{ProcessId, ProcessSet};
 
-/// A cluster that makes no sense.
+/// An invalid cluster configuration.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Error)]
 #[non_exhaustive]
 pub enum ConfigurationError {
-    /// There is nobody to vote.
+    /// The number of servers is zero.
     #[error("a replicated log needs at least 1 server")]
     NoServers,
-    /// There are more than a set of servers takes.
+    /// There are more servers than a [`ProcessSet`] can hold.
     #[error(
         "too many servers ({servers}): use at most {}",
         ProcessSet::PROCESSES_MAX
     )]
     TooManyServers {
-        /// How many there would be.
+        /// The requested number of servers.
         servers: usize,
     },
-    /// The first voters are not among the servers.
+    /// The set of initial voters is empty, or contains an unknown server.
     #[error("the first voters must be some of the {servers} servers")]
     NotServers {
         /// The number of servers.
         servers: usize,
     },
-    /// Nothing could ever happen under a limit.
+    /// A limit is zero, which would prevent progress.
     #[error("{limit} 0 would block every client forever: use at least 1")]
     NothingFits {
         /// The field of [`Limits`].
@@ -35,7 +35,7 @@ pub enum ConfigurationError {
     },
 }
 
-/// The ids of a cluster with this number of servers, if it can run under these limits.
+/// Validates the number of servers and the limits, and returns the servers' ids.
 pub(crate) fn server_ids(
     servers: usize,
     limits: &Limits,

@@ -1,4 +1,4 @@
-//! What a person reads: in the Explorer, in counterexamples, in logs.
+//! Formatting for the Explorer, counterexamples and logs.
 
 use alloc::format;
 use alloc::vec::Vec;
@@ -10,7 +10,7 @@ use super::{
 };
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 
-/// A server's number for people: from 1, as in the paper's figures. Its id counts from 0.
+/// A server's display number. Ids count from 0, but the Raft paper's figures count from 1.
 pub(crate) fn number(server: ProcessId) -> u32 {
     u32::from(server.0) + 1
 }
@@ -70,7 +70,7 @@ impl<C: Debug> Debug for Proposal<C> {
     }
 }
 
-/// A command, with the session that it is of, if it is of one.
+/// Writes a command, followed by `(session#sequence)` if it has a session.
 fn write_command<C: Debug>(
     f: &mut fmt::Formatter<'_>,
     origin: Option<Origin>,
@@ -115,7 +115,7 @@ impl<M: StateMachine> Debug for Installing<M> {
     }
 }
 
-/// A position: term, a dot, index.
+/// Formats a position as `term.index`.
 impl Debug for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}", self.term, self.index)

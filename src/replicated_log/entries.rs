@@ -1,8 +1,8 @@
 //! Entries, in batches that logs share with messages and records.
 //!
-//! An entry has neither term nor index of its own: a batch has one term for all, and a place. What a leader takes in one
-//! step is one batch, and nobody copies it again: the log, messages to followers, records, and in one process
-//! the followers' logs, hold the same memory.
+//! An entry stores neither its term nor its index. Its batch has the term, and its position in the
+//! log gives the index. The entries that a leader appends in one step form one batch. Batches are
+//! reference-counted, so the log, messages and records share them without copying.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -18,21 +18,22 @@ use smallvec::SmallVec;
 use super::{ClientId, Index, Origin, Term};
 use crate::protocol::{Data, Permute};
 
-/// A place in a log: two logs that have the same position agree up to it (Log Matching, §5.3). The later of two is the
-/// more up to date (§5.4.1).
+/// The term and index of a log entry. In Raft, two logs that contain the same position are
+/// identical up to it (Log Matching, §5.3). The log with the greater last position is more up to
+/// date (§5.4.1).
 #[derive(
     Clone, Copy, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]
 #[permute(no_ids)]
 pub struct Position {
-    /// The term in which a leader took the entry; 0 before the first.
+    /// The term in which a leader created the entry, or 0 before the first entry.
     pub term: Term,
     /// The entry's index, from 1; 0 before the first.
     pub index: Index,
 }
 
 impl Position {
-    /// The higher of its numbers.
+    /// The greater of the term and the index, for range checks.
     pub(crate) fn highest(&self) -> u64 {
         self.term.max(self.index)
     }
@@ -41,31 +42,32 @@ impl Position {
 /// An entry of the log.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Entry<C> {
-    /// Nothing: a leader begins its term with it, so that it has an entry of its own to commit (§8).
+    /// A no-op. A new Raft leader appends one, so that it can commit an entry of its own term (§8).
     NoOp,
     /// A client opens a session.
     OpenSession {
         /// The client.
         client: ClientId,
-        /// By which the client knows the reply.
+        /// The request id, which the response echoes.
         ticket: u64,
-        /// How many sessions stay open when this entry is applied: the limit of the leader that appended it
-        /// ([`Limits::sessions_max`](super::Limits::sessions_max)). It is replicated, so that servers with other limits
-        /// of their own end the same sessions.
+        /// The [`Limits::sessions_max`](super::Limits::sessions_max) of the leader that appended
+        /// this entry. The limit is replicated so that all servers evict the same sessions, even if
+        /// their own limits differ.
         sessions_max: u64,
     },
-    /// The state machine shall do something.
+    /// A command for the state machine.
     Command {
-        /// The session and command number of the client. Without it nobody is answered, and a repeated command is applied again.
+        /// The command's session and sequence number. If `None`, the client gets no response, and a
+        /// retried command is applied again.
         origin: Option<Origin>,
         /// The command.
         command: C,
     },
 }
 
-/// Some entries of one term, in order: a part of what somebody took in one step.
+/// Consecutive entries of one term.
 ///
-/// Small, for it is moved with every message: what it points to is where the entries lie.
+/// A batch is a slice of a shared allocation, so it is cheap to move and to clone.
 #[derive_where(Clone)]
 pub struct Batch<C> {
     taken: Arc<Taken<C>>,
@@ -73,13 +75,13 @@ pub struct Batch<C> {
     end: usize,
 }
 
-/// The entries that were taken in one step.
+/// The allocation that a batch shares with its clones and slices.
 struct Taken<C> {
     term: Term,
     entries: Vec<Entry<C>>,
 }
 
-/// Entries that follow each other, of any terms: what a message carries, and a record.
+/// Consecutive entries, possibly of several terms, as carried by a message or a record.
 #[derive_where(Clone)]
 #[derive(Permute, Serialize)]
 #[permute(no_ids)]
@@ -87,7 +89,7 @@ struct Taken<C> {
 pub struct Entries<C>(pub(super) SmallVec<[Batch<C>; 1]>);
 
 impl<C> Batch<C> {
-    /// These entries, of this term.
+    /// Creates a batch without copying the entries.
     pub fn new(term: Term, entries: Vec<Entry<C>>) -> Self {
         Self {
             begin: 0,
@@ -96,12 +98,12 @@ impl<C> Batch<C> {
         }
     }
 
-    /// Their term.
+    /// The term of all entries in the batch.
     pub fn term(&self) -> Term {
         self.taken.term
     }
 
-    /// Those from `begin` on, and before `end`: counted from the first of this batch.
+    /// The entries at the offsets `begin..end` of this batch.
     pub(crate) fn part(&self, begin: usize, end: usize) -> Self {
         Self {
             taken: Arc::clone(&self.taken),
@@ -120,33 +122,32 @@ impl<C> Deref for Batch<C> {
 }
 
 impl<C> Entries<C> {
-    /// Whether there are none.
+    /// Whether there are no entries.
     pub fn is_empty(&self) -> bool {
         self.0.iter().all(|batch| batch.is_empty())
     }
 
-    /// How many there are.
+    /// The number of entries in all batches.
     pub fn len(&self) -> usize {
         self.0.iter().map(|batch| batch.len()).sum()
     }
 
-    /// The term of the last.
+    /// The term of the last entry.
     pub fn last_term(&self) -> Option<Term> {
         let mut batches = self.0.iter().rev();
         Some(batches.find(|batch| !batch.is_empty())?.term())
     }
 
-    /// The batches that they come in.
+    /// The batches, in log order.
     pub fn batches(&self) -> impl Iterator<Item = &Batch<C>> {
         self.0.iter()
     }
 
-    /// The batches that they come in, by value.
     pub(crate) fn into_batches(self) -> impl Iterator<Item = Batch<C>> {
         self.0.into_iter()
     }
 
-    /// All but the first so many.
+    /// Drops the first `count` entries.
     #[inline]
     pub fn skip(mut self, mut count: usize) -> Self {
         if count == 0 {
@@ -204,7 +205,7 @@ impl<C> FromIterator<Batch<C>> for Entries<C> {
     }
 }
 
-// How entries are cut into batches is no part of what they are.
+// Comparisons and hashes ignore the boundaries between batches.
 
 impl<C: PartialEq> PartialEq for Entries<C> {
     fn eq(&self, other: &Self) -> bool {
@@ -246,7 +247,7 @@ impl<'de, C: Data> Deserialize<'de> for Batch<C> {
     }
 }
 
-/// By way of a list, which takes no more room than what has come: a length may be anything.
+/// Decodes into a `Vec` first, which limits its preallocation. The encoded length is untrusted.
 impl<'de, C: Data> Deserialize<'de> for Entries<C> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let batches: Vec<Batch<C>> = Deserialize::deserialize(deserializer)?;

@@ -1,45 +1,51 @@
-//! Flow control: a limit on everything that may pile up.
+//! Limits for flow control and memory use.
 
 use alloc::collections::VecDeque;
 
 use super::{PendingReads, Refusal, StateMachine};
 
-/// How much may pile up at a server. Each server may have other limits: what it replicates or applies depends on its own
-/// only where the log says so.
+/// A server's resource limits. Servers may have different limits, because the only one that affects
+/// the replicated state, `sessions_max`, is recorded in the log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Limits {
-    /// Bytes of entries in one message. One entry always fits. State machines divide their snapshots themselves.
+    /// The maximum size of the entries in one message, in bytes. A single entry may exceed it. It
+    /// does not apply to snapshot chunks, whose size the state machine chooses.
     pub message_bytes_max: usize,
-    /// Messages with entries, or chunks of a snapshot, that a leader sends a follower ahead of its responses.
+    /// The maximum number of unacknowledged messages with entries or snapshot chunks, per follower.
     pub in_flight_messages_max: usize,
-    /// Bytes of entries, or of chunks, in them.
+    /// The size of unacknowledged entries or chunks, in bytes, at which a leader pauses sending to
+    /// a follower.
     pub in_flight_bytes_max: usize,
-    /// Bytes of entries that a leader's log keeps although a snapshot covers them, for followers that lack them. They never exceed the size of
-    /// the snapshot, whatever the limit. With 0, each snapshot of the leader restarts the transfer of an earlier one.
+    /// The maximum size, in bytes, of the compacted entries that a leader retains for lagging
+    /// followers. The size of the snapshot also limits these entries. With 0, each new snapshot
+    /// restarts any snapshot transfer in progress.
     pub tail_bytes_max: usize,
-    /// Entries that a server commits before it marks them as committed on its disk. When it restarts, it applies those that are marked at once: with many
-    /// entries, it would otherwise do so when it first hears from a leader, and not answer meanwhile.
+    /// The number of newly committed entries at which a server persists its commit index. A
+    /// restarting server applies the entries up to that index immediately. It applies the rest when
+    /// it hears from a leader, and is unresponsive while it does so.
     pub unmarked_max: u64,
-    /// Entries that a leader takes beyond those that are committed.
+    /// The maximum number of uncommitted entries up to which a leader accepts proposals.
     pub uncommitted_max: u64,
     /// The size of uncommitted entries, in bytes, at which a leader refuses further ones.
     pub uncommitted_bytes_max: usize,
-    /// Reads that wait at a leader.
+    /// The maximum number of pending reads at a leader.
     pub reads_max: usize,
-    /// Sessions that are open after a client has opened one with this leader, up to
-    /// [`SESSIONS_MAX`](super::SESSIONS_MAX): if there are more, some [end](super::Sessions::open). The entry carries it, so that
-    /// followers end the same, whatever their own is.
+    /// The maximum number of open sessions, capped at [`SESSIONS_MAX`](super::SESSIONS_MAX).
+    /// Opening a session beyond the limit [evicts](super::Sessions::open) others. The log entry
+    /// carries the leader's limit, so all servers evict the same sessions.
     pub sessions_max: usize,
 }
 
 impl Limits {
-    /// Whether a leader may send a follower another message, ahead of the responses to messages of these sizes.
+    /// Whether a leader may send a follower another message. `in_flight` yields the sizes of the
+    /// unacknowledged messages, in bytes.
     pub(crate) fn have_room(&self, in_flight: impl ExactSizeIterator<Item = usize>) -> bool {
         in_flight.len() < self.in_flight_messages_max
             && in_flight.sum::<usize>() < self.in_flight_bytes_max
     }
 
-    /// Whether a leader takes `count` proposals, when it has `uncommitted` entries of this size.
+    /// Checks that a leader may accept `count` more proposals. `bytes` returns the total size of
+    /// its `uncommitted` entries.
     #[inline]
     pub(crate) fn admit_proposals(
         &self,
@@ -57,7 +63,7 @@ impl Limits {
         Ok(())
     }
 
-    /// Whether a leader takes `count` reads beside the pending ones.
+    /// Checks that a leader may accept `count` more reads.
     pub(crate) fn admit_reads<M: StateMachine>(
         &self,
         pending: &VecDeque<PendingReads<M>>,
@@ -74,7 +80,7 @@ impl Limits {
         Ok(())
     }
 
-    /// The limit, if there is one, under which no command, read or session could ever succeed.
+    /// The name of the first limit that must be positive but is zero.
     pub(crate) fn without_room(&self) -> Option<&'static str> {
         let limits = [
             ("in_flight_messages_max", self.in_flight_messages_max == 0),

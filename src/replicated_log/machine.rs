@@ -1,4 +1,4 @@
-//! What is replicated: a deterministic state machine.
+//! The interface of a replicated state machine.
 
 use alloc::vec::Vec;
 use core::fmt::Debug;
@@ -7,10 +7,10 @@ use core::hash::Hash;
 use super::{Entry, Membership};
 use crate::protocol::Data;
 
-/// A state machine: equal commands in equal order give equal states and replies, on every server. The default is its
-/// first state.
+/// A deterministic state machine. The same sequence of commands must produce the same state and
+/// replies on every server. The default value is the initial state.
 ///
-/// A counter. `examples/state_machine.rs` replicates one.
+/// This example defines a counter. `examples/state_machine.rs` shows how to replicate one.
 ///
 /// ```
 /// use quorate::replicated_log::StateMachine;
@@ -53,7 +53,7 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
     type Query: Data;
     /// The reply to a command or a query.
     type Reply: Data;
-    /// A part of what it knows, small enough for one message.
+    /// A part of a snapshot, small enough for one message.
     type Chunk: Data;
 
     /// Whether some commands are membership changes. If so, implement [`Self::membership`],
@@ -64,33 +64,34 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
     /// Applies one command.
     fn apply(&mut self, command: &Self::Command) -> Self::Reply;
 
-    /// Answers, without changing anything.
+    /// Answers a read-only query.
     fn query(&self, query: &Self::Query) -> Self::Reply;
 
-    /// All that it knows, in parts.
+    /// The complete state, split into chunks.
     fn snapshot(&self) -> Vec<Self::Chunk>;
 
-    /// The state machine that gave these parts, or nothing if none did.
+    /// Rebuilds the state from the result of [`Self::snapshot`]. Returns `None` if the chunks are
+    /// malformed.
     fn restore(chunks: &[Self::Chunk]) -> Option<Self>;
 
-    /// How much room a command takes in a message, in bytes: for flow control, so roughly.
+    /// The approximate encoded size of a command, in bytes, for flow control.
     fn size(command: &Self::Command) -> usize {
         let _ = command;
         size_of::<Self::Command>()
     }
 
-    /// The size of a part of a snapshot in a message, in bytes, roughly.
+    /// The approximate encoded size of a chunk, in bytes, for flow control.
     fn chunk_size(chunk: &Self::Chunk) -> usize {
         let _ = chunk;
         size_of::<Self::Chunk>()
     }
 
-    /// The membership of the last such command that was applied. Snapshots must preserve it.
+    /// The most recently applied membership. Snapshots must preserve it.
     fn membership(&self) -> Option<Membership> {
         None
     }
 
-    /// The membership in a command, if the command is one of [`Self::membership_command`].
+    /// The membership in a command, if [`Self::membership_command`] created the command.
     fn membership_in(command: &Self::Command) -> Option<Membership> {
         let _ = command;
         None
@@ -109,7 +110,7 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
     }
 }
 
-/// The size of an entry in a message, in bytes, roughly.
+/// The approximate encoded size of an entry, in bytes.
 pub(crate) fn size<M: StateMachine>(entry: &Entry<M::Command>) -> usize {
     match entry {
         Entry::NoOp | Entry::OpenSession { .. } => size_of::<u64>(),

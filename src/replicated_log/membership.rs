@@ -76,11 +76,11 @@ impl Membership {
     /// The membership to propose so that `next` become the voters.
     ///
     /// While learners catch up, a change back to the current voters cancels the change. If `next`
-    /// is the goal already, the result is this membership.
+    /// is already the target of the change, the result is this membership.
     ///
     /// # Errors
     ///
-    /// If `next` is empty or has a former member, or another change is under way.
+    /// If `next` is empty or contains a former member, or another change is under way.
     pub fn change_to(self, next: ProcessSet) -> Result<Self, ChangeError> {
         if next.is_empty() {
             return Err(ChangeError::NoVoters);
@@ -130,7 +130,7 @@ impl Membership {
     }
 }
 
-/// Numbers servers from 1, like the other texts of Raft.
+/// Numbers servers from 1, like all other `Debug` output of Raft.
 impl Debug for Membership {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let write_set = |f: &mut fmt::Formatter<'_>, name: &str, servers: ProcessSet| {

@@ -4,8 +4,8 @@
 //! [`StateMachine`] with [`Sessions`]. They have the same [`Limits`], flow control ([`Progress`]) and
 //! [`Snapshot`]s. They differ in how they elect a leader, and in what a log may overwrite.
 //!
-//! A *term* here is also a ballot of Multi-Paxos, and an *index* is also a slot. A section without a
-//! source is one of the Raft paper, and "the thesis" is Ongaro's.
+//! For Multi-Paxos, read *ballot* for *term* and *slot* for *index*. Section numbers refer to the
+//! Raft paper, or to Ongaro's thesis if they are marked "thesis".
 
 use serde::{Deserialize, Serialize};
 
@@ -54,8 +54,9 @@ pub use transfer::Transfer;
 pub type Term = u64;
 /// An entry's index in the log, from 1; 0 before the first.
 pub type Index = u64;
-/// A number by which a client recognises the answer to its request. The application chooses it such that no other client has the same, at no
-/// server and after no restart: a leader may answer what its predecessor was asked.
+/// A request id, which matches a response to its request. The application must keep tickets unique
+/// across clients, servers and restarts, because a leader may respond to a request that its
+/// predecessor received.
 pub type Ticket = u64;
 
 /// The timer of a server.
@@ -64,8 +65,9 @@ pub type Ticket = u64;
 )]
 #[permute(no_ids)]
 pub enum Timer {
-    /// A follower or candidate has not heard from a leader: it campaigns. Of random length.
+    /// The randomised election timeout, after which a follower or candidate starts an election.
     Election,
-    /// A leader sends heartbeats. A follower may use it as its minimum election timeout.
+    /// A leader's heartbeat interval. A follower may use this timer for the minimum election
+    /// timeout.
     Heartbeat,
 }

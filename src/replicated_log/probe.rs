@@ -1,8 +1,9 @@
 //! Probes: messages without entries, for an index beyond every log.
 //!
-//! A follower treats a probe like a heartbeat whose predecessor it lacks: it follows the leader, and
-//! rejects the probe with that index. Its log and the leader's idea of it stay as they are. Followers
-//! therefore need no rule for probes, and the index can carry a number that the rejection echoes.
+//! To a follower, a probe looks like a heartbeat that fails the consistency check. The follower
+//! recognises the leader, and sends a rejection that echoes the index. Neither its log nor its
+//! matchIndex changes. Followers therefore need no special rule for probes, and the leader can
+//! encode a number in the index.
 
 use super::Index;
 use crate::protocol::NUMBER_MAX;

@@ -26,19 +26,20 @@ pub struct Progress<M: StateMachine> {
 /// How a leader sends entries to a follower.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Sending<M: StateMachine> {
-    /// The index at which the logs agree is unknown: one message at a time, until a response confirms it.
+    /// The leader is searching for the index at which the logs match. It sends one message at a
+    /// time.
     Probe,
-    /// The logs agree: messages are sent ahead of responses.
+    /// The logs match, so the leader sends entries without waiting for responses.
     Pipeline {
         /// The messages without a response: the last index of each, and its size in bytes.
         in_flight: VecDeque<(Index, usize)>,
     },
-    /// The follower lacks entries that the leader's log does not have any more: it is sent a snapshot.
+    /// The follower needs entries that the leader has compacted, so the leader sends a snapshot.
     Snapshot(SentSnapshot<M>),
 }
 
 impl<M: StateMachine> Progress<M> {
-    /// The progress of a follower that a new leader knows nothing of (§5.3). The leader's log ends just before `next`.
+    /// A new leader's initial progress for a follower (§5.3). `next` is the first index to send.
     pub(crate) fn unknown(next: Index) -> Self {
         Self {
             matched: 0,
@@ -48,7 +49,7 @@ impl<M: StateMachine> Progress<M> {
         }
     }
 
-    /// Whether the leader may send another message with entries ahead of responses.
+    /// Whether the leader is pipelining, and the flow control window allows another message.
     pub(crate) fn has_room(&self, limits: &Limits) -> bool {
         match &self.sending {
             Sending::Pipeline { in_flight } => {
@@ -58,7 +59,7 @@ impl<M: StateMachine> Progress<M> {
         }
     }
 
-    /// Notes that a message with these entries is sent, if messages are sent ahead of responses.
+    /// Records a sent message in the flow control window, if the leader is pipelining.
     #[inline(always)]
     pub(crate) fn on_sent(&mut self, entries: usize, bytes: usize) {
         if let Sending::Pipeline { in_flight } = &mut self.sending
@@ -69,7 +70,7 @@ impl<M: StateMachine> Progress<M> {
         }
     }
 
-    /// Whether the follower's rejection of the entries behind `rejected` is no news.
+    /// Whether a rejection at the index `rejected` is stale, and so must not change `next`.
     pub(crate) fn is_stale(&self, rejected: Index) -> bool {
         let is_stale = match self.sending {
             Sending::Probe => rejected + 1 != self.next,
@@ -124,11 +125,13 @@ pub(crate) fn reached_by_quorum(
     (highest > above).then_some(highest)
 }
 
-/// Returns the index behind which a leader's log keeps entries although `snapshot` covers them,
-/// because a follower lacks them. `bytes_after` gives their size, if the log still has them.
+/// Returns the index after which a leader retains entries for lagging followers, although
+/// `snapshot` covers them. `bytes_after` returns the size of the covered entries after an index, or
+/// `None` if the log no longer has them.
 ///
-/// They must not exceed the snapshot's size: otherwise the snapshot is the shorter way to catch up.
-/// A follower that is being sent an earlier snapshot is then sent this one, from its first chunk.
+/// The retained entries must not be larger than the snapshot, because sending the snapshot would
+/// then be cheaper. If a follower is receiving an earlier snapshot and the entries after it are not
+/// retained, the transfer restarts with `snapshot`.
 pub(crate) fn keep_tail<M: StateMachine>(
     snapshot: &Arc<Snapshot<M>>,
     limits: &Limits,

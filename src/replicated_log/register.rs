@@ -4,7 +4,8 @@ use alloc::vec::Vec;
 
 use super::StateMachine;
 
-/// A register that knows all values that were ever written to it: so that one that was written twice shows.
+/// A register that keeps its whole history, so that a test can detect a write that is applied
+/// twice.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Register(pub Vec<u8>);
 
@@ -31,12 +32,12 @@ impl StateMachine for Register {
         Some(Self(chunks.to_vec()))
     }
 
-    /// As much as any other entry.
+    /// All kinds of entry have the same size.
     fn size(_: &u8) -> usize {
         ENTRY_BYTES
     }
 
-    /// As much as the command.
+    /// A chunk holds one command.
     fn chunk_size(_: &u8) -> usize {
         ENTRY_BYTES
     }

@@ -1,4 +1,4 @@
-//! The interface to the application: what it requests of a server, and what the server tells it.
+//! The interface between a server and the application: requests and outputs.
 
 use alloc::vec::Vec;
 
@@ -13,16 +13,18 @@ use crate::protocol::{Permute, ProcessId};
 #[derive(Permute, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Request<M: StateMachine> {
-    /// Replicate these proposals, in this order. Only a leader does.
+    /// Leader only: replicate these proposals in order.
     Propose(Vec<Proposal<M::Command>>),
-    /// Answer these queries, linearizably. Only a leader does.
+    /// Leader only: perform linearizable reads.
     Read(Vec<(Ticket, M::Query)>),
-    /// Take a snapshot of the applied state, and keep it until [`Request::Compact`]. Any server does. In between, the application may write the
-    /// snapshot to its disk in advance, if that takes long.
+    /// Any server: take a snapshot of the applied state, and hold it until [`Request::Compact`].
+    /// Meanwhile, the application may write a large snapshot to disk in the background.
     TakeSnapshot,
-    /// Replace the log by the snapshot that was taken, as far as that covers it. If none was, the server takes one now. Any server does.
+    /// Any server: discard the log entries that the held snapshot covers. If the server holds no
+    /// snapshot, it takes one first.
     Compact,
-    /// Transfer leadership (thesis §3.10) to this server, or to the first that has the whole log. Only a leader does.
+    /// Leader only: transfer leadership to the given server (thesis §3.10). With `None`, the target
+    /// is the first voter that acknowledges the whole log.
     Transfer(Option<ProcessId>),
 }
 
@@ -42,16 +44,16 @@ pub enum Output<M: StateMachine> {
         by: Term,
         /// The entries' term.
         term: Term,
-        /// The index of the first.
+        /// The index of the first entry.
         first: Index,
-        /// The index of the last.
+        /// The index of the last entry.
         last: Index,
     },
     /// A client's session is open. Only the leader emits this.
     Opened {
         /// The ticket of the client's proposal.
         ticket: Ticket,
-        /// The session's name.
+        /// The session id, which is the index of the entry that opened the session.
         session: Index,
     },
     /// A session's command is applied, now or earlier. Only the leader emits this.

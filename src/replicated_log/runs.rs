@@ -22,18 +22,18 @@ impl<C> Runs<C> {
         })
     }
 
-    /// The place of the batch that has this index.
+    /// The offset in `batches` of the batch that contains `index`.
     #[inline(always)]
     fn place(&self, index: Index) -> Option<usize> {
         let (first, batch) = self.batches.back()?;
-        // Most entries that are needed are in the last batch.
+        // Most lookups hit the last batch.
         match index.checked_sub(*first) {
             Some(offset) => (offset < batch.len() as Index).then(|| self.batches.len() - 1),
             None => self.earlier_place(index),
         }
     }
 
-    /// The place of a batch that is not the last.
+    /// Like `place`, for an index before the last batch.
     #[inline(never)]
     fn earlier_place(&self, index: Index) -> Option<usize> {
         let starts_before = |(first, _): &(Index, Batch<C>)| *first <= index;
@@ -44,7 +44,6 @@ impl<C> Runs<C> {
         }
     }
 
-    /// The batches from this place on.
     fn batches_from(&self, place: usize) -> impl Iterator<Item = &(Index, Batch<C>)> {
         (place..self.batches.len()).map(|place| &self.batches[place])
     }
@@ -72,13 +71,13 @@ impl<C> Runs<C> {
         (batch.term() == term).then(|| first + batch.len() as Index - 1)
     }
 
-    /// Appends a batch that is not empty, and begins right behind the last entry.
+    /// Appends a batch. It must not be empty, and must directly follow the last entry.
     #[inline]
     pub fn push(&mut self, first: Index, batch: Batch<C>) {
         self.batches.push_back((first, batch));
     }
 
-    /// Drops the entries behind this index.
+    /// Drops the entries after this index.
     pub fn truncate(&mut self, index: Index) {
         while let Some((first, batch)) = self.batches.back_mut() {
             let kept = (index + 1).saturating_sub(*first);
@@ -134,7 +133,8 @@ impl<C> Runs<C> {
             })
     }
 
-    /// The entries from this index on: as many as fit in so many bytes, and at least one; and how many bytes they are.
+    /// Returns the entries starting at `from` that fit in `bytes_max`, and their size in bytes. The
+    /// first entry is included even if it exceeds the limit.
     pub fn slice(
         &self,
         from: Index,
@@ -167,7 +167,7 @@ impl<C> Runs<C> {
         (entries, bytes)
     }
 
-    /// The size of the entries behind `after`, up to `through`, in bytes.
+    /// The size of the entries in `after + 1..=through`, in bytes.
     pub fn bytes(&self, after: Index, through: Index, size: impl Fn(&Entry<C>) -> usize) -> usize {
         let batches = self.range(after + 1, through);
         batches.flat_map(|(_, _, entries)| entries).map(size).sum()
@@ -180,7 +180,7 @@ impl<C> Runs<C> {
     }
 }
 
-// The boundaries of batches and the first index are not compared. A log compares the latter itself.
+// Equality ignores batch boundaries and the first index. The enclosing log compares the index.
 
 impl<C: PartialEq> PartialEq for Runs<C> {
     fn eq(&self, other: &Self) -> bool {

@@ -1,16 +1,19 @@
-//! Sessions: that a command which a client sends again is applied once (§8; thesis §6.3).
+//! Client sessions, which ensure that a retried command is applied only once (§8; thesis §6.3).
 //!
-//! A client opens a session, whose name is the index of the entry that opened it. It numbers its commands, has one under
-//! way at a time, and may send it again, to anybody, until it has a reply. Whoever wants several under way opens
-//! several sessions. All servers decide alike what is repeated and which sessions end, because they decide it when
-//! they apply the log; so sessions are a part of the snapshot. What they decide it by is in the log too: an entry that
-//! opens a session carries the limit of the leader that appended it.
+//! A session's id is the index of the entry that opened it. The client numbers its commands, and
+//! has at most one outstanding per session. It may retry that command at any server until it gets a
+//! reply. Concurrent commands need separate sessions.
 //!
-//! # Strangers
+//! Servers detect duplicates and evict sessions while they apply the log, so they all make the same
+//! decisions. Sessions are therefore part of the snapshot, and an entry that opens a session
+//! carries the leader's limit on open sessions.
 //!
-//! An index can be guessed. So a session belongs to a [`ClientId`], which cannot: commands of others do not use it. If too many
-//! sessions are open, those end that were not used for longest. But first, clients that have more than an eighth of all lose theirs: one that opens many
-//! ends its own.
+//! # Untrusted clients
+//!
+//! A session id is easy to guess, so each session belongs to a secret [`ClientId`], and rejects
+//! commands from other clients. If too many sessions are open, the least recently used are evicted.
+//! Eviction starts with clients that hold more than about an eighth of the limit, so a client that
+//! opens many sessions under one id evicts its own.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -22,32 +25,33 @@ use serde::{Deserialize, Serialize};
 use super::{Entry, Index};
 use crate::protocol::Permute;
 
-/// The id of a client: 128 random bits, which the client has drawn and tells nobody but the servers.
+/// A client id: 128 random bits that the client generates, and reveals only to the servers.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct ClientId(pub [u8; 16]);
 
-/// The first bits only, for a log is read by many.
+/// Prints only the first two bytes, so that diagnostic logs do not leak the id.
 impl Debug for ClientId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:02x}{:02x}…", self.0[0], self.0[1])
     }
 }
 
-/// A proposal of a client. The leader makes an [`Entry`] of it, and adds the fields that no client chooses.
+/// A client's proposal. The leader turns it into an [`Entry`], adding the fields that clients may
+/// not choose.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 #[permute(no_ids)]
 pub enum Proposal<C> {
-    /// To open a session.
+    /// Opens a session.
     OpenSession {
         /// The client.
         client: ClientId,
-        /// By which the client knows the reply.
+        /// The request id, which the response echoes.
         ticket: u64,
     },
-    /// To apply a command to the state machine.
+    /// Applies a command to the state machine.
     Command {
-        /// The command's session and number. Without, the client is not answered, and a command that is sent again is
-        /// applied again.
+        /// The command's session and sequence number. If `None`, the client gets no response, and a
+        /// retried command is applied again.
         origin: Option<Origin>,
         /// The command for the state machine.
         command: C,
@@ -55,7 +59,7 @@ pub enum Proposal<C> {
 }
 
 impl<C> Proposal<C> {
-    /// The entry that a leader with this limit on open sessions appends.
+    /// Converts the proposal to a log entry. `sessions_max` is the leader's limit on open sessions.
     pub(crate) fn into_entry(self, sessions_max: usize) -> Entry<C> {
         match self {
             Proposal::OpenSession { client, ticket } => Entry::OpenSession {
@@ -68,8 +72,8 @@ impl<C> Proposal<C> {
     }
 }
 
-/// How many sessions are open at most, whatever limit an entry carries. Servers decide by it what ends, so that it is the
-/// same for all: another value is another version of what is replicated.
+/// The hard limit on open sessions, regardless of the limit in an entry. It affects eviction, so
+/// all servers must use the same value, and changing it breaks compatibility.
 pub const SESSIONS_MAX: u64 = 1 << 20;
 
 /// The origin of a command: the client, its session, and the command's number in it.
@@ -82,18 +86,18 @@ pub struct Origin {
     pub client: ClientId,
     /// The index of the entry that opened the session.
     pub session: Index,
-    /// The command's number in it, from 1.
+    /// The command's sequence number within the session, from 1.
     pub sequence: u64,
 }
 
 /// One client's session.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Session<Reply> {
-    /// The client that has opened it.
+    /// The client that owns the session.
     pub client: ClientId,
-    /// The index of the last entry that used it.
+    /// The index of the last entry that used the session. It determines the order of eviction.
     pub used: Index,
-    /// The number of its last command; 0 if it had none.
+    /// The sequence number of the last applied command, or 0 if there is none.
     pub sequence: u64,
     /// The reply to the last command of the session; `None` if it had none.
     pub reply: Option<Reply>,
@@ -108,15 +112,15 @@ pub struct Sessions<Reply> {
 /// The outcome of a session's command.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Outcome<Reply> {
-    /// It is applied, now or the first time.
+    /// The command was applied. For a duplicate, this is the cached reply.
     Applied(Reply),
-    /// It was applied, and the client has seen the reply: it has sent a later one.
+    /// The command was skipped, because the session has already applied a later one.
     Past,
-    /// The client has no such session, or no more.
+    /// The session was evicted, never existed, or belongs to another client.
     Ended,
 }
 
-/// The decisions about sessions, which each protocol names among its own rules.
+/// The session rules, which each protocol forwards to its own `Rules` trait.
 pub(crate) trait SessionRules {
     fn may_use(&self, owner: ClientId, client: ClientId) -> bool;
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool;
@@ -131,10 +135,10 @@ impl<Reply> Default for Sessions<Reply> {
 }
 
 impl<Reply: Clone> Sessions<Reply> {
-    /// Opens the session of this name. If more than `sessions_max` are open then, some end, and an eighth of so many with them:
-    /// looking for them takes long, and is not to be done for each session that is opened.
+    /// Opens a session. If that exceeds `sessions_max`, evicts sessions down to seven eighths of
+    /// the limit. Evicting in bulk amortises the cost of sorting the sessions.
     ///
-    /// The limit is replicated, and comes from a peer: no more than [`SESSIONS_MAX`] stay open, whatever it is.
+    /// `sessions_max` may come from a peer, so it is capped at [`SESSIONS_MAX`].
     pub fn open(&mut self, session: Index, client: ClientId, sessions_max: u64) {
         let opened = Session {
             client,
@@ -149,15 +153,16 @@ impl<Reply: Clone> Sessions<Reply> {
         }
     }
 
-    /// Ends this many sessions. Each time it is the one that was not used for longest, of the client that exceeds this share most, or of all
-    /// clients if none does.
+    /// Evicts `count` sessions. Each victim is the least recently used session of the client that
+    /// has the most sessions. Once no client has more than `share + 1`, the victim is the least
+    /// recently used session overall.
     fn end(&mut self, count: usize, share: usize) {
         let open = self.open.iter();
         let by_client =
             open.map(|(name, session)| (session.client, Reverse((session.used, *name))));
         let mut by_client: Vec<_> = by_client.collect();
         by_client.sort_unstable();
-        // The place of each session among those of its client: 0 for the one that was used last.
+        // Rank each client's sessions by recency. The most recently used has rank 0.
         let clients = by_client.chunk_by(|(one, _), (other, _)| one == other);
         let placed = clients.flat_map(|sessions| (0_usize..).zip(sessions));
         let mut placed: Vec<_> = placed
@@ -169,7 +174,7 @@ impl<Reply: Clone> Sessions<Reply> {
         }
     }
 
-    /// Applies a command, the entry at `index`, unless it is repeated.
+    /// Applies the command at `index`, unless it is a duplicate or its session is invalid.
     pub(crate) fn apply_by(
         &mut self,
         rules: impl SessionRules,
@@ -193,7 +198,7 @@ impl<Reply: Clone> Sessions<Reply> {
         }
     }
 
-    /// Those that are open, by name.
+    /// The open sessions, in the order of their ids.
     pub fn iter(&self) -> impl Iterator<Item = (Index, &Session<Reply>)> {
         self.open.iter().map(|(index, session)| (*index, session))
     }

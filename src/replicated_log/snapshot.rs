@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{Index, Limits, Position, Session, Sessions, StateMachine, Term, probe};
 use crate::protocol::{MISSED_MAX, Permute};
 
-/// A snapshot: [`Applied`](super::Applied) at some position, in place of the entries up to there.
+/// A snapshot of the [`Applied`](super::Applied) state. It replaces the log entries up to `last`.
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Permute, Serialize, Deserialize)]
 #[permute(no_ids)]
@@ -61,9 +61,11 @@ impl<M: StateMachine> Snapshot<M> {
     }
 }
 
-/// Whether a snapshot may end so many entries beyond a follower's log. Nothing in a snapshot proves its index, and a forged one must not exhaust the indices.
+/// Whether a snapshot can plausibly end `entries` entries beyond a follower's log. The follower
+/// cannot verify a snapshot's index, and a forged one must not exhaust the index space.
 ///
-/// The limit grows with the term: a follower that has just believed a forged index may lead next, and the others must then believe it, too.
+/// The limit grows with the term. A follower that has accepted a forged index may become the next
+/// leader, and the other servers must then accept that index too.
 pub(crate) fn may_have_missed(entries: u64, term: Term) -> bool {
     const PER_TERM: u64 = 1 << 24;
     entries <= MISSED_MAX.saturating_add(term.saturating_mul(PER_TERM))
@@ -81,7 +83,7 @@ pub struct Installing<M: StateMachine> {
 }
 
 impl<M: StateMachine> Installing<M> {
-    /// No chunks yet of the snapshot that ends at `last`.
+    /// Starts receiving the snapshot that ends at `last`.
     pub(crate) fn new(last: Position) -> Self {
         Self {
             last,
@@ -89,7 +91,7 @@ impl<M: StateMachine> Installing<M> {
         }
     }
 
-    /// Adds a chunk if it is the next one. Returns the number of the chunk that is needed then.
+    /// Adds a chunk, unless it is out of order. Returns the number of the next expected chunk.
     pub(crate) fn add(&mut self, number: u64, chunk: Chunk<M>) -> u64 {
         if number == self.chunks.len() as u64 {
             self.chunks.push(chunk);
@@ -98,15 +100,15 @@ impl<M: StateMachine> Installing<M> {
     }
 }
 
-/// The snapshot that a leader is sending to a follower, and how much of it. A later snapshot of the leader replaces it only if the log lacks
-/// entries behind it.
+/// The progress of a snapshot transfer to one follower. The leader switches to a newer snapshot
+/// only if its log no longer has the entries that follow this one.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct SentSnapshot<M: StateMachine> {
     /// The snapshot.
     pub snapshot: Arc<Snapshot<M>>,
     /// The number of chunks that the follower has received.
     pub received: u64,
-    /// The sizes of the next chunks, which are sent and not acknowledged, in bytes.
+    /// The size in bytes of each chunk that is sent but not yet acknowledged.
     pub in_flight: VecDeque<usize>,
     /// Whether the follower has acknowledged a chunk since the last heartbeat.
     pub is_acknowledged: bool,
@@ -146,15 +148,17 @@ impl<M: StateMachine> SentSnapshot<M> {
             && limits.have_room(self.in_flight.iter().copied())
     }
 
-    /// Counts a heartbeat. Returns a [probe] if the follower has acknowledged nothing since the last
-    /// one. The chunks in flight may be lost, or only slow, and the probe follows them.
+    /// Returns the index of a [probe] to send if the follower has acknowledged nothing since the
+    /// last heartbeat. The probe travels after the chunks in flight, so its response shows whether
+    /// they were lost or only slow.
     pub(crate) fn on_heartbeat(&mut self) -> Option<Index> {
         (!core::mem::take(&mut self.is_acknowledged)).then(|| probe::behind_chunks(self.next()))
     }
 
-    /// The follower has rejected an index. If that is a probe which followed all chunks that were sent,
-    /// those in flight are lost. A second probe then outwaits the responses to the copies of the first,
-    /// each of which would otherwise cost a chunk.
+    /// Handles a rejection of `index`. If it answers a probe that followed all sent chunks, the
+    /// unacknowledged chunks were lost. The leader then sends a second probe, and resends a chunk
+    /// only when that probe is rejected. Otherwise each response to a copy of the first probe would
+    /// trigger a retransmission.
     pub(crate) fn on_rejected(&mut self, index: Index) -> Option<Resend> {
         if index != probe::behind_chunks(self.next()) {
             return None;
@@ -166,8 +170,9 @@ impl<M: StateMachine> SentSnapshot<M> {
         Some(Resend::Probe(probe::behind_chunks(self.next())))
     }
 
-    /// The follower needs the chunk `next` of the snapshot that ends at `last`. Returns whether that
-    /// is news. A follower that has restarted needs the first chunk again.
+    /// The follower needs the chunk `next` of the snapshot that ends at `last`. Returns whether
+    /// this changes the transfer's progress. A follower that has restarted needs the first chunk
+    /// again.
     pub(crate) fn on_received(&mut self, last: Position, next: u64) -> bool {
         let chunks = self.snapshot.chunks.len() as u64;
         if last != self.snapshot.last || next >= chunks || next == self.received {
@@ -184,7 +189,7 @@ impl<M: StateMachine> SentSnapshot<M> {
 }
 
 impl<M: StateMachine> Chunk<M> {
-    /// The size in a message, in bytes, roughly.
+    /// The approximate encoded size, in bytes.
     pub(super) fn size(&self) -> usize {
         match self {
             Chunk::Sessions(sessions) => sessions.iter().count() * size_of::<Session<M::Reply>>(),

@@ -1,4 +1,4 @@
-//! Leadership transfer (thesis §3.10), as far as both protocols share it.
+//! The state of a leadership transfer (thesis §3.10), shared by Raft and Multi-Paxos.
 
 use core::num::NonZeroU16;
 
@@ -7,7 +7,8 @@ use crate::protocol::{Permute, ProcessId};
 /// A transfer that is under way at a leader.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Permute)]
 pub struct Transfer {
-    /// The target. `None` if any server may take over, until the first has the whole log.
+    /// The target. If the request named none, this is `None` until a voter acknowledges the whole
+    /// log.
     pub to: Option<ProcessId>,
     /// The number of heartbeats since the transfer began.
     pub heartbeats: u16,

@@ -1,4 +1,4 @@
-//! Where a node listens: a machine, by its number or its name, and a port.
+//! A node's network address: a host name or IP address, and a port.
 
 use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};
@@ -9,8 +9,8 @@ use core::str::FromStr;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-/// An address: `127.0.0.1:4100`, `[::1]:4100` or `node-1.example:4100`. A name is looked up each time that it is needed, for the machine may have got
-/// another number.
+/// An address: `127.0.0.1:4100`, `[::1]:4100` or `node-1.example:4100`. A host name is resolved on
+/// each use, because its IP address may change.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Address {
@@ -18,7 +18,7 @@ pub struct Address {
     port: u16,
 }
 
-/// A text is not an address.
+/// The error for a string that cannot be parsed as an [`Address`].
 #[derive(Clone, Debug, Error)]
 #[error(
     "{0:?} is not an address: expected a host and a port, such as 127.0.0.1:4100, [::1]:4100 or \
@@ -37,7 +37,7 @@ impl Address {
         self.port
     }
 
-    /// Whether it is an address of this machine alone. A name is taken for one of another machine, unless it is `localhost`.
+    /// Whether this is a loopback address. Every host name except `localhost` counts as remote.
     pub fn is_local(&self) -> bool {
         let address = self.to_string().parse::<SocketAddr>();
         address.map_or(self.host == "localhost", |address| {
@@ -45,7 +45,8 @@ impl Address {
         })
     }
 
-    /// Whether two nodes cannot listen on these addresses. `localhost` may be any loopback address.
+    /// Whether two listeners on these addresses would conflict. `localhost` matches any loopback
+    /// address.
     pub fn collides_with(&self, other: &Self) -> bool {
         let is_alias = |one: &Self, other: &Self| one.host == "localhost" && other.is_local();
         self.port == other.port
@@ -73,7 +74,7 @@ impl FromStr for Address {
         }
         let is_name = |host: &str| {
             let is_in_name = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
-            // A number with a mistake in it is no name.
+            // Require a letter, so that a mistyped IP address is not accepted as a host name.
             host.bytes().all(is_in_name) && host.bytes().any(|byte| byte.is_ascii_alphabetic())
         };
         let parts = text.rsplit_once(':').filter(|(host, _)| is_name(host));

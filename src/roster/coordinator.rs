@@ -5,8 +5,8 @@ use super::{Change, Conditions, Objection, Peering, Rules, Update};
 use crate::protocol::ProcessId;
 use crate::raft::{Role, State, StateMachine, concern_members};
 
-/// The request on which a leader works, with its caller `C`. It is not durable: after a crash or a
-/// change of leader, the caller repeats the request.
+/// The membership request that a leader is processing, with its caller `C`. It is not durable:
+/// after a crash or a change of leader, the caller repeats the request.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Coordinator<C> {
     request: Option<(Change, C)>,
@@ -31,8 +31,9 @@ impl<C> Default for Coordinator<C> {
 }
 
 impl<C> Coordinator<C> {
-    /// Takes a request. Returns a caller that must repeat its request later: this one if the leader
-    /// works on another change, or the previous caller of the same change.
+    /// Registers a request, and returns any caller that must retry later. If another change is in
+    /// progress, that is the new caller. If the same change is in progress, the new caller replaces
+    /// the previous one, which is returned.
     pub fn on_request(&mut self, rules: &impl Rules, change: Change, caller: C) -> Option<C> {
         match &self.request {
             Some((current, _)) if *current != change && rules.finishes_request() => Some(caller),
@@ -46,8 +47,8 @@ impl<C> Coordinator<C> {
     }
 
     /// Decides the next step, once all earlier updates are committed and applied. Call it after
-    /// each step of Raft and [`Peering::on_applied`]. Raft may refuse a proposal, which is then
-    /// decided again by the next call.
+    /// each step of Raft and [`Peering::on_applied`]. Raft may refuse a proposal, in which case the
+    /// next call plans the step again.
     pub fn decide<M: StateMachine>(
         &mut self,
         rules: &impl Rules,

@@ -144,7 +144,7 @@ impl Roster {
         })
     }
 
-    /// The disks of the first nodes. Every member names these in its hello.
+    /// The disks of the founding nodes. Every member sends these in its connection handshake.
     pub fn first_disks(&self) -> Disks {
         let disk = |node| Some((node, self.disk(node)?.clone()));
         self.first.iter().filter_map(disk).collect()

@@ -9,8 +9,9 @@
 //! ```
 //!
 //! [`Rules`] names every decision. A [`Coordinator`] turns a [`Change`] into [`Update`]s.
-//! [`Changes`] is their replicated result, which [`WithMembers`](crate::raft::WithMembers) keeps.
-//! A node's [`Peering`] has its latest [`Roster`], and decides about its connections.
+//! [`Changes`] is their replicated result, which [`WithMembers`](crate::raft::WithMembers) keeps. A
+//! node's [`Peering`] holds its latest [`Roster`], and decides which connections to make and
+//! accept.
 
 mod address;
 mod changes;

@@ -26,7 +26,8 @@ pub enum Rejection {
     Removed,
     /// The peer has never been a member.
     Stranger,
-    /// The peer sent no greeting. Its program would take configuration entries for data.
+    /// The peer sent no greeting, so it runs an old version that would treat configuration entries
+    /// as data.
     OutdatedProgram,
     /// The peer runs on another disk than the one with which it joined.
     OtherDisk,
@@ -50,9 +51,9 @@ pub struct Peering {
     me: ProcessId,
     disk: Incarnation,
     committed: Arc<Roster>,
-    /// `None` unless it is pending.
+    /// `None` unless a relocation is pending.
     relocation: Option<Relocation>,
-    /// `committed`, after the relocation.
+    /// `committed`, with the pending relocation applied.
     roster: Arc<Roster>,
 }
 
@@ -108,10 +109,11 @@ impl Peering {
         in_files.or(self.roster.address(self.me))
     }
 
-    /// Adopts a newer roster in which a starting node has found another address for itself. Peers
-    /// may have missed the move too, and dial that address only after a greeting has named it.
+    /// At startup, adopts `found` if it is newer and gives this node a different address. Peers may
+    /// have missed the move too, and can learn the new address from this node's greeting.
     ///
-    /// During a relocation, a roster file may have addresses that are not committed.
+    /// Does nothing during a relocation, because the roster file may then contain uncommitted
+    /// addresses.
     pub fn on_start(&mut self, found: &Roster) {
         if self.relocation.is_none()
             && found.version > self.committed.version
@@ -148,7 +150,8 @@ impl Peering {
         peer: ProcessId,
         greeting: Option<Greeting>,
     ) -> Result<(), Rejection> {
-        // A removed node may still hold a valid certificate, and could readmit itself by a roster.
+        // Check this first. A removed node may still hold a valid certificate, and could readmit
+        // itself by sending a forged roster.
         if self.roster.is_removed(peer) {
             return Err(Rejection::Removed);
         }
@@ -174,12 +177,12 @@ impl Peering {
         self.roster.address(peer).filter(|_| dials)
     }
 
-    /// The route of a connection with a peer that is made now.
+    /// The route for a new connection with `peer`, according to the current roster.
     ///
-    /// The dialling node takes it before it dials, and sends no message unless it
-    /// [keeps](Self::keeps) the route after the greetings. The listening node takes it when it
-    /// greets, and counts the connection only from the first message. Both ends therefore agree on
-    /// the address that was dialled.
+    /// The dialling node records the route before it dials, and sends no message unless it
+    /// [keeps](Self::keeps) the route after the greetings. The listening node records the route
+    /// when it sends its greeting, and counts the connection only from the first message. Both ends
+    /// therefore agree on the address that was dialled.
     pub fn route(&self, peer: ProcessId) -> Route {
         Route {
             peer,

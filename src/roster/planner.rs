@@ -1,7 +1,7 @@
 //! Decides the next entry of a membership change, or why the change is refused.
 //!
-//! The decision depends on the committed roster, and on no memory of earlier requests. Any leader
-//! can therefore continue a change that was interrupted.
+//! The decision depends on the committed roster, not on earlier requests. Any leader can therefore
+//! continue a change that was interrupted.
 
 use super::{Address, Change, Incarnation, Member, Objection, Roster, Rules, Update};
 use crate::protocol::{ProcessId, ProcessSet};
@@ -17,7 +17,7 @@ pub struct Conditions {
     pub outdated: ProcessSet,
     /// Whether members may have addresses that are not [local](Address::is_local).
     pub allows_remote: bool,
-    /// Whether the leader's listener stays where it is when its address changes.
+    /// Whether the leader keeps its listening address when its advertised address changes.
     pub has_fixed_listener: bool,
 }
 
@@ -44,7 +44,8 @@ fn only(node: ProcessId) -> ProcessSet {
 }
 
 impl Roster {
-    /// Checks that a member may have an address. The members in `except` may have it already.
+    /// Checks that `address` may be assigned to a member. Conflicts with the members in `except`
+    /// are ignored.
     ///
     /// # Errors
     ///

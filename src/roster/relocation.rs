@@ -1,4 +1,4 @@
-//! The move of any number of members while the cluster is stopped.
+//! Changing the addresses of any number of members while the cluster is stopped.
 
 use alloc::collections::BTreeMap;
 

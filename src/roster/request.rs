@@ -8,7 +8,7 @@ use thiserror::Error;
 use super::{Address, Incarnation};
 use crate::protocol::{ProcessId, ProcessSet};
 
-/// A change of the members. Requesting a change again has no further effect.
+/// A membership change. Requests are idempotent.
 #[derive(Clone, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Change {
@@ -26,7 +26,7 @@ pub enum Change {
     Replace {
         /// The voter.
         node: ProcessId,
-        /// The address of the new member. `None` is the address of the voter.
+        /// The address of the new member. `None` reuses the voter's address.
         address: Option<Address>,
     },
     /// Changes the address of a member.
@@ -108,7 +108,7 @@ pub enum Objection {
 }
 
 impl Objection {
-    /// Whether the objection depends on which members are up, so that it may soon end by itself.
+    /// Whether the objection depends on which members are up, so that a retry may succeed.
     pub fn is_transient(&self) -> bool {
         matches!(
             self,

@@ -1,4 +1,4 @@
-//! Every decision about members, each under its name and with its reason.
+//! The membership rules, as named functions with their reasons.
 
 use auto_impl::auto_impl;
 
@@ -6,84 +6,83 @@ use super::{Disks, Incarnation, Roster, Route};
 use crate::protocol::{ProcessId, ProcessSet};
 use crate::raft::{Configuration, Membership};
 
-/// The decisions about members. Nodes use the default methods. The model checker overrides one at
-/// a time, to show that it would notice.
+/// The membership rules. Nodes use the default methods. Mutation tests override one at a time, to
+/// plant bugs that the model checker must detect.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// Whether a node may start on `disk`, given the roster file beside its cluster file: unless
-    /// that has another disk for it. A founder on an empty disk could start a second cluster.
+    /// A node may start on `disk` unless the roster file lists a different disk for it. A founding
+    /// node on an empty disk could otherwise start a second cluster.
     fn starts(&self, in_file: Option<&Incarnation>, disk: Option<&Incarnation>) -> bool {
         in_file.is_none() || in_file == disk
     }
 
-    /// Whether a starting node takes its address from its store rather than from its files: unless
-    /// the files have a higher version. The node may have been down when it was moved.
+    /// A starting node takes its address from its store, unless the roster in its files has a
+    /// higher version. That can happen if the node was moved while it was down.
     fn prefers_store(&self, stored: u64, in_files: u64) -> bool {
         stored >= in_files
     }
 
-    /// Whether a node stops when a running peer names another disk for it: if the node has no
-    /// evidence of its own that it is the original. That is true while it is new, and as long as it
-    /// is the only member that its cluster has ever had.
+    /// Whether a node stops when a running peer reports a different disk for it. The node stops if
+    /// it has no evidence that its own disk is the original. That is the case while the node is
+    /// new, or is the only member that its cluster has ever had.
     fn yields(&self, roster: &Roster, is_new: bool) -> bool {
         roster.version == 0 && (is_new || roster.first.len() == 1)
     }
 
-    /// Whether two nodes, or a client and a node, belong to one cluster: unless they name different
-    /// disks for a founder. The names of clusters are not unique.
+    /// Two nodes, or a client and a node, belong to the same cluster unless they report different
+    /// disks for a founding node. Cluster names cannot decide this, because they are not unique.
     fn trusts(&self, own: &Disks, other: &Disks) -> bool {
         (own.iter()).all(|(node, disk)| other.get(node).is_none_or(|it| it == disk))
     }
 
-    /// Whether a node adopts the roster in a peer's greeting: if it is newer. A member that has
+    /// A node adopts the roster in a peer's greeting if that roster is newer. A member that has
     /// missed changes could otherwise neither admit the leader nor respond to it.
     fn adopts(&self, known: u64, greeted: u64) -> bool {
         greeted > known
     }
 
-    /// Whether a node dials a peer: if that is a member that has joined. This includes a voter
-    /// whose address was given to its replacement, because its vote counts until it is removed.
+    /// A node dials every member that has joined. This includes a voter whose address was given to
+    /// its replacement, because its vote counts until it is removed.
     fn dials(&self, roster: &Roster, peer: ProcessId) -> bool {
         roster.member(peer).is_some_and(|it| it.disk.is_some())
     }
 
-    /// Whether a member may connect from `disk`: only from the one with which it joined. On any
-    /// other it has forgotten its votes and acknowledgements.
+    /// A member may connect only from the disk with which it joined. On any other disk, it has lost
+    /// its votes and acknowledgements.
     fn admits(&self, joined_with: Option<&Incarnation>, disk: &Incarnation) -> bool {
         joined_with == Some(disk)
     }
 
-    /// Whether a connection that was made on one route stays open: while neither end has moved.
-    /// An old connection would make a node appear to be reachable at a wrong address.
+    /// A connection stays open until either end changes its address. An old connection would make a
+    /// node appear to be reachable at a wrong address.
     fn keeps(&self, made: &Route, now: &Route) -> bool {
         made == now
     }
 
-    /// Whether a peer counts as up: if each of the two nodes has reached the other at its current
-    /// address.
+    /// A peer counts as up if each of the two nodes has reached the other at its current address.
     fn is_up(&self, has_outbound: bool, has_inbound: bool) -> bool {
         has_outbound && has_inbound
     }
 
-    /// Whether a leader finishes one request before it takes another. Otherwise two operators can
+    /// A leader finishes one request before it accepts another. Otherwise two operators could
     /// overwrite each other's updates forever.
     fn finishes_request(&self) -> bool {
         true
     }
 
-    /// Whether a leader begins a change to these voters: if a majority of them is up. A change that
+    /// A leader begins a change only if a majority of the new voters is up, because a change that
     /// has reached joint consensus cannot be cancelled.
     fn may_change_to(&self, voters: ProcessSet, up: ProcessSet) -> bool {
         is_majority(voters, up)
     }
 
-    /// Whether a member's address may change, if the `remaining` members are up without it: if they
-    /// are a majority both before and after the change under way, and so can correct a mistake.
+    /// A member's address may change only if the other members that are up, `remaining`, include
+    /// majorities of both the old and the new voters. They can then correct a wrong address.
     fn may_move(&self, membership: Membership, remaining: ProcessSet) -> bool {
         is_majority(membership.voters, remaining) && is_majority(membership.next, remaining)
     }
 
-    /// Whether a member may register a new disk: only if it has never had one.
+    /// A member may register a disk only if it has never had one.
     fn may_join(&self, joined_with: Option<&Incarnation>) -> bool {
         joined_with.is_none()
     }
@@ -93,7 +92,7 @@ fn is_majority(voters: ProcessSet, servers: ProcessSet) -> bool {
     Configuration { voters }.is_quorum(servers)
 }
 
-/// The rules of Quorate's nodes: the default of each.
+/// The rules that Quorate's nodes use. No method is overridden.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Standard;
 
